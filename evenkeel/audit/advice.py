@@ -20,7 +20,7 @@ class Weights:
         rows = matrix.rows if matrix is not None else []
         self.known = bool(rows)
         self.causes: dict[tuple[str, str], str] = {}  # severity, by control and object
-        for cell in (cell for row in rows for cell in row.cells if cell.over and cell.causes):
+        for cell in (cell for row in rows for cell in row.cells if cell.causes and cell.over):
             severity = HIGH if cell.effect in (Effect.OUT, Effect.STUCK) and not cell.possible else MEDIUM
             for control in cell.causes[0].controls:  # what must change first
                 for key in ((control, cell.causes[0].object), (control, ANY)):
@@ -45,4 +45,4 @@ class Weights:
 
 def _unsure(row: Row) -> bool:
     """Whether nobody can tell what its findings cost: it is down already, or a loss could not be estimated."""
-    return bool(row.down) or any(cell.effect is Effect.UNKNOWN for cell in row.cells)
+    return bool(row.down) or Effect.UNKNOWN in [cell.effect for cell in row.cells]

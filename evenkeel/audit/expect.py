@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any, NoReturn, Protocol
 
@@ -12,6 +12,8 @@ from evenkeel.snapshot import places
 from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.workloads import Workload
+
+_OBJECTS = (Workload, Object)
 
 
 class Unknown(Unreadable):  # reads as what it says
@@ -61,11 +63,13 @@ class Expect:
     @property
     def judged(self) -> dict[str, int]:
         """How many objects were judged, by kind; under "" what is none of Kubernetes' objects, such as the cluster."""
-        named = {
-            (subject.kind, subject.key) if isinstance(subject, (Workload, Object)) else ("", _name(subject))
-            for subject in self.subjects.values()
-        }
-        return dict(Counter([kind for kind, _ in named]))
+        names: dict[str, set[object]] = defaultdict(set)
+        for subject in self.subjects.values():
+            if isinstance(subject, _OBJECTS):
+                names[subject.kind].add(subject.key)
+            else:
+                names[""].add(_name(subject))
+        return {kind: len(found) for kind, found in names.items()}
 
     def __call__(
         self,

@@ -140,7 +140,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
     session = session_of(pyfuncitem.config)
     expect = pyfuncitem.funcargs.get("expect")
     if session.read is not None:
-        session.read.reads.clear()
+        session.read.forget_reads()
     started = time.perf_counter()
     error: BaseException | None = None
     try:

@@ -145,7 +145,7 @@ def judge(
     """
     names = inspect.signature(control.function).parameters
     expect = Expect() if "expect" in names else None
-    snapshot.reads.clear()
+    snapshot.forget_reads()
     started = time.perf_counter()
     error: BaseException | None = None
     try:

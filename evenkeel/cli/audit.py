@@ -13,6 +13,7 @@ import typer
 
 from evenkeel.cli import options
 from evenkeel.cli.answers import NOTHING_JUDGED, print_json, refuse, refusing, say
+from evenkeel.snapshot import gc_pause
 
 app = typer.Typer(no_args_is_help=True, help="Audit clusters, manifests and snapshots.")
 snapshots = typer.Typer(no_args_is_help=True, help="Save the state of a cluster to a file.")
@@ -65,9 +66,10 @@ def audit(
         cluster = _by_default()
     source = {"cluster": cluster, "manifests": manifests, "snapshot": snapshot, "if": supposed}
     given = options.given(kubeconfig=kubeconfig, context=context, **source)
-    from evenkeel.cli import annotations, auditing
+    with gc_pause.paused():  # an audit keeps nearly all that it makes, until it ends
+        from evenkeel.cli import annotations, auditing
 
-    done = auditing.audit([*given, *judging], run_dir, suites or ())
+        done = auditing.audit([*given, *judging], run_dir, suites or ())
     if done.run is None:
         raise typer.Exit(done.exit_code)
     if output == "json":

@@ -34,7 +34,8 @@ def _offers_metrics(service: Service, workloads: Collection[Workload]) -> bool:
     ports = service.spec.ports or ()
     if not ports or service.spec.type != "ClusterIP":
         return False
-    return bool(workloads) and all(any(scraped(port, w.containers) for w in workloads) for port in ports)
+    containers = [each for workload in workloads for each in workload.containers]
+    return bool(workloads) and all(scraped(port, containers) for port in ports)
 
 
 def helpers(snapshot: Snapshot) -> Mapping[Workload, Workload]:

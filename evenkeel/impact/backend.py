@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
-from functools import cached_property
+from collections.abc import Sequence
 from statistics import median
+
+from msgspec import Struct
 
 from evenkeel.audit.application.shutdown import end_of
 from evenkeel.impact import asked
@@ -15,7 +14,7 @@ from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.snapshot.snapshot import Snapshot, remembered
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
@@ -28,8 +27,7 @@ LISTENS_S = 2.0
 """Assumed for a process that nobody probes, from its start until it can serve."""
 
 
-@dataclass(frozen=True, eq=False)
-class Member:
+class Member(Struct, frozen=True, eq=False):
     """One pod that serves. `node` and `zone` are empty on manifests, where nobody knows them yet."""
 
     name: str
@@ -54,12 +52,11 @@ class Member:
         """Whether anything tells when the pod can serve: a readiness or a startup probe."""
         return any(c.readiness_probe or c.startup_probe for c in self.spec.running_containers)
 
-    @cached_property
+    @property
     def starts_s(self) -> float:
         """From a pod's creation until it serves: as long as its like took here, else what its probes wait for."""
-        like = self.workload.ready_pods if self.workload is not None else ()
-        if seen := [took for pod in like if (took := _took_s(pod)) is not None]:
-            return median(seen) + HEARD_S + (0 if self.probed else LISTENS_S)
+        if self.workload is not None and (seen_s := _usual_start_s(self.workload)) is not None:
+            return seen_s + HEARD_S + (0 if self.probed else LISTENS_S)
         probes = [(c.startup_probe, c.readiness_probe) for c in self.spec.containers or ()]
         return STARTS_S + max((sum(p.initial_delay_seconds for p in both if p) for both in probes), default=0)
 
@@ -72,6 +69,13 @@ class Member:
         return min([float(self.spec.grace_seconds), *(end.serves_s for end in ends)])
 
 
+@remembered
+def _usual_start_s(workload: Workload) -> float | None:
+    """The median of its Ready pods; None where none shows it."""
+    seen = [took for pod in workload.ready_pods if (took := _took_s(pod)) is not None]
+    return median(seen) if seen else None
+
+
 def _took_s(pod: Pod) -> float | None:
     """Only of pods that never restarted: the others were Ready before, and became so again."""
     if any(status.restart_count for status in pod.status.container_statuses or ()):
@@ -82,36 +86,28 @@ def _took_s(pod: Pod) -> float | None:
     return None if began is None or ended is None else max(0.0, (ended - began).total_seconds())
 
 
-@dataclass(frozen=True, eq=False)
 class Backend:
     """The pods behind one Service: Ready ones of a cluster, or those that manifests ask for."""
 
-    members: Sequence[Member]
-    workloads: Sequence[Workload] = field(default_factory=list)
-    local: bool = False  # a node serves outsiders only with pods of its own
-    checked: bool = False  # and whoever sends from outside asks each node first whether it has any
+    def __init__(
+        self, members: Sequence[Member], workloads: Sequence[Workload] = (), local: bool = False, checked: bool = False
+    ) -> None:
+        self.members = members
+        self.workloads = workloads
+        self.local = local  # a node serves outsiders only with pods of its own
+        self.checked = checked  # and whoever sends from outside asks each node first whether it has any
+        self.by_node: dict[str, list[Member]] = {}
+        self.by_zone: dict[str, list[Member]] = {}
+        for member in members:
+            if member.node:
+                self.by_node.setdefault(member.node, []).append(member)
+            if member.zone:
+                self.by_zone.setdefault(member.zone, []).append(member)
 
     @property
     def wanted(self) -> int:
         """Pods that there should be."""
         return sum(map(_planned, self.workloads))
-
-    @cached_property
-    def by_node(self) -> Mapping[str, Sequence[Member]]:
-        return _by("node", self.members)
-
-    @cached_property
-    def by_zone(self) -> Mapping[str, Sequence[Member]]:
-        return _by("zone", self.members)
-
-
-def _by(place: str, members: Iterable[Member]) -> Mapping[str, Sequence[Member]]:
-    """Those in none are left out."""
-    found: dict[str, list[Member]] = defaultdict(list)
-    for member in members:
-        if where := getattr(member, place):
-            found[where].append(member)
-    return found
 
 
 def behind(service: Service, snapshot: Snapshot, profile: Profile) -> Backend:
@@ -143,15 +139,21 @@ def _planned(workload: Workload) -> int:
     return 2 if workload.kind == "DaemonSet" else workload.effective_replicas
 
 
-def of_pods(pods: Iterable[Pod], snapshot: Snapshot) -> list[Member]:
+def of_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[Member]:
     """Pods of a cluster, with what made them and where they are."""
-    made, members = snapshot.derive(_workloads), []
+    if not pods:
+        return []
+    made, owners, zones = snapshot.derive(_workloads), snapshot.derive(indexes.owners), snapshot.derive(_zones)
+    members = []
     for pod in pods:
-        key, node = indexes.owner_of(snapshot, pod), snapshot.named(Node, "", pod.spec.node_name)
+        key, node = owners.get(id(pod)), pod.spec.node_name
         workload = made.get(key) if key is not None else None
-        zone = node.zone if node is not None else ""
-        members.append(Member(_full(pod), pod.spec, workload, pod.spec.node_name, zone, pod))
+        members.append(Member(_full(pod), pod.spec, workload, node, zones.get(node, ""), pod))
     return members
+
+
+def _zones(snapshot: Snapshot) -> dict[str, str]:
+    return {node.name: node.zone for node in snapshot.of(Node)}
 
 
 def _workloads(snapshot: Snapshot) -> dict[indexes.Key, Workload]:

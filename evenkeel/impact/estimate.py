@@ -35,7 +35,12 @@ NOTHING = Estimate()
 
 
 def worst(estimates: Iterable[Estimate]) -> Estimate:
-    return max(estimates, key=lambda each: each.weight, default=NOTHING)
+    """The first of those that hurt most."""
+    found = NOTHING
+    for each in estimates:
+        if found is NOTHING or each.weight > found.weight:
+            found = each
+    return found
 
 
 def out(seconds: float, lost: str, *causes: Cause) -> Estimate:

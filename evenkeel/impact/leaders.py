@@ -117,11 +117,11 @@ class Led:
 
 def of(member: Member, snapshot: Snapshot) -> Led | None:
     """Whether the member may lead others. None: it doesn't, as far as objects show."""
-    return snapshot.derive(_led, member.workload) if member.workload is not None else None
+    return snapshot.derive(_led, member.workload) if member.kind == "StatefulSet" else None
 
 
 def _led(_: Snapshot, workload: Workload) -> Led | None:
-    if workload.kind != "StatefulSet" or workload.effective_replicas < 2:
+    if workload.effective_replicas < 2:
         return None
     names = [image_name(container.image) for container in workload.spec.containers or ()]
     product = next((each for each in PRODUCTS if any(re.search(each.images, name) for name in names)), None)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 from math import isinf
+
+from msgspec.structs import replace
 
 from evenkeel.impact import asked, control_plane, leaders, world
 from evenkeel.impact.backend import Backend, behind, of_pods, of_workload
@@ -66,7 +68,7 @@ def _row(it: Service | Workload, backend: Backend, world: World, about: str, pro
     def estimate(loss: Loss) -> Estimate:
         found = ESTIMATES[loss](backend, world)
         # Work that nobody asks for goes on while some pods are left.
-        return NOTHING if found.effect is Effect.PART and not probed_as else found
+        return NOTHING if not probed_as and found.effect is Effect.PART else found
 
     there, led = len(backend.members), None
     if there and probed_as:
@@ -106,36 +108,48 @@ def _pods(count: int) -> str:
 def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str) -> list[Cell]:
     """Of the losses that can happen to it. `target`: by which the profile's budgets know it."""
     cells = []
-    for loss in Loss:
-        with suppress(NotApplicable):
-            cells.append(_cell(loss, estimate, world, target))
+    for unharmed in world.snapshot.derive(_unharmed, world.profile)(target):
+        try:
+            found = estimate(unharmed.loss)
+        except NotApplicable:
+            continue
+        except Unreadable as error:
+            cells.append(replace(unharmed, effect=Effect.UNKNOWN, reason=str(error)))
+        else:
+            cells.append(unharmed if found is NOTHING else _cell(unharmed, found, world))
     return cells
 
 
-def _cell(loss: Loss, estimate: Callable[[Loss], Estimate], world: World, target: str) -> Cell:
-    allowed_s = _allowed_s(loss, world.profile, target) if world.profile.survives(loss) else None
-    try:
-        found = estimate(loss)
-    except Unreadable as error:
-        return Cell(loss=loss, fault=FAULTS[loss], effect=Effect.UNKNOWN, reason=str(error), allowed_s=allowed_s)
-    if found.effect is Effect.PART and not world.snapshot.live:
-        allowed_s = None  # how soon a dead node is noticed is the cluster's to say, whatever a manifest holds
+def _unharmed(_: Snapshot, profile: Profile) -> Callable[[str], list[Cell]]:
+    """By target, the cell of each loss where it costs nothing. All rows share them."""
+    return cache(
+        lambda target: [
+            Cell(loss=loss, fault=FAULTS[loss], effect=Effect.OK, allowed_s=_allowed_s(loss, profile, target))
+            for loss in Loss
+        ]
+    )
+
+
+def _cell(unharmed: Cell, found: Estimate, world: World) -> Cell:
+    partly = found.effect is Effect.PART
     ends = found.effect is not Effect.OK and not isinf(found.seconds)
-    return Cell(
-        loss=loss,
-        fault=FAULTS[loss],
+    return replace(
+        unharmed,
         effect=found.effect,
         possible=found.possible,
         seconds=round(found.seconds, 1) if ends else None,
-        share=round(found.share, 3) if found.effect is Effect.PART else None,
+        share=round(found.share, 3) if partly else None,
         worst=found.lost,
-        allowed_s=allowed_s,
+        # how soon a dead node is noticed is the cluster's to say, whatever a manifest holds
+        allowed_s=None if partly and not world.snapshot.live else unharmed.allowed_s,
         causes=list(found.causes),
     )
 
 
-def _allowed_s(loss: Loss, profile: Profile, target: str) -> float:
+def _allowed_s(loss: Loss, profile: Profile, target: str) -> float | None:
     """A system that must choose another leader may take longer, in a zone without power as long as on such a node."""
+    if not profile.survives(loss):
+        return None
     fault = FAULTS[loss]
     if target in leaders.NAMES:
         of_leader = OF_LEADERS.get(Loss.NODE if loss is Loss.ZONE else loss)

@@ -36,13 +36,14 @@ class World:
     grace_s: float  # until a dead node counts as lost, and its pods get no more requests
     toleration_s: float  # that pods without tolerations of their own stay on it
     lease_s: float  # until another controller takes over
+    leading: str  # the node of the controller-manager that leads; empty when it can't be seen
     assumed: tuple[str, ...]
 
     def noticed_s(self, lost: Collection[str]) -> float:
         """Until these nodes count as lost. Where the leading controller-manager dies with them, another one must take
         over first, and begins to count anew.
         """
-        return self.grace_s + (self.lease_s if self.snapshot.derive(_counting) in lost else 0)
+        return self.grace_s + (self.lease_s if self.leading in lost else 0)
 
     def tolerated_s(self, spec: PodSpec) -> float:
         """How long such a pod stays bound to a dead node; infinite when it always does."""
@@ -71,12 +72,12 @@ def of(snapshot: Snapshot, profile: Profile) -> World:
         grace_s=flag(CONTROLLER_MANAGER, "node-monitor-grace-period", default_grace_s(snapshot)),
         toleration_s=flag(API_SERVER, "default-unreachable-toleration-seconds", DEFAULT_S, float),
         lease_s=flag(CONTROLLER_MANAGER, "leader-elect-lease-duration", LEASE_S),
+        leading=_leading(snapshot),
         assumed=tuple(assumed),
     )
 
 
-def _counting(snapshot: Snapshot) -> str:
-    """The node of the leading controller-manager, which notices dead nodes; empty when it can't be seen."""
+def _leading(snapshot: Snapshot) -> str:
     try:
         lease = snapshot.named(Lease, NAMESPACE, CONTROLLER_MANAGER)
     except Unreadable:

@@ -36,9 +36,11 @@ def mappings(value: Any, path: str = "") -> list[dict[str, Any]]:
 def text(value: Any, path: str = "") -> str:
     """Numbers as their digits; "" for anything that is no scalar."""
     found = at(value, path)
+    if isinstance(found, str):
+        return found
     if isinstance(found, bool):
         return "true" if found else "false"
-    return str(found) if isinstance(found, str | int | float) else ""
+    return str(found) if isinstance(found, int | float) else ""
 
 
 def texts(value: Any, path: str = "") -> list[str]:

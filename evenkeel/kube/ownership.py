@@ -12,4 +12,7 @@ OWNERS = ("owner", "team")
 def owner(subject: Any) -> str:
     """Of an object or workload, by an annotation or label: `team`, or `a8r.io/owner`. Empty when nobody is named."""
     said = (getattr(subject, "annotations", None) or {}) | (getattr(subject, "labels", None) or {})
-    return next((public.text(str(value)) for key, value in said.items() if key.rpartition("/")[2] in OWNERS), "")
+    for key, value in said.items():
+        if key.endswith(OWNERS) and key.rpartition("/")[2] in OWNERS:
+            return public.text(str(value))
+    return ""

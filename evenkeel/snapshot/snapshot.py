@@ -17,6 +17,9 @@ from evenkeel.profile import Profile
 T = TypeVar("T", bound=Object)
 S = TypeVar("S")
 V = TypeVar("V")
+Kept = tuple[V, int, object]
+"""What a function returned, the kinds that it read (as bits), and its arguments. These must live as long: another
+object could get the id of one."""
 
 
 class Unreadable(Exception):  # reads as what it says
@@ -36,16 +39,13 @@ def remembered(build: Callable[[S], V]) -> Callable[[S], V]:
     kind that it was made from, the first time and later: one that could not be read makes all of their verdicts
     unknown.
     """
-    name = f"{build.__name__} and its kinds"
 
     @wraps(build)
     def recall(subject: Any) -> V:
-        snapshot, known = subject.snapshot, subject.__dict__
-        found = known.get(name)
-        if found is None:
-            found = known[name] = snapshot.reading(lambda: build(subject))
-        snapshot.reads.update(found[1])
-        return cast("V", found[0])
+        snapshot = subject.snapshot
+        found: Kept[V] = snapshot._kept[build].get(subject) or snapshot._keep(build, subject, subject)
+        snapshot._reads |= found[1]
+        return found[0]
 
     return recall
 
@@ -76,21 +76,23 @@ class Snapshot:
         self.problems = list(problems)
         self.others = list(others)  # objects of kinds no control reads: only their kind and name are known
         self.cluster = dict(cluster or {})
-        self.reads: set[type[Object]] = set()  # kinds read since `reads` was last cleared; see `derive`
+        self._bits: dict[type[Object], int] = {}  # one for each kind: a set for each kept value costs too much
+        self._reads = 0
         self._ask = ask
         self._answers: dict[str, Any] = {}
-        self._derived: dict[object, tuple[Any, frozenset[type[Object]], object]] = {}
+        self._kept: dict[object, dict[object, Kept[Any]]] = defaultdict(dict)  # by function, and by its subject
 
     def of(self, model: type[T]) -> Sequence[T]:
         """All objects of a kind. Raises `Unreadable` when the cluster would not show them."""
-        self.reads.add(model)
+        self._reads |= self._bits.setdefault(model, 1 << len(self._bits))
         if model in self.unreadable:
             raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}")
         return cast("Sequence[T]", self.objects.get(model, ()))
 
     def named(self, model: type[T], namespace: str, name: str) -> T | None:
         """The object of this name, if there is one; a cluster-scoped kind has the namespace "". Raises like `of`."""
-        return cast("T | None", self.derive(_by_name, model).get((namespace, name)))
+        by_name: Mapping[tuple[str, str], T] = self.derive(_by_name, model)
+        return by_name.get((namespace, name))
 
     def within(self, model: type[T], namespace: str) -> Sequence[T]:
         """The objects of a kind in one namespace. Raises like `of`."""
@@ -100,27 +102,35 @@ class Snapshot:
         """`build(self)`, or `build(self, about)`, built once. Remembers which kinds it read, so that whoever uses it
         counts as their reader.
         """
-        key = build if about is None else (build, id(about))
-        found = self._derived.get(key)
-        if found is None:
-            made = self.reading(lambda: build(self) if about is None else build(self, about))
-            found = self._derived[key] = (*made, about)  # which must live as long: another object could have its id
-        self.reads.update(found[1])
-        return cast("V", found[0])
+        found: Kept[V]
+        if about is None:
+            found = self._kept[build].get(None) or self._keep(build, None, self)
+        else:
+            found = self._kept[build].get(id(about)) or self._keep(build, id(about), self, about)
+        self._reads |= found[1]
+        return found[0]
+
+    def _keep(self, build: Callable[..., V], key: object, *arguments: object) -> Kept[V]:
+        outer, self._reads = self._reads, 0
+        try:
+            found = self._kept[build][key] = build(*arguments), self._reads, arguments
+            return found
+        finally:
+            self._reads |= outer
+
+    @property
+    def reads(self) -> frozenset[type[Object]]:
+        """The kinds that were read since `forget_reads`, directly or through something made from them."""
+        return frozenset(model for model, bit in self._bits.items() if self._reads & bit)
+
+    def forget_reads(self) -> None:
+        """Call it before each control."""
+        self._reads = 0
 
     def age_s(self, moment: object) -> float | None:
         """Seconds since a Kubernetes time, by the cluster's clock; None for none, or for nonsense."""
         since = loose.moment(moment)
         return None if since is None else (self.taken - since).total_seconds()
-
-    def reading(self, build: Callable[[], V]) -> tuple[V, frozenset[type[Object]]]:
-        """What `build()` returns, and the kinds that it read."""
-        outer, self.reads = self.reads, set()
-        try:
-            value = build()
-            return value, frozenset(self.reads)
-        finally:
-            self.reads = outer | self.reads
 
     def ask(self, evidence: str) -> Any:
         """Evidence that no object holds, such as "etcd". Asked for once, and only when a control wants it.
@@ -159,17 +169,23 @@ class View:
     def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
         self.snapshot = snapshot
         self.profile = profile
-        self._inside: dict[type[Object], Sequence[Any]] = {}
 
     def of(self, model: type[T]) -> Sequence[T]:
         """The objects of a kind in scope. `snapshot.of` has all."""
-        every = self.snapshot.of(model)  # whoever asks again counts as a reader, too
-        if model not in self._inside:
-            self._inside[model] = [each for each in every if self.profile.in_scope(each.namespace)]
-        return self._inside[model]
+        every, scope = self.snapshot.of(model), self.profile.scope  # whoever asks again counts as a reader, too
+        inside = self.snapshot.derive(_inside, scope)
+        if model not in inside:
+            includes = scope.includes
+            inside[model] = [each for each in every if includes(each.metadata.namespace)]
+        return inside[model]
 
 
-def _by_name(snapshot: Snapshot, model: type[Object]) -> dict[tuple[str, str], Object]:
+def _inside(snapshot: Snapshot, scope: object) -> dict[type[Object], Sequence[Any]]:
+    """What the views of one scope have found so far, by kind."""
+    return {}
+
+
+def _by_name(snapshot: Snapshot, model: type[T]) -> dict[tuple[str, str], T]:
     return {each.key: each for each in snapshot.of(model)}
 
 

@@ -103,7 +103,7 @@ def _alone(product: str, member: Software) -> str:
 _IN_URL = re.compile(r"://(?:[^/@\s]*@)?(\d{1,3}(?:\.\d{1,3}){3})(?=[:/?#]|$)")
 _WITH_PORT = re.compile(r"(?:^|[\s,;])(\d{1,3}(?:\.\d{1,3}){3}):\d+(?=[\s,;/]|$)")
 _BARE = re.compile(r"^(\d{1,3}(?:\.\d{1,3}){3})$")
-_HOST_NAME = re.compile(r"(?i)(HOST|ADDR|ADDRESS|SERVER|ENDPOINT|URL|URI)$")
+_HOST_NAMES = ("HOST", "ADDR", "ADDRESS", "SERVER", "ENDPOINT", "URL", "URI")
 _NOT_A_SERVER = re.compile(r"(?i)(NO_?PROXY|DNS|NAMESERVER|LISTEN|BIND)")
 
 
@@ -177,7 +177,8 @@ def _servers(name: str, value: str) -> list[str] | None:
     """Addresses in a URL, with a port, or alone, without loopback and similar ones; None for a variable that names no
     server.
     """
-    if not value or not ("://" in value or _WITH_PORT.search(value) or _HOST_NAME.search(name)):
+    by_value = ":" in value and ("://" in value or _WITH_PORT.search(value))
+    if not value or not (by_value or name.upper().endswith(_HOST_NAMES)):
         return None
     if _NOT_A_SERVER.search(name):
         return None

@@ -83,12 +83,12 @@ def _unmeasurable(scaler: Autoscaler, workload: Workload) -> list[str]:
     for metric in scaler.spec.metrics or [usual]:
         source = metric.get("resource") or metric.get("containerResource")
         name, only = text(source, "name"), text(source, "container")
-        measured = [each for each in workload.spec.containers or () if only in ("", each.name)]
-        if text(source, "target.type") == "Utilization":
-            wanted = [f"requests.{name}"]
-            amounts = {each.name: resources.effective(each, defaults) for each in measured}
-            lacking = [name for name, given in amounts.items() if resources.missing(given, workload.spec, wanted)]
-            found += [f"{container}: {name}" for container in lacking]
+        if text(source, "target.type") != "Utilization":
+            continue
+        for container in workload.spec.containers or ():
+            amounts = resources.effective(container, defaults)
+            if only in ("", container.name) and resources.missing(amounts, workload.spec, [f"requests.{name}"]):
+                found.append(f"{container.name}: {name}")
     return found
 
 

@@ -7,7 +7,6 @@ from typing import Any
 
 from evenkeel.audit.nouns import Expect, Profile, Snapshot, View, Workload, Workloads, control
 from evenkeel.kube.loose import moment
-from evenkeel.kube.objects.base import numbered
 from evenkeel.kube.objects.pod import ContainerStatus, Pod
 from evenkeel.kube.objects.workload import DaemonSet, DaemonSetStatus, WorkloadStatus
 from evenkeel.snapshot.snapshot import Unreadable
@@ -99,8 +98,9 @@ def test_no_bare_pods(view: View, snapshot: Snapshot, expect: Expect) -> None:
     for pod in view.of(Pod):
         if pod.finished or "helm.sh/hook" in pod.annotations or pod.static:
             continue
-        called = (indexes.selects(each, pod.labels) for each in services.candidates(pod.namespace, pod.labels))
-        if pod.spec.restart_policy == "Always" or any(called):
+        if pod.spec.restart_policy == "Always" or any(
+            indexes.selects(each, pod.labels) for each in services.candidates(pod.namespace, pod.labels)
+        ):
             expect(pod, pod.controller is not None, "no controller manages it", path="metadata.ownerReferences")
 
 
@@ -125,11 +125,14 @@ def test_no_crashes(view: View, snapshot: Snapshot, profile: Profile, expect: Ex
         if pod.finished:
             continue
         expect(pod, True)
-        statuses = numbered("status.initContainerStatuses", pod.status.init_container_statuses)
-        for place, status in statuses + numbered("status.containerStatuses", pod.status.container_statuses):
-            if status.state.waiting or status.state.terminated or status.last_state.terminated:
-                for message, path, value in _dying(pod, status, snapshot, profile):
-                    expect(pod, False, message, path=f"{place}.{path}", value=value)
+        for field, statuses in (
+            ("initContainerStatuses", pod.status.init_container_statuses),
+            ("containerStatuses", pod.status.container_statuses),
+        ):
+            for number, status in enumerate(statuses or ()):
+                if status.state.waiting or status.state.terminated or status.last_state.terminated:
+                    for message, path, value in _dying(pod, status, snapshot, profile):
+                        expect(pod, False, message, path=f"status.{field}[{number}].{path}", value=value)
 
 
 def _dying(pod: Pod, status: ContainerStatus, snapshot: Snapshot, profile: Profile) -> Iterator[tuple[str, str, Any]]:

@@ -65,7 +65,7 @@ def test_rollout_keeps_the_budget(workloads: Workloads, budgets: Budgets, expect
             field, strategy = "updateStrategy", workload.object.spec.update_strategy
         given = strategy.rolling_update if strategy is not None else None
         for budget in workload.budgets:
-            others = sum(w.effective_replicas for w in budgets.guarded(budget)) - workload.effective_replicas
+            others = budgets.replicas(budget) - workload.effective_replicas
             try:
                 count, left, stay = exceeds(workload, budget, others) or (0, 0, 0)
             except Malformed:

@@ -36,8 +36,7 @@ def test_no_drift(view: View, expect: Expect) -> None:
     for subject in _objects(view, expect):
         expect(subject, True)
         metadata = subject.metadata
-        age = view.snapshot.age_s(metadata.deletion_timestamp)
-        if age is not None:
+        if metadata.deletion_timestamp and (age := view.snapshot.age_s(metadata.deletion_timestamp)) is not None:
             message = f"has been in deletion for {age / 60:.0f} min: {_why(subject)}"
             stuck = age > view.profile.lifecycle.stuck_s
             expect(subject, not stuck, message, path="metadata.deletionTimestamp", value=metadata.finalizers)

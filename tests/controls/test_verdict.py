@@ -99,7 +99,7 @@ def test_a_reader_of_a_cached_index_counts_as_a_reader_of_what_it_was_built_from
 
     def body(snapshot: Snapshot, expect: Expect) -> None:
         snapshot.derive(index)
-        snapshot.reads.clear()  # as between two controls
+        snapshot.forget_reads()  # as between two controls
         expect("cluster", snapshot.derive(index))
 
     problems = [Problem(kind="Deployment", message="bad")]

@@ -12,7 +12,7 @@ from evenkeel.snapshot.views.workloads import Workloads
 def test_the_second_control_that_asks_counts_as_a_reader_too() -> None:
     snapshot = Snapshot({Deployment: [Deployment()]}, source="live")
     for _ in ("the first control", "the second"):
-        snapshot.reads.clear()
+        snapshot.forget_reads()
         [workload] = Workloads(snapshot, Profile(name="kubeadm")).serving()
         assert HorizontalPodAutoscaler in snapshot.reads
         assert PodDisruptionBudget not in snapshot.reads

@@ -13,7 +13,7 @@ from evenkeel.kube.objects.base import numbered
 from evenkeel.kube.objects.istio import IstioGateway
 from evenkeel.kube.objects.workload import DaemonSet
 from evenkeel.profile import among
-from evenkeel.snapshot.snapshot import View
+from evenkeel.snapshot.snapshot import View, remembered
 from evenkeel.snapshot.views.ports import for_metrics
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.software import image_name
@@ -32,6 +32,7 @@ TEMPLATE = "inject.istio.io/templates"
 class Entries(View):
     """Gateways, and other exposed Services and ports."""
 
+    @remembered
     def gateways(self) -> list[Workload]:
         """Workloads that carry traffic into the cluster, in every namespace, without those scaled to zero."""
         everywhere = Workloads(self.snapshot, self.profile).everywhere()

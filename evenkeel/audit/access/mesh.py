@@ -25,7 +25,7 @@ from evenkeel.kube.objects.istio import (
 )
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot, View
+from evenkeel.snapshot.snapshot import Snapshot, View, remembered
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, Workloads
@@ -61,6 +61,7 @@ class Mesh(View):
         kinds = (VirtualService, DestinationRule, PeerAuthentication, AuthorizationPolicy)
         return any(self.snapshot.of(kind) for kind in kinds) or bool(self.istiods()) or any(self.meshed())
 
+    @remembered
     def istiods(self) -> list[Workload]:
         found = [w for w in self.workloads.everywhere() if w.replicated and _is_istiod(w)]
         return [w for w in found if not w.asleep] or found  # an old revision scaled to zero is none, unless it is alone
@@ -70,8 +71,7 @@ class Mesh(View):
         return [w for w in self.workloads.everywhere() if of_istio(w) and not w.asleep]
 
     def _labels(self, namespace: str) -> Mapping[str, str]:
-        found = self.snapshot.named(Namespace, "", namespace)
-        return found.labels if found is not None else {}
+        return self.snapshot.derive(_labels_of_namespaces).get(namespace, {})
 
     def injected(self, namespace: str, metadata: Metadata, host_network: bool) -> bool:
         """Whether Istio puts a sidecar into a pod, decided as its webhooks do."""
@@ -88,12 +88,14 @@ class Mesh(View):
         """Whether its pods are in the mesh without sidecars."""
         return self._labels(namespace).get("istio.io/dataplane-mode") == "ambient"
 
-    def meshed(self) -> Iterator[Workload]:
+    @remembered
+    def meshed(self) -> list[Workload]:
         """Workloads in scope whose pods get a sidecar."""
-        for workload in self.workloads.all():
-            injected = self.injected(workload.namespace, workload.template.metadata, workload.spec.host_network)
-            if injected and not of_istio(workload):
-                yield workload
+        return [
+            each
+            for each in self.workloads.all()
+            if self.injected(each.namespace, each.template.metadata, each.spec.host_network) and not of_istio(each)
+        ]
 
     def called(self) -> list[Service]:
         """The Services in scope to which the mesh's rules can apply: they have meshed pods, or a route or rule names
@@ -186,6 +188,10 @@ def hosts_of(virtual: VirtualService) -> set[str]:
 def _covers(pattern: str, host: str) -> bool:
     """Whether a host, perhaps with a leading *, means another."""
     return host.endswith(pattern[1:]) if pattern.startswith("*") else pattern == host
+
+
+def _labels_of_namespaces(snapshot: Snapshot) -> dict[str, Mapping[str, str]]:
+    return {each.name: each.labels for each in snapshot.of(Namespace)}
 
 
 def _is_istiod(workload: Workload) -> bool:

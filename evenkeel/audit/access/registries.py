@@ -100,14 +100,14 @@ def _ending(name: str) -> str | None:
     return next((ending for ending in HEARTBEATS if plain.endswith(ending)), None)
 
 
-_HINT = re.compile(r"(?i)lease-?expiration|heart[-_]?beat|health-?check-?interval|session")
+_HINT = re.compile(r"lease-?expiration|heart[-_]?beat|health-?check-?interval|session")
 _DEEPEST = 20  # a document may contain itself
 _PROPERTY = re.compile(r"^[ \t]*([\w.\-\[\]]+)[ \t]*[=:][ \t]*(\S.*?)[ \t]*$", re.MULTILINE)
 
 
 def _settings(key: str, text: str) -> Iterator[tuple[str, str]]:
     """Full names and values of what a ConfigMap's key holds; the name is empty where the key itself is the name."""
-    if not _HINT.search(key + text):
+    if not _HINT.search((key + text).lower()):
         return  # most configuration: not worth parsing
     if "\n" not in text.strip() and "=" not in text and ": " not in text:
         yield "", text

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from typing import cast
-
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.workloads import REPLICATED, Maker, Workload
+from evenkeel.snapshot.views.workloads import REPLICATED, Workload
 
 Autoscaler = HorizontalPodAutoscaler | ScaledObject
 
@@ -25,7 +23,7 @@ class Autoscalers(View):
         for model in REPLICATED:
             if model.__name__ == scaler.target.kind:
                 found = self.snapshot.named(model, scaler.namespace, scaler.target.name)
-                return None if found is None else Workload(self.snapshot, cast("Maker", found))
+                return None if found is None else self.snapshot.derive(Workload, found)
         return None
 
     def exists(self, scaler: Autoscaler) -> bool | None:

@@ -17,6 +17,7 @@ _NAMED = re.compile(
     r"|resizer|snapshotter|descheduler)s?($|[-.])"
 )
 _SERVES = re.compile(r"[-.](webhooks?|api-?server|server|api|gateway|proxy|dashboard|ui)$")
+_NOTHING = Permissions()
 _ELECTION = re.compile(r"leader[-_]?elect", re.IGNORECASE)
 
 
@@ -36,7 +37,7 @@ class Switch:
 def permissions(workload: Workload) -> Permissions:
     """What its service account may do."""
     found = workload.snapshot.derive(by_account)
-    return found.get((workload.namespace, workload.spec.account), Permissions())
+    return found.get((workload.namespace, workload.spec.account), _NOTHING)
 
 
 def named(workload: Workload) -> bool:

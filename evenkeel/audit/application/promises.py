@@ -15,7 +15,6 @@ from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 _MEMORY = re.compile(r"(?:^|[._-])mem(?:ory)?(?:[._-]?(?:limit|max|size|allocation|request))?$", re.IGNORECASE)
 _CPU = re.compile(r"(?:^|[._-])cpus?(?:[._-]?(?:limit|max|request))?$", re.IGNORECASE)
-_NAMED = re.compile("mem|cpu", re.IGNORECASE)  # without which neither of the two above is there
 _LINE = re.compile(r"^[ \t]*[\"']?([\w.-]+)[\"']?[ \t]*[:=][ \t]*[\"']?([\w.]+)[\"']?[ \t]*,?[ \t]*$", re.MULTILINE)
 _HEAP = re.compile(r"-Xmx(\d+)([kKmMgGtT]?)\b")
 _OLD_SPACE = re.compile(r"--max[-_]old[-_]space[-_]size[= ](\d+)")
@@ -54,12 +53,18 @@ def promised(key: str, value: str) -> Iterator[Promise]:
             yield Promise("memory", _bytes(number, "m"), f"--max-old-space-size={number}", heap=True)
     if key == "GOMEMLIMIT" and (match := _GO.fullmatch(value)):
         yield Promise("memory", _bytes(match[1], match[2][0]), f"{key}={value}")
-    elif _NAMED.search(value if "\n" in value else key):
+    elif _names_a_resource(value if "\n" in value else key):
         for name, said in _LINE.findall(value) if "\n" in value else [(key, value)]:
             if _MEMORY.search(name) and _SIZE.fullmatch(said):
                 yield from _quantity("memory", name, said.removesuffix("B"))
             elif _CPU.search(name):
                 yield from _quantity("cpu", name, said)
+
+
+def _names_a_resource(text: str) -> bool:
+    """A quick check: without these words neither `_MEMORY` nor `_CPU` matches."""
+    lower = text.lower()
+    return "mem" in lower or "cpu" in lower
 
 
 def _quantity(resource: str, name: str, said: str) -> Iterator[Promise]:

@@ -19,8 +19,12 @@ WANTED = ("requests.cpu", "requests.memory", "limits.memory")
 
 def _amounts(requests: Mapping[str, Any], limits: Mapping[str, Any]) -> Amounts:
     """A limit without a request is the request too."""
-    found = {f"limits.{name}": value for name, value in limits.items()}
-    return found | {f"requests.{name}": value for name, value in {**limits, **requests}.items()}
+    found = {}
+    for name, value in limits.items():
+        found[f"limits.{name}"] = found[f"requests.{name}"] = value
+    for name, value in requests.items():
+        found[f"requests.{name}"] = value
+    return found
 
 
 def _given(resources: Resources) -> Amounts:
@@ -48,5 +52,4 @@ def effective(container: Container, defaults: Amounts = NONE) -> Amounts:
 
 def missing(amounts: Amounts, spec: PodSpec, wanted: Sequence[str] = WANTED) -> list[str]:
     """Which of these a container with such amounts lacks, and its pod as a whole too."""
-    lacking = [each for each in wanted if each not in amounts]
-    return [each for each in lacking if each not in _given(spec.resources)]
+    return [each for each in wanted if each not in amounts and each not in _given(spec.resources)]

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
+
+from msgspec import Struct
 
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.objects.workload import Deployment, RollingUpdate, StatefulSet
@@ -17,8 +18,7 @@ REVISION = "pod-template-hash"  # the label by which a Deployment tells its Repl
 DEFAULT_SHARE = "25%"  # of both, for a Deployment; from the API server's defaults
 
 
-@dataclass(frozen=True)
-class Rollout:
+class Rollout(Struct, frozen=True):
     """An update's bounds with `replicas` pods wanted. `wrong` says why it would be an outage or never end; "" if not.
 
     `unavailable` and `surge` are pods; `path` and `value` the field that decides.

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Any
+
+from msgspec import Struct
 
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.base import numbered
@@ -13,8 +14,7 @@ from evenkeel.snapshot.views.placement import Placement, Room
 from evenkeel.snapshot.views.workloads import Workload
 
 
-@dataclass(frozen=True)
-class Rule:
+class Rule(Struct, frozen=True):
     """A rule that spreads pods, and its field. `own`: it selects the workload's own pods. `hard`: the scheduler leaves
     a pod pending rather than break it.
     """

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any, get_args
 
 import msgspec
@@ -158,6 +158,7 @@ def _container(container: Container) -> Iterator[Mistake]:
             yield f"{field}.successThreshold", probe.success_threshold, "must be 1"
 
 
+@lru_cache(maxsize=4096)
 def _port(given: int | str) -> bool:
     """Whether it can be the number or the name of a container's port."""
     return _PORT.fullmatch(given) is not None if isinstance(given, str) else 0 < given < 65536
@@ -171,7 +172,7 @@ def _container_port(port: ContainerPort) -> Iterator[Mistake]:
 
 
 def _probe(probe: Probe) -> Iterator[Mistake]:
-    handlers = sum(each is not None for each in (probe.exec, probe.http_get, probe.tcp_socket, probe.grpc))
+    handlers = sum(map(bool, (probe.exec, probe.http_get, probe.tcp_socket, probe.grpc)))
     if handlers != 1:
         yield "", handlers, "needs exactly one of exec, httpGet, tcpSocket, grpc"
     least = min(probe.initial_delay_seconds, probe.period_seconds, probe.timeout_seconds, probe.failure_threshold)
@@ -180,7 +181,7 @@ def _probe(probe: Probe) -> Iterator[Mistake]:
 
 
 def _hook(hook: Handler) -> Iterator[Mistake]:
-    handlers = sum(each is not None for each in (hook.exec, hook.http_get, hook.tcp_socket, hook.sleep))
+    handlers = sum(map(bool, (hook.exec, hook.http_get, hook.tcp_socket, hook.sleep)))
     if handlers != 1:
         yield "", handlers, "needs exactly one of exec, httpGet, sleep"
 

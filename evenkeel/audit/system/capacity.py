@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from functools import lru_cache
 from heapq import heappop, heappush
 from math import ceil
+
+from msgspec import Struct
+from msgspec.structs import replace
 
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.cluster import Node, Taint
@@ -20,8 +23,7 @@ STAYS = ("DaemonSet", "Node")  # owners whose pods belong to their node, and die
 Needs = tuple[int, int]  # thousandths of a core, and bytes
 
 
-@dataclass
-class Room:
+class Room(Struct):
     """What is left on a node: thousandths of cores, bytes, pods."""
 
     node: Node
@@ -29,7 +31,8 @@ class Room:
     memory: int
     pods: int
     taints: list[Taint]  # those that keep pods away
-    here: list[Pod] = field(default_factory=list)
+    here: list[Pod] = []
+    moved: tuple[Pod, ...] = ()  # from a node that is supposed to be lost
 
     def entry(self, number: int) -> Entry:
         """Its entry in a heap that starts with the node with the most room. The number orders nodes with equal room."""
@@ -40,13 +43,15 @@ class Room:
             self.pods >= 1
             and self.cpu >= needs[0]
             and self.memory >= needs[1]
-            and all(tolerates(pod.spec.tolerations, taint) for taint in self.taints)
+            and (not self.taints or all(tolerates(pod.spec.tolerations, taint) for taint in self.taints))
             and admits(self.node, pod.spec)
             and not _repelled(pod, self)
         )
 
-    def copy(self) -> Room:
-        return replace(self, here=self.here.copy())
+    def after(self, pod: Pod, needs: Needs) -> Room:
+        """As it would be if the pod moved here."""
+        cpu, memory = self.cpu - needs[0], self.memory - needs[1]
+        return replace(self, cpu=cpu, memory=memory, pods=self.pods - 1, moved=(*self.moved, pod))
 
     def put(self, pod: Pod, needs: Needs) -> None:
         self.cpu, self.memory, self.pods = self.cpu - needs[0], self.memory - needs[1], self.pods - 1
@@ -130,7 +135,6 @@ def homeless(snapshot: Snapshot, *lost: str) -> list[Pod]:
     """
     now = snapshot.derive(load)
     heap = [entry for entry in now.roomiest if entry[-1].node.name not in lost]
-    changed: set[str] = set()  # nodes that took some: their rooms are copies, as they would be then
     stranded: list[Pod] = []
     leaving = [each for node in lost for each in now.leaving.get(node, ())]
     if len(lost) > 1:
@@ -138,16 +142,12 @@ def homeless(snapshot: Snapshot, *lost: str) -> list[Pod]:
     for needs, pod in leaving:
         passed: list[Entry] = []
         while heap:
-            *_, number, room = heappop(heap)
-            fits = room.takes(pod, needs)
-            if fits:
-                if room.node.name not in changed:
-                    changed.add(room.node.name)
-                    room = room.copy()
-                room.put(pod, needs)
-            passed.append(room.entry(number))
-            if fits:
+            entry = heappop(heap)
+            _, _, number, room = entry
+            if room.takes(pod, needs):
+                heappush(heap, room.after(pod, needs).entry(number))
                 break
+            passed.append(entry)
         else:
             stranded.append(pod)
         for entry in passed:
@@ -163,6 +163,7 @@ def _repelled(pod: Pod, room: Room) -> bool:
         if term.topology_key != HOSTNAME:
             continue
         spaces = term.namespaces or [pod.namespace]
-        if any(p.namespace in spaces and selectors.matches(term.label_selector, p.labels) for p in room.here):
+        beside = (*room.here, *room.moved)
+        if any(p.namespace in spaces and selectors.matches(term.label_selector, p.labels) for p in beside):
             return True
     return False

@@ -64,7 +64,7 @@ def _outcome(
     client = connect(cluster)
     snapshot = live.read(client, reach.facts(cluster, client), kinds=kinds)
     outcome = verdict.judge(catalogue.controls()[control], snapshot, given(snapshot, profile))
-    return outcome, frozenset(snapshot.reads)
+    return outcome, snapshot.reads
 
 
 def judge(outcome: Outcome, about: str, when: str = MEANWHILE, before: Collection[str] = ()) -> Check:

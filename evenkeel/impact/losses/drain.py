@@ -14,8 +14,10 @@ from evenkeel.impact.replacement import after_eviction_s, claimed, stranded
 from evenkeel.impact.world import World
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import Malformed
-from evenkeel.result.matrix import Effect
-from evenkeel.snapshot.views.budgets import Budgets, desired_healthy
+from evenkeel.result.matrix import Cause, Effect
+from evenkeel.snapshot.snapshot import remembered
+from evenkeel.snapshot.views import budgets
+from evenkeel.snapshot.views.workloads import Workload
 
 
 @lru_cache(maxsize=1)  # an upgrade asks for the same again
@@ -33,16 +35,14 @@ def _drained(node: str, members: Sequence[Member], count: int, world: World) -> 
     if not members:
         return NOTHING
     lost, first = f"Node {node}" if node else "", members[0]
-    budgets = Budgets(world.snapshot, world.profile)
-    in_turn = False
-    for budget in {id(b): b for m in members if m.workload is not None for b in m.workload.budgets}.values():
-        room = budgets.room(budget)
-        if room is not None and room.wrong:
-            return stuck(lost, causes.keeps_all(budget, room.wrong))
-        in_turn = in_turn or _keeps_some(budget, budgets)
+    for member in members:
+        if member.workload is not None and (blocking := _blocking(member.workload)):
+            return stuck(lost, blocking)
     if len(members) < count:
-        unprobed = next((member for member in members if not member.probed), None)
-        return part(LISTENS_S, len(members) / count, lost, causes.unprobed(unprobed)) if unprobed else NOTHING
+        for member in members:
+            if not member.probed:
+                return part(LISTENS_S, len(members) / count, lost, causes.unprobed(member))
+        return NOTHING
     if any(member.workload is None for member in members):
         return stuck(lost, causes.unmanaged(first))
     for member in members:
@@ -51,16 +51,25 @@ def _drained(node: str, members: Sequence[Member], count: int, world: World) -> 
             return stuck(lost, causes.on_the_node(member, volume))
     if node and all(id(member.pod) in stranded(world.snapshot, [node]) for member in members):
         return stuck(lost, causes.no_room(first))
-    if in_turn:
+    if any(_keeps_some(budget, world) for m in members if m.workload is not None for budget in m.workload.budgets):
         return NOTHING
     why = causes.alone(first) if count == 1 else causes.unguarded(first)
     return out(min(map(after_eviction_s, members)), lost, why)
 
 
-def _keeps_some(budget: PodDisruptionBudget, budgets: Budgets) -> bool:
+@remembered
+def _blocking(workload: Workload) -> Cause | None:
+    """The first of its disruption budgets that lets no pod go."""
+    for budget in workload.budgets:
+        room = workload.snapshot.derive(budgets.room, budget)
+        if room is not None and room.wrong:
+            return causes.keeps_all(budget, room.wrong)
+    return None
+
+
+def _keeps_some(budget: PodDisruptionBudget, world: World) -> bool:
     """Whether a pod may only go when enough others are Ready: with one pod and maxUnavailable 1 it may at once."""
-    pods = sum(workload.effective_replicas for workload in budgets.guarded(budget))
     try:
-        return desired_healthy(budget, pods) > 0
+        return budgets.desired_healthy(budget, world.snapshot.derive(budgets.replicas, budget)) > 0
     except Malformed:
         return True

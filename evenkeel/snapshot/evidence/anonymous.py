@@ -24,7 +24,8 @@ def ask(client: Client) -> dict[str, Any]:
     if client.proxied:
         raise Unreadable("the API is reached through a proxy, which may add credentials of its own")
     timeout, nobody = urllib3.Timeout(connect=5, read=10), msgspec.structs.replace(client.tls, cert_file=None)
-    with urllib3.PoolManager(ssl_context=nobody.context(), retries=False, timeout=timeout) as pool:
+    context = nobody.context() if client.host.startswith("https:") else None
+    with urllib3.PoolManager(ssl_context=context, retries=False, timeout=timeout) as pool:
         try:
             return {path: _asked(pool, client.host + path) for path in PATHS}
         except HTTPError as error:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import chain
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
+
+from msgspec import Struct
 
 from evenkeel.kube.matching import ByLabels
 from evenkeel.kube.objects.pod import Pod
@@ -18,7 +19,7 @@ from evenkeel.snapshot.views.workloads import Workload, all_workloads, workloads
 T = TypeVar("T")
 
 
-class Room(NamedTuple):
+class Room(Struct, frozen=True):
     """What a budget lets go. `wrong` says why that is nothing; "" when a drain can move on."""
 
     wrong: str = ""
@@ -50,13 +51,17 @@ class Budgets(View):
 
     def guarded(self, budget: PodDisruptionBudget) -> list[Workload]:
         """The replicated workloads whose pods it selects."""
-        return self.snapshot.derive(_guarded, budget)
+        return _guarded(self.snapshot, budget)
+
+    def replicas(self, budget: PodDisruptionBudget) -> int:
+        """The fewest pods that those workloads may run with, together."""
+        return self.snapshot.derive(replicas, budget)
 
     def kept(self, budget: PodDisruptionBudget) -> tuple[int, int] | None:
         """How many pods it keeps, of how many: of the fewest replicas of what it selects, or of what a live cluster
         expects. None where fewer than two run, so that there is nothing to protect. Raises `Malformed`.
         """
-        replicas = sum(workload.effective_replicas for workload in self.guarded(budget))
+        replicas = self.replicas(budget)
         if replicas >= 2:
             return desired_healthy(budget, replicas), replicas
         status = budget.status
@@ -66,9 +71,7 @@ class Budgets(View):
 
     def selected(self, budget: PodDisruptionBudget) -> bool:
         """Whether it selects any pod: one that is there, or one that some workload would make."""
-        pods = (pod.labels for pod in _near(self.snapshot, budget, indexes.pods_by_labels) if not pod.finished)
-        templates = (workload.pod_labels for workload in _near(self.snapshot, budget, workloads_by_labels))
-        return any(guards(budget, labels) for labels in chain(pods, templates))
+        return self.snapshot.derive(_selects_any, budget)
 
     def over(self) -> Iterator[tuple[Workload | Pod, list[PodDisruptionBudget]]]:
         """Workloads in scope that budgets select, with these; and a pod of each unknown maker. The members of a
@@ -106,32 +109,50 @@ class Budgets(View):
         """None for a budget that selects nothing that runs, unless it keeps every pod, however many there are: what it
         selects may be in other manifests.
         """
-        replicas = sum(workload.effective_replicas for workload in self.guarded(budget))
-        path = "spec.maxUnavailable" if budget.spec.max_unavailable is not None else "spec.minAvailable"
-        value = budget.spec.min_available if budget.spec.max_unavailable is None else budget.spec.max_unavailable
-        if replicas:
-            try:
-                stay = desired_healthy(budget, replicas)
-            except Malformed as error:
-                return Room(str(error), path, value)
-            if stay >= replicas:
-                return Room(f"{stay} of {replicas} pods must stay: no drain can ever go on", path, value)
-        elif not self.snapshot.live and not self.selected(budget) and _keeps_all(budget):
-            return Room("it never lets a pod go: no drain can go on where one runs", path, value)
-        return self._observed(budget) or (Room() if replicas else None)
+        return self.snapshot.derive(room, budget)
 
-    def _observed(self, budget: PodDisruptionBudget) -> Room | None:
-        status = budget.status
-        if not self.snapshot.live or status is None or not status.expected_pods:
-            return None
-        for condition in status.conditions or ():
-            if condition.type == "DisruptionAllowed" and condition.reason == "SyncFailed":
-                message = f"the controller can't compute it: {condition.message or condition.reason}"
-                return Room(message, "status.conditions[DisruptionAllowed]", condition.reason)
-        if status.disruptions_allowed >= 1 or status.current_healthy < status.expected_pods:
-            return Room()  # unhealthy pods use the room up: APP-02 has their reason
-        message = f"{status.current_healthy} healthy, {status.desired_healthy} must stay: no pod may be evicted now"
-        return Room(message, "status.disruptionsAllowed", status.disruptions_allowed)
+
+def replicas(snapshot: Snapshot, budget: PodDisruptionBudget) -> int:
+    """`Budgets.replicas`, for `Snapshot.derive`."""
+    return sum([workload.effective_replicas for workload in _guarded(snapshot, budget)])
+
+
+def room(snapshot: Snapshot, budget: PodDisruptionBudget) -> Room | None:
+    """`Budgets.room`, for `Snapshot.derive`."""
+    pods = snapshot.derive(replicas, budget)
+    path = "spec.maxUnavailable" if budget.spec.max_unavailable is not None else "spec.minAvailable"
+    value = budget.spec.min_available if budget.spec.max_unavailable is None else budget.spec.max_unavailable
+    if pods:
+        try:
+            stay = desired_healthy(budget, pods)
+        except Malformed as error:
+            return Room(str(error), path, value)
+        if stay >= pods:
+            return Room(f"{stay} of {pods} pods must stay: no drain can ever go on", path, value)
+    elif not snapshot.live and not _selects_any(snapshot, budget) and _keeps_all(budget):
+        return Room("it never lets a pod go: no drain can go on where one runs", path, value)
+    observed = _observed(budget) if snapshot.live else None
+    return observed or (Room() if pods else None)
+
+
+def _observed(budget: PodDisruptionBudget) -> Room | None:
+    status = budget.status
+    if status is None or not status.expected_pods:
+        return None
+    for condition in status.conditions or ():
+        if condition.type == "DisruptionAllowed" and condition.reason == "SyncFailed":
+            message = f"the controller can't compute it: {condition.message or condition.reason}"
+            return Room(message, "status.conditions[DisruptionAllowed]", condition.reason)
+    if status.disruptions_allowed >= 1 or status.current_healthy < status.expected_pods:
+        return Room()  # unhealthy pods use the room up: APP-02 has their reason
+    message = f"{status.current_healthy} healthy, {status.desired_healthy} must stay: no pod may be evicted now"
+    return Room(message, "status.disruptionsAllowed", status.disruptions_allowed)
+
+
+def _selects_any(snapshot: Snapshot, budget: PodDisruptionBudget) -> bool:
+    pods, workloads = _near(snapshot, budget, indexes.pods_by_labels), _near(snapshot, budget, workloads_by_labels)
+    by_template = any(guards(budget, workload.pod_labels) for workload in workloads)
+    return by_template or any(guards(budget, pod.labels) for pod in pods if not pod.finished)
 
 
 def _guarded(snapshot: Snapshot, budget: PodDisruptionBudget) -> list[Workload]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import NamedTuple
 
 from evenkeel.kube.objects.rbac import ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding
@@ -50,7 +51,7 @@ class Permissions:
     rules: list[PolicyRule] = field(default_factory=list)
     unseen: list[str] = field(default_factory=list)
 
-    @property
+    @cached_property
     def controls(self) -> bool:
         """Whether it may watch objects and change some: what a controller does."""
         watches = any({"*", "watch"}.intersection(rule.verbs or ()) for rule in self.rules)

@@ -47,7 +47,7 @@ def tolerates_one(toleration: Toleration, taint: Taint) -> bool:
 
 def admits(node: Node, spec: PodSpec) -> bool:
     """Whether the pod's node selector and required node affinity allow this node."""
-    if any(node.labels.get(key) != value for key, value in (spec.node_selector or {}).items()):
+    if spec.node_selector and not spec.node_selector.items() <= node.labels.items():
         return False
     affinity = spec.affinity.node_affinity
     if affinity is None or affinity.required is None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 from evenkeel.kube.objects.access import ServicePort
 from evenkeel.kube.objects.pod import ContainerPort, PodSpec
@@ -16,6 +17,7 @@ GUARDS_OF_METRICS = frozenset({"kube-rbac-proxy"})
 """Images of proxies that let only Prometheus read another container's metrics."""
 
 
+@lru_cache(maxsize=4096)
 def for_metrics(name: str) -> bool:
     """Whether a port is only for metrics, by the words of its name: `http-metrics` is, `metricsapi` is not."""
     return not METRICS.isdisjoint(name.split("-"))
@@ -30,15 +32,16 @@ def leads_to(port: ServicePort, declared: ContainerPort) -> bool:
 
 
 def resolves(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[bool | None, str]:
-    """Whether a Service's port ends at some container of its pods, and what they declare.
+    """Whether a Service's port ends at some container of its pods, and if not, what they declare.
 
     A name must be declared. A number need not be, as containers may listen on ports that they don't declare: where they
     declare only others, nobody can tell (None).
     """
     declared = [p for spec in backends for c in spec.running_containers for p in c.ports or ()]
+    for each in declared:
+        if leads_to(port, each):
+            return True, ""
     names = ", ".join(dict.fromkeys(f"{p.name or 'unnamed'} {p.container_port}/{p.protocol}" for p in declared))
-    if any(leads_to(port, each) for each in declared):
-        return True, names
     if isinstance(port.target, str):
         return False, names or "none"
     return None if any(p.protocol == port.protocol for p in declared) else True, names
@@ -69,9 +72,11 @@ def serving_containers(workload: Workload) -> Places:
 
 def scraped(port: ServicePort, containers: Places) -> bool:
     """Whether a Service's port is for metrics, by its name, the container port's name, or the container's image."""
-    return for_metrics(port.name) or any(
-        for_metrics(declared.name) or image_name(container.image) in GUARDS_OF_METRICS
-        for _, container in containers
-        for declared in container.ports or ()
-        if leads_to(port, declared)
-    )
+    if for_metrics(port.name):
+        return True
+    for _, container in containers:
+        guard = image_name(container.image) in GUARDS_OF_METRICS
+        for declared in container.ports or ():
+            if (guard or for_metrics(declared.name)) and leads_to(port, declared):
+                return True
+    return False

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import NamedTuple
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
 
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.pod import Container, NamedReference, PodSpec, Volume, VolumeMount
 from evenkeel.kube.objects.rbac import ServiceAccount
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
+from evenkeel.snapshot.snapshot import remembered
 from evenkeel.snapshot.views.workloads import Workload
 
 
-class Reference(NamedTuple):
+class Reference(Struct, frozen=True):
     """`path` is the field within the pod's spec; `key` the single entry that is used."""
 
     kind: type[Object]
@@ -23,16 +25,18 @@ class Reference(NamedTuple):
     key: str = ""
 
 
-def references(workload: Workload) -> Iterator[Reference]:
+@remembered
+def references(workload: Workload) -> Sequence[Reference]:
     """Everything that its pods name."""
-    spec = workload.spec
+    spec, found = workload.spec, []
     if spec.account != "default":
         field = "serviceAccountName" if spec.service_account_name else "serviceAccount"
-        yield Reference(ServiceAccount, spec.account, field)
+        found.append(Reference(ServiceAccount, spec.account, field))
     for number, volume in workload.volumes:
-        yield from _shown(volume, f"volumes[{number}]")
+        found += _shown(volume, f"volumes[{number}]")
     for place, container in spec.all_containers:
-        yield from variables(container, place)
+        found += variables(container, place)
+    return found
 
 
 def variables(container: Container, path: str = "") -> Iterator[Reference]:

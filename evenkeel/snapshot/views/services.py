@@ -9,7 +9,7 @@ from evenkeel.kube.objects.access import Endpoint, EndpointSlice, Service
 from evenkeel.kube.objects.base import Metadata
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.objects.workload import StatefulSet
-from evenkeel.snapshot.snapshot import Snapshot, View
+from evenkeel.snapshot.snapshot import Snapshot, View, remembered
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.workloads import Workload, all_workloads, workloads_by_labels
 
@@ -27,11 +27,10 @@ def unserved(snapshot: Snapshot) -> frozenset[str]:
 class Services(View):
     """The Services of a snapshot, and their backends."""
 
-    def selecting(self) -> Iterator[Service]:
+    @remembered
+    def selecting(self) -> Sequence[Service]:
         """Those whose endpoints come from a selector; the others are made by hand or only names."""
-        for service in self.of(Service):
-            if service.spec.selector and service.spec.type != "ExternalName":
-                yield service
+        return [each for each in self.of(Service) if each.spec.selector and each.spec.type != "ExternalName"]
 
     def workloads(self, service: Service) -> list[Workload]:
         """The workloads whose pods it selects."""

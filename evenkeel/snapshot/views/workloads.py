@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cached_property
 
 from evenkeel.kube.matching import ByLabels
 from evenkeel.kube.objects.access import Service
+from evenkeel.kube.objects.base import numbered
 from evenkeel.kube.objects.pod import Container, LabelSelector, Pod, PodSpec, PodTemplate, Volume
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget, ScaledObject
 from evenkeel.kube.objects.workload import (
@@ -55,25 +55,16 @@ class Workload:
         self.replicated = isinstance(maker, REPLICATED)
         # the field that `template` stands in, for findings
         self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(maker, CronJob) else "spec.template.spec"
-
-    @cached_property
-    def containers(self) -> Places:
-        """Containers that run for a pod's whole life: the ordinary ones, then the sidecars."""
-        spec, root = self.spec, self.spec_path
-        found = [(f"{root}.containers[{number}]", each) for number, each in enumerate(spec.containers or ())]
-        if spec.init_containers:
-            for number, each in enumerate(spec.init_containers):
-                if each.restart_policy == "Always":
-                    found.append((f"{root}.initContainers[{number}]", each))
-        return found
+        self.containers = _running(self.spec, self.spec_path)
 
     @property
     def volumes(self) -> list[tuple[int, Volume]]:
         """The pod's volumes, each with its number. Those that a StatefulSet's claim templates replace are left out."""
-        maker = self.object
-        claims = maker.spec.volume_claim_templates if isinstance(maker, StatefulSet) else None
-        replaced = {claim.name for claim in claims or ()}
-        return [(n, volume) for n, volume in enumerate(self.spec.volumes or ()) if volume.name not in replaced]
+        found = list(enumerate(self.spec.volumes or ()))
+        if not isinstance(self.object, StatefulSet):
+            return found
+        replaced = {claim.name for claim in self.object.spec.volume_claim_templates or ()}
+        return [(number, volume) for number, volume in found if volume.name not in replaced]
 
     @property
     def selector(self) -> LabelSelector | None:
@@ -96,16 +87,17 @@ class Workload:
         return self.snapshot.derive(indexes.autoscalers).get((self.namespace, self.kind, self.name))
 
     @property
-    @remembered
     def _scaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
         """The autoscaler, where it decides the number: only KEDA starts what is scaled to zero."""
-        return self.autoscaler if self.replicas or isinstance(self.autoscaler, ScaledObject) else None
+        scaler = self.autoscaler
+        return scaler if self.replicas or isinstance(scaler, ScaledObject) else None
 
     @property
     @remembered
     def effective_replicas(self) -> int:
         """The fewest pods it may run with: the autoscaler's minimum stands in for spec.replicas, unless that is 0."""
-        return self.replicas if self._scaler is None else self._scaler.floor
+        scaler = self._scaler
+        return self.replicas if scaler is None else scaler.floor
 
     @property
     def asleep(self) -> bool:
@@ -128,6 +120,7 @@ class Workload:
         return self.object.status if isinstance(self.object, REPLICATED) else None
 
     @property
+    @remembered
     def pods(self) -> Sequence[Pod]:
         """Its pods that are neither finished nor being deleted; empty on manifests."""
         return self.snapshot.derive(indexes.pods_by_owner).get((self.namespace, self.kind, self.name), ())
@@ -152,6 +145,15 @@ class Workload:
         return [budget for budget in near if indexes.guards(budget, self.pod_labels)]
 
 
+def _running(spec: PodSpec, path: str) -> Places:
+    """Containers that run for a pod's whole life: the ordinary ones, then the sidecars."""
+    found = numbered(f"{path}.containers", spec.containers)
+    for place, each in numbered(f"{path}.initContainers", spec.init_containers):
+        if each.restart_policy == "Always":
+            found.append((place, each))
+    return found
+
+
 class Workloads(View):
     """The workloads of a snapshot. Those in namespaces outside the profile's scope are left to the SYS controls."""
 
@@ -164,6 +166,7 @@ class Workloads(View):
         """Every workload in scope, Jobs and DaemonSets too. Helm's hooks and tests are not part of a running system."""
         return [w for w in self.everywhere() if self.profile.in_scope(w.namespace) and HELMS_HOOK not in w.annotations]
 
+    @remembered
     def of_tenants(self) -> Sequence[Workload]:
         """The same without those in namespaces that a cluster brings with it, which are nobody's environment."""
         brought = {name for name in {w.namespace for w in self.all()} if self.profile.scope.brought(name)}
@@ -201,7 +204,7 @@ def all_workloads(snapshot: Snapshot) -> list[Workload]:
     for owned in (ReplicaSet, ReplicationController, Job):
         # a Deployment's ReplicaSets and a CronJob's Jobs are parts of it
         makers.extend(each for each in snapshot.of(owned) if each.controller is None)  # type: ignore[misc]
-    return [Workload(snapshot, maker) for maker in makers]
+    return [snapshot.derive(Workload, maker) for maker in makers]
 
 
 def workloads_by_labels(snapshot: Snapshot) -> ByLabels[Workload]:
