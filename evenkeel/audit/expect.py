@@ -55,21 +55,23 @@ class Expect:
     """Collects findings of one control. Judging goes on after a failed expectation: a report lists every object."""
 
     def __init__(self) -> None:
-        self.subjects: dict[int, Named | str] = {}  # by identity: naming each of them every time would take long
         self.findings: list[Finding] = []
         self.unsure: list[str] = []
         self.notes: list[str] = []
+        self._names: dict[str, set[str]] = defaultdict(set)  # of what was judged, by kind
+        self._last: Named | str | None = None  # most controls expect several things of one object in a row
 
     @property
     def judged(self) -> dict[str, int]:
         """How many objects were judged, by kind; under "" what is none of Kubernetes' objects, such as the cluster."""
-        names: dict[str, set[object]] = defaultdict(set)
-        for subject in self.subjects.values():
-            if isinstance(subject, _OBJECTS):
-                names[subject.kind].add(subject.key)
-            else:
-                names[""].add(_name(subject))
-        return {kind: len(found) for kind, found in names.items()}
+        return {kind: len(names) for kind, names in self._names.items()}
+
+    def _count(self, subject: Named | str) -> None:
+        self._last = subject
+        if isinstance(subject, _OBJECTS):
+            self._names[subject.kind].add(subject.reference)
+        else:
+            self._names[""].add(_name(subject))
 
     def __call__(
         self,
@@ -85,7 +87,8 @@ class Expect:
         (`spec.replicas`) and `value` its value. `same_as`: the control that finds the same fault, so that it is said
         once. Returns whether it held.
         """
-        self.subjects[id(subject)] = subject
+        if subject is not self._last:
+            self._count(subject)
         if ok:
             return True
         about = None if isinstance(subject, str) else subject
@@ -99,7 +102,7 @@ class Expect:
 
     def uncertain(self, subject: Named | str, reason: str) -> None:
         """This object can't be judged; the others can. Without findings the verdict becomes `unknown`."""
-        self.subjects[id(subject)] = subject
+        self._count(subject)
         self.unsure.append(f"{_name(subject)}: {public.text(reason)}")
 
     def note(self, text: str) -> None:

@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from statistics import median
 
-from msgspec import Struct
-
 from evenkeel.audit.application.shutdown import end_of
 from evenkeel.impact import asked
 from evenkeel.kube.loose import moment
 from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod, PodSpec
-from evenkeel.profile import Profile
 from evenkeel.snapshot.snapshot import Snapshot, remembered
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import Services
@@ -27,30 +24,30 @@ LISTENS_S = 2.0
 """Assumed for a process that nobody probes, from its start until it can serve."""
 
 
-class Member(Struct, frozen=True, eq=False):
+class Member:
     """One pod that serves. `node` and `zone` are empty on manifests, where nobody knows them yet."""
 
-    name: str
-    spec: PodSpec
-    workload: Workload | None = None  # None: nobody would make it anew
-    node: str = ""
-    zone: str = ""
-    pod: Pod | None = None
+    def __init__(
+        self,
+        name: str,
+        spec: PodSpec,
+        workload: Workload | None = None,
+        node: str = "",
+        zone: str = "",
+        pod: Pod | None = None,
+    ) -> None:
+        self.name, self.spec, self.node, self.zone, self.pod = name, spec, node, zone, pod
+        self.workload = workload  # None: nobody would make it anew
+        self.kind = workload.kind if workload is not None else ""
+        self.probed = False  # whether anything tells when the pod can serve
+        for container in spec.running_containers:
+            if container.readiness_probe or container.startup_probe:
+                self.probed = True
 
     @property
     def maker(self) -> str:
         """What a person would change."""
         return self.workload.reference if self.workload is not None else f"Pod {self.name}"
-
-    @property
-    def kind(self) -> str:
-        """Of what made it; empty for a pod of its own."""
-        return self.workload.kind if self.workload is not None else ""
-
-    @property
-    def probed(self) -> bool:
-        """Whether anything tells when the pod can serve: a readiness or a startup probe."""
-        return any(c.readiness_probe or c.startup_probe for c in self.spec.running_containers)
 
     @property
     def starts_s(self) -> float:
@@ -110,9 +107,10 @@ class Backend:
         return sum(map(_planned, self.workloads))
 
 
-def behind(service: Service, snapshot: Snapshot, profile: Profile) -> Backend:
+def behind(service: Service, services: Services) -> Backend:
     """Raises `Unreadable`."""
-    services, helping = Services(snapshot, profile), snapshot.derive(asked.helpers)
+    snapshot, profile = services.snapshot, services.profile
+    helping = snapshot.derive(asked.helpers)
     workloads = [w for w in services.workloads(service) if w.kind not in ("Job", "CronJob") and w not in helping]
     pods = services.pods(service)
     if snapshot.live:
@@ -161,4 +159,5 @@ def _workloads(snapshot: Snapshot) -> dict[indexes.Key, Workload]:
 
 
 def _full(pod: Pod) -> str:
-    return f"{pod.namespace}/{pod.name}" if pod.namespace else pod.name
+    namespace, name = pod.key
+    return f"{namespace}/{name}" if namespace else name

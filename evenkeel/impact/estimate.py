@@ -12,7 +12,7 @@ from evenkeel.result.matrix import Cause, Effect
 FOR_EVER = inf
 MOMENT_S = 1.0
 """What is over by then is `ok`: connections to a pod that just ended are cut, whatever anybody does."""
-_ORDER = (Effect.OK, Effect.UNKNOWN, Effect.PART, Effect.OUT, Effect.STUCK)
+_RANKS = {effect: rank for rank, effect in enumerate(Effect)}
 
 
 class Estimate(Struct, frozen=True):
@@ -28,7 +28,7 @@ class Estimate(Struct, frozen=True):
     @property
     def weight(self) -> tuple[int, float, float]:
         """Orders them by how much they hurt."""
-        return _ORDER.index(self.effect), self.seconds, self.share
+        return _RANKS[self.effect], self.seconds, self.share
 
 
 NOTHING = Estimate()

@@ -44,7 +44,7 @@ def _services(world: World) -> Iterator[Row]:
     for service in sorted(services.selecting(), key=lambda s: (s.namespace, s.spec.cluster_ip == "None", s.name)):
         if services.of_one_pod(service) or id(service) in scraped:
             continue
-        backend = behind(service, world.snapshot, world.profile)
+        backend = behind(service, services)
         same = (service.namespace, frozenset(w.reference for w in backend.workloads) or frozenset([service.name]))
         if same in seen or not (backend.members or backend.wanted):
             continue

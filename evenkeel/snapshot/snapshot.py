@@ -70,6 +70,7 @@ class Snapshot:
         cluster: Mapping[str, Any] | None = None,
     ) -> None:
         self.source = source
+        self.live = source != "manifests"  # it shows a cluster, now or when it was saved; manifests only intentions
         self.taken = taken or datetime.now(UTC)
         self.objects = objects
         self.unreadable = dict(unreadable or {})
@@ -156,11 +157,6 @@ class Snapshot:
 
     def __len__(self) -> int:
         return sum(len(found) for found in self.objects.values())
-
-    @property
-    def live(self) -> bool:
-        """Whether it shows a cluster, now or when it was saved; manifests show only intentions."""
-        return self.source != "manifests"
 
 
 class View:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import groupby
 
 from evenkeel.audit.application.eviction import DEAD, FOREVER, tolerated_s
 from evenkeel.audit.nouns import Expect, Profile, Routes, Services, Snapshot, Workload, Workloads, control
@@ -40,8 +41,9 @@ def test_dead_node_tolerated_briefly(
             expect.uncertain(workload, "it has no pods, which would show the tolerations that admission adds")
             continue
         root = "pods.spec" if snapshot.live else workload.spec_path
+        different = [each for each, _ in groupby(spec.tolerations for spec in specs)]  # replicas mostly have the same
         for taint in DEAD:
-            seconds = max(tolerated_s(spec.tolerations, taint, admitted=snapshot.live) for spec in specs)
+            seconds = max(tolerated_s(each, taint, admitted=snapshot.live) for each in different)
             said, value = ("for ever", None) if seconds == FOREVER else (f"for {seconds:g} s", seconds)
             message = f"pods stay on a failed node {said}, allowed are {most:g} s"
             path = f"{root}.tolerations[{taint}].tolerationSeconds"

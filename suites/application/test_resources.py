@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import chain
 
 from evenkeel.audit.application import resources
-from evenkeel.audit.application.promises import Promise, meant_for, promised
+from evenkeel.audit.application.promises import Promise, meant_for, promised, promising
 from evenkeel.audit.nouns import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.pod import Container
@@ -66,6 +66,8 @@ def _promises(workload: Workload, container: Container) -> Iterator[tuple[str, P
     for word in (*(container.command or ()), *(container.args or ())):
         for promise in promised("", word):
             yield "its command line", promise
+    if workload.namespace not in workload.snapshot.derive(promising):
+        return
     names = sorted(config_maps(container, workload.spec))
     read = (workload.snapshot.named(ConfigMap, workload.namespace, name) for name in names)
     for config in chain(filter(None, read), meant_for(workload)):

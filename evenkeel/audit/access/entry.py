@@ -24,7 +24,7 @@ IMAGES = re.compile(
     r"haproxy-ingress(-controller)?|haproxytech/kubernetes-ingress|apisix|tyk-gateway|emissary|higress/gateway|"
     r"gloo-envoy-wrapper|krakend|envoy|skipper|pomerium|spring-cloud-gateway)(:[^/]*)?(@.*)?$"
 )
-PROXIES = ("proxyv2", "auto")  # Istio's: a gateway when no container is anything else
+PROXIES = frozenset({"proxyv2", "auto"})  # Istio's: a gateway when no container is anything else
 MARKS = ("gateway.networking.k8s.io/gateway-name", "gateway.envoyproxy.io/owning-gateway-name")
 TEMPLATE = "inject.istio.io/templates"
 
@@ -45,7 +45,7 @@ class Entries(View):
         return (
             of_istio(workload)
             or any(_gateway(container.image) for _, container in workload.containers)
-            or any(mark in workload.pod_labels for mark in MARKS)
+            or not workload.pod_labels.keys().isdisjoint(MARKS)
             or among("/".join(workload.key), self.profile.access.gateways)
             or any(selectors.matches_map(g.selector, workload.pod_labels) for g in self.snapshot.of(IstioGateway))
         )
@@ -84,7 +84,7 @@ def of_istio(workload: Workload) -> bool:
     if workload.kind in ("Job", "CronJob"):
         return False
     images = [image_name(container.image) for _, container in workload.containers]
-    if images and all(image in PROXIES for image in images):
+    if images and PROXIES.issuperset(images):
         return True
     return (workload.template.metadata.annotations or {}).get(TEMPLATE) == "gateway"
 

@@ -33,6 +33,8 @@ def hosts(text: str) -> Iterator[str]:
 
 def hosts_in_file(text: str) -> Iterator[str]:
     """Addresses in a ConfigMap's entry: the whole of a short one, else only what a scheme or a port marks as a host."""
+    if not possible(text):
+        return
     if "\n" not in text.strip():
         yield from hosts(text.strip())
         return

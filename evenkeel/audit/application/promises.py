@@ -67,6 +67,12 @@ def _names_a_resource(text: str) -> bool:
     return "mem" in lower or "cpu" in lower
 
 
+def promising(snapshot: Snapshot) -> set[str]:
+    """The namespaces in which a ConfigMap has such a setting. For `Snapshot.derive`."""
+    entries = ((each, key, value) for each in snapshot.of(ConfigMap) for key, value in (each.data or {}).items())
+    return {each.namespace for each, key, value in entries if any(promised(key, value))}
+
+
 def _quantity(resource: str, name: str, said: str) -> Iterator[Promise]:
     try:
         yield Promise(resource, quantity(said.replace("K", "k") if said.endswith("K") else said), f"{name}: {said}")

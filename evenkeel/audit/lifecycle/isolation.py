@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 
 from evenkeel.kube import selectors
@@ -45,11 +46,16 @@ class Stage:
     value: str
 
 
+@lru_cache(maxsize=65_536)
+def _plain(key: str) -> str:
+    return key.lower().replace("-", "_").replace(".", "_")
+
+
 def _named(
     subject: ConfigMap | Workload, values: Mapping[str, str] | None, keys: frozenset[str], path: str
 ) -> Iterator[Stage]:
     for key, value in (values or {}).items():
-        if key.lower().replace("-", "_").replace(".", "_") in keys and (stage := _STAGE.get(value.strip().lower())):
+        if _plain(key) in keys and (stage := _STAGE.get(value.strip().lower())):
             yield Stage(subject, stage, f"{path}[{key}]", value)
 
 

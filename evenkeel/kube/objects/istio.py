@@ -19,7 +19,7 @@ NETWORKING = "networking.istio.io"
 SECURITY = "security.istio.io"
 
 
-class Strict(Custom, Generic[Spec], dict=True):
+class Strict(Custom, Generic[Spec], dict=True, gc=True):
     """A wrong type anywhere in `declared` is an error of decoding."""
 
     shape: ClassVar[type[Any]]  # of `declared`

@@ -11,7 +11,6 @@ from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.pod import Container, NamedReference, PodSpec, Volume, VolumeMount
 from evenkeel.kube.objects.rbac import ServiceAccount
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
-from evenkeel.snapshot.snapshot import remembered
 from evenkeel.snapshot.views.workloads import Workload
 
 
@@ -25,7 +24,6 @@ class Reference(Struct, frozen=True):
     key: str = ""
 
 
-@remembered
 def references(workload: Workload) -> Sequence[Reference]:
     """Everything that its pods name."""
     spec, found = workload.spec, []
@@ -34,7 +32,7 @@ def references(workload: Workload) -> Sequence[Reference]:
         found.append(Reference(ServiceAccount, spec.account, field))
     for number, volume in workload.volumes:
         found += _shown(volume, f"volumes[{number}]")
-    for place, container in spec.all_containers:
+    for place, container in workload.all_containers:
         found += variables(container, place)
     return found
 

@@ -56,6 +56,7 @@ class Workload:
         # the field that `template` stands in, for findings
         self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(maker, CronJob) else "spec.template.spec"
         self.containers = _running(self.spec, self.spec_path)
+        self.all_containers = self.spec.all_containers  # with their fields within the pod's spec
 
     @property
     def volumes(self) -> list[tuple[int, Volume]]:
