@@ -9,6 +9,7 @@ from math import isinf
 
 from msgspec.structs import replace
 
+from evenkeel import public
 from evenkeel.impact import asked, control_plane, leaders, world
 from evenkeel.impact.backend import Backend, behind, of_pods, of_workload
 from evenkeel.impact.estimate import NOTHING, Estimate
@@ -20,6 +21,7 @@ from evenkeel.profile import Profile
 from evenkeel.result.matrix import OF_LEADERS, Cell, Effect, Loss, Matrix, Row
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
 from evenkeel.snapshot.views.cluster_dns import ClusterDNS
+from evenkeel.snapshot.views.control_plane import NAMESPACE
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
@@ -80,7 +82,7 @@ def _row(it: Service | Workload, backend: Backend, world: World, about: str, pro
         owner=next(filter(None, map(owner, (it, *backend.workloads))), ""),
         probed_as=probed_as,
         down="" if there else "no pod is Ready",
-        cells=_cells(estimate, world, led.product.name if led is not None else "app") if there else [],
+        cells=_cells(estimate, world, led.product.name if led is not None else "app", it.namespace) if there else [],
     )
 
 
@@ -105,8 +107,10 @@ def _pods(count: int) -> str:
     return "1 pod" if count == 1 else f"{count} pods"
 
 
-def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str) -> list[Cell]:
+def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str, namespace: str = NAMESPACE) -> list[Cell]:
     """Of the losses that can happen to it. `target`: by which the profile's budgets know it."""
+    if world.snapshot.problems:
+        estimate = partial(_unless_unread, estimate, world.snapshot, namespace)
     cells = []
     for unharmed in world.snapshot.derive(_unharmed, world.profile)(target):
         try:
@@ -118,6 +122,17 @@ def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str) -> l
         else:
             cells.append(unharmed if found is NOTHING else _cell(unharmed, found, world))
     return cells
+
+
+def _unless_unread(estimate: Callable[[Loss], Estimate], snapshot: Snapshot, namespace: str, loss: Loss) -> Estimate:
+    """Raises `Unreadable` instead of calling a loss harmless, if an object that may decide it could not be decoded."""
+    snapshot.forget_reads()
+    found = estimate(loss)
+    if found.effect is Effect.OK:
+        for problem in snapshot.unread():
+            if problem.namespace in ("", namespace):
+                raise Unreadable(public.text(str(problem)))
+    return found
 
 
 def _unharmed(_: Snapshot, profile: Profile) -> Callable[[str], list[Cell]]:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import msgspec
 import pytest
 
+from evenkeel import limits
 from evenkeel.audit.advice import Weights
 from evenkeel.audit.plugin import session_of
 from evenkeel.impact import matrix, supposed
@@ -54,10 +55,13 @@ def _estimate(config: pytest.Config) -> None:
     if judged.read is None or getattr(config, "evenkeel_matrix", None) is not None:
         return
     try:
-        found = matrix.of(judged.read, judged.profile)
-        if changes := config.stash[CHANGES]:
-            said = list(config.getoption("evenkeel_if"))
-            found = msgspec.structs.replace(found, supposed=_supposed(judged.read, judged.profile, changes, said))
+        with limits.interrupting(limits.CONTROL_S, "the estimate took more than"):
+            found = matrix.of(judged.read, judged.profile)
+            if changes := config.stash[CHANGES]:
+                said = list(config.getoption("evenkeel_if"))
+                found = msgspec.structs.replace(found, supposed=_supposed(judged.read, judged.profile, changes, said))
+    except limits.LimitError as error:
+        found = Matrix(reason=str(error))
     except Exception as error:
         found = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
     config.evenkeel_matrix = found  # type: ignore[attr-defined]

@@ -85,6 +85,7 @@ def stranded(snapshot: Snapshot, lost: Collection[str]) -> frozenset[int]:
 
 def _stranded(snapshot: Snapshot) -> dict[frozenset[str], frozenset[int]]:
     """What `stranded` has found so far."""
+    snapshot.derive(load)  # all of it is made from this, also for whoever asks later
     return {}
 
 

@@ -82,7 +82,12 @@ def after(snapshot: Snapshot, changes: Iterable[Change]) -> Snapshot:
 
 def _like(snapshot: Snapshot, objects: Mapping[type[Object], Sequence[Object]]) -> Snapshot:
     return Snapshot(
-        objects, source=snapshot.source, taken=snapshot.taken, unreadable=snapshot.unreadable, cluster=snapshot.cluster
+        objects,
+        source=snapshot.source,
+        taken=snapshot.taken,
+        unreadable=snapshot.unreadable,
+        problems=snapshot.problems,
+        cluster=snapshot.cluster,
     )
 
 

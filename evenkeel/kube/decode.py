@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
+from evenkeel.kube import loose
 from evenkeel.kube.applied import LAST_APPLIED, compared
 from evenkeel.kube.objects.base import Kind, Object
 
@@ -19,6 +20,7 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     message: str
     object: str = ""  # kind and name as far as they are known
     kind: str = ""  # empty when not even the kind is known
+    namespace: str = ""  # empty when it names none
     file: str = ""
     line: int = 0
     patch: bool = False  # of another manifest: not wrong, only not whole
@@ -69,6 +71,12 @@ def settled(kind: Kind, found: Object) -> Object:
     return found
 
 
+def problem(kind: str, raw: dict[str, Any], error: msgspec.ValidationError, file: str = "", line: int = 0) -> Problem:
+    """Of an object with a field of a wrong type."""
+    namespace = loose.text(raw, "metadata.namespace")
+    return Problem(kind=kind, namespace=namespace, object=title(raw), message=explain(error), file=file, line=line)
+
+
 def title(raw: dict[str, Any]) -> str:
     """How an object that can't be read is named: from whatever it has of kind, namespace and name."""
     metadata = raw.get("metadata")
@@ -100,5 +108,5 @@ def each(kind: Kind, raws: Iterable[bytes | msgspec.Raw], report: Callable[[Prob
         try:
             found.append(one(kind, plain))
         except msgspec.ValidationError as error:
-            report(Problem(kind=kind.name, object=title(plain), message=explain(error)))
+            report(problem(kind.name, plain, error))
     return found

@@ -108,9 +108,7 @@ class Reader:
                 return
             found = decode.one(kind, raw)
         except msgspec.ValidationError as error:
-            self.problems.append(
-                Problem(kind=name, object=decode.title(raw), message=decode.explain(error), file=file, line=line)
-            )
+            self.problems.append(decode.problem(name, raw, error, file, line))
             return
         found.file, found.line = file, line
         self.objects.setdefault(kind.model, []).append(found)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import lru_cache
 
 from msgspec.structs import replace
 
@@ -15,22 +14,25 @@ from evenkeel.impact.world import World
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import Malformed
 from evenkeel.result.matrix import Cause, Effect
-from evenkeel.snapshot.snapshot import remembered
+from evenkeel.snapshot.snapshot import Snapshot, remembered
 from evenkeel.snapshot.views import budgets
 from evenkeel.snapshot.views.workloads import Workload
 
 
-@lru_cache(maxsize=1)  # an upgrade asks for the same again
 def estimate(backend: Backend, world: World) -> Estimate:
     """The node whose drain hurts most. On manifests all pods may be on one."""
+    return world.snapshot.derive(_worst, backend)  # an upgrade asks for the same again
+
+
+def _worst(snapshot: Snapshot, backend: Backend) -> Estimate:
     count = len(backend.members)
-    if world.snapshot.live:
-        return worst(_drained(node, members, count, world) for node, members in backend.by_node.items())
-    found = _drained("", backend.members, count, world)
+    if snapshot.live:
+        return worst(_drained(node, members, count, snapshot) for node, members in backend.by_node.items())
+    found = _drained("", backend.members, count, snapshot)
     return replace(found, possible=count > 1 and found.effect is Effect.OUT)
 
 
-def _drained(node: str, members: Sequence[Member], count: int, world: World) -> Estimate:
+def _drained(node: str, members: Sequence[Member], count: int, snapshot: Snapshot) -> Estimate:
     members = [member for member in members if member.kind != "DaemonSet"]  # `kubectl drain` leaves them where they are
     if not members:
         return NOTHING
@@ -46,12 +48,12 @@ def _drained(node: str, members: Sequence[Member], count: int, world: World) -> 
     if any(member.workload is None for member in members):
         return stuck(lost, causes.unmanaged(first))
     for member in members:
-        volume, local = claimed(member, world.snapshot)
+        volume, local = claimed(member, snapshot)
         if local:
             return stuck(lost, causes.on_the_node(member, volume))
-    if node and all(id(member.pod) in stranded(world.snapshot, [node]) for member in members):
+    if node and all(id(member.pod) in stranded(snapshot, [node]) for member in members):
         return stuck(lost, causes.no_room(first))
-    if any(_keeps_some(budget, world) for m in members if m.workload is not None for budget in m.workload.budgets):
+    if any(_keeps_some(budget, snapshot) for m in members if m.workload is not None for budget in m.workload.budgets):
         return NOTHING
     why = causes.alone(first) if count == 1 else causes.unguarded(first)
     return out(min(map(after_eviction_s, members)), lost, why)
@@ -67,9 +69,9 @@ def _blocking(workload: Workload) -> Cause | None:
     return None
 
 
-def _keeps_some(budget: PodDisruptionBudget, world: World) -> bool:
+def _keeps_some(budget: PodDisruptionBudget, snapshot: Snapshot) -> bool:
     """Whether a pod may only go when enough others are Ready: with one pod and maxUnavailable 1 it may at once."""
     try:
-        return budgets.desired_healthy(budget, world.snapshot.derive(budgets.replicas, budget)) > 0
+        return budgets.desired_healthy(budget, snapshot.derive(budgets.replicas, budget)) > 0
     except Malformed:
         return True

@@ -49,12 +49,8 @@ def _keeps_all(budget: PodDisruptionBudget) -> bool:
 class Budgets(View):
     """The disruption budgets of a snapshot."""
 
-    def guarded(self, budget: PodDisruptionBudget) -> list[Workload]:
-        """The replicated workloads whose pods it selects."""
-        return _guarded(self.snapshot, budget)
-
     def replicas(self, budget: PodDisruptionBudget) -> int:
-        """The fewest pods that those workloads may run with, together."""
+        """The fewest pods that the replicated workloads which it selects may run with, together."""
         return self.snapshot.derive(replicas, budget)
 
     def kept(self, budget: PodDisruptionBudget) -> tuple[int, int] | None:
@@ -114,7 +110,8 @@ class Budgets(View):
 
 def replicas(snapshot: Snapshot, budget: PodDisruptionBudget) -> int:
     """`Budgets.replicas`, for `Snapshot.derive`."""
-    return sum([workload.effective_replicas for workload in _guarded(snapshot, budget)])
+    near = _near(snapshot, budget, workloads_by_labels)
+    return sum(each.effective_replicas for each in near if each.replicated and guards(budget, each.pod_labels))
 
 
 def room(snapshot: Snapshot, budget: PodDisruptionBudget) -> Room | None:
@@ -153,11 +150,6 @@ def _selects_any(snapshot: Snapshot, budget: PodDisruptionBudget) -> bool:
     pods, workloads = _near(snapshot, budget, indexes.pods_by_labels), _near(snapshot, budget, workloads_by_labels)
     by_template = any(guards(budget, workload.pod_labels) for workload in workloads)
     return by_template or any(guards(budget, pod.labels) for pod in pods if not pod.finished)
-
-
-def _guarded(snapshot: Snapshot, budget: PodDisruptionBudget) -> list[Workload]:
-    near = _near(snapshot, budget, workloads_by_labels)
-    return [workload for workload in near if workload.replicated and guards(budget, workload.pod_labels)]
 
 
 def _near(snapshot: Snapshot, budget: PodDisruptionBudget, index: Callable[[Snapshot], ByLabels[T]]) -> Sequence[T]:

@@ -14,6 +14,7 @@ from evenkeel.kube.objects.workload import Job, ReplicaSet
 from evenkeel.snapshot.snapshot import Snapshot
 
 Key = tuple[str, str, str]  # namespace, kind, name
+DEEPEST = 10  # owners above a pod that are followed: the API server accepts objects that own each other
 SERVICE_NAME = "kubernetes.io/service-name"
 
 
@@ -54,7 +55,9 @@ def owners(snapshot: Snapshot) -> dict[int, Key]:
         owner = pod.controller
         if owner is not None:
             key = (pod.metadata.namespace, owner.kind, owner.name)
-            while key in parents:
+            for _ in range(DEEPEST):
+                if key not in parents:
+                    break
                 key = parents[key]
             found[id(pod)] = key
     return found
