@@ -1,52 +1,88 @@
-"""What an audit costs by this version and by another one. They run in turn, so that a busy machine slows both.
+"""What an audit costs by this version and by another one, on everything that benchmarks/audit.py measures.
 
     git worktree add ../other REVISION; make -C ../other .venv/.ready
-    python benchmarks/versions.py ../other/.venv/bin/evenkeel [--services 100 1000] [--pairs 9]
+    python benchmarks/versions.py ../other/.venv/bin/evenkeel [--services 100 1000 5000] [--live 1000] [--pairs 9]
 
-Manifests, and a cluster that a replay server stands in for, as in benchmarks/audit.py. Prints the CPU time of the
-cheapest run of each version, and the median of this version's CPU time divided by the other one's, pair by pair.
+The two run in turn. With `--together` they run at the same time on one processor, so that a busy machine slows both
+alike: that shows differences of a few percent, but manifests are then read by one process only.
+
+Prints the CPU time of the cheapest run of each version, and this version's CPU time divided by the other one's, pair
+by pair: the median, and the range of the middle half.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
+import os
+import shlex
+import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from itertools import cycle, islice
 from pathlib import Path
-from statistics import median
+from statistics import quantiles
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from benchmarks import corpus, replay
-from benchmarks.audit import EVENKEEL, kubeconfig, machine
-from benchmarks.measure import run
+from benchmarks import apiserver, corpus, populate, replay
+from benchmarks.audit import EVENKEEL, EXAMPLE, kubeconfig, machine
+from benchmarks.measure import compiled, run
 
 
-def compare(subject: str, other: Path, pairs: int, *options: str) -> None:
-    """Each pair begins with the version that ended the one before. The first pair fills the caches, and is left out."""
-    costs: dict[Path, list[float]] = {other: [], EVENKEEL: []}
-    for number in range(pairs + 1):
-        for program in sorted(costs, reverse=bool(number % 2)):
-            costs[program].append(run([program, "audit", *options, "--output", "json"]).cpu_s)
-    theirs, ours = (measured[1:] for measured in costs.values())
-    ratio = median(our / their for our, their in zip(ours, theirs, strict=True))
-    print(f"| {subject} | {min(theirs):.2f} | {min(ours):.2f} | {ratio:.2f} |", flush=True)
+def subjects(sizes: Sequence[int], live: Sequence[int]) -> Iterator[tuple[str, list[str]]]:
+    """What is audited, with the options that name it. Each exists until the next one is asked for."""
+    yield "examples/four-layers", ["--manifests", str(EXAMPLE)]
+    for services in sizes:
+        with tempfile.TemporaryDirectory(prefix="evenkeel-corpus-") as folder:
+            corpus.write(Path(folder), services)
+            yield f"manifests of {services:,} services", ["--manifests", folder]
+        with replay.serving(services) as (address, _), kubeconfig(address) as file:
+            yield f"a replayed cluster of {services:,}", ["--kubeconfig", file, "--profile", "managed"]
+    for services in live:
+        with apiserver.running() as server:
+            populate.populate(server, services)
+            options = ["--kubeconfig", str(server.kubeconfig), "--profile", "managed"]
+            yield f"a real API server with {services:,}", options
+
+
+def warm_up(command: Sequence[str]) -> None:
+    """Fills the caches. Ends the benchmark if the audit judges nothing: that would cost next to nothing."""
+    done = subprocess.run(command, env=compiled(), capture_output=True, text=True)
+    controls = json.loads(done.stdout)["controls"] if done.stdout else []
+    if not any(control["verdict"] == "pass" for control in controls):
+        sys.exit(f"no control passed in `{shlex.join(command)}`: {done.stderr.strip()}")
+
+
+def compare(subject: str, options: Sequence[str], other: Path, pairs: int, *, together: bool) -> None:
+    """Each pair begins with the version that came second in the one before."""
+    pinned = ["taskset", "--cpu-list", str(max(os.sched_getaffinity(0)))] if together else []
+    commands = [[*pinned, str(program), "audit", *options, "--output", "json"] for program in (other, EVENKEEL)]
+    for command in commands:
+        warm_up(command)
+    costs = []
+    with ThreadPoolExecutor(2 if together else 1) as pool:
+        for order in islice(cycle((1, -1)), pairs):
+            pair = [cost.cpu_s for cost in pool.map(run, commands[::order])]
+            costs.append(pair[::order])
+    theirs, ours = map(min, zip(*costs, strict=True))
+    low, middle, high = quantiles([our / their for their, our in costs], method="inclusive")
+    print(f"| {subject} | {theirs:.2f} | {ours:.2f} | {middle:.2f} | {low:.2f} to {high:.2f} |", flush=True)
 
 
 def main() -> None:
-    options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    options.add_argument("other", type=Path, help="the program `evenkeel` of the other version")
-    options.add_argument("--services", type=int, nargs="*", default=[100, 1000])
-    options.add_argument("--pairs", type=int, default=9)
-    asked = options.parse_args()
-    other = asked.other.absolute()
-    print(f"{machine()}\n\n| what | other, CPU s | this, CPU s | median ratio |\n| --- | --- | --- | --- |", flush=True)
-    for services in asked.services:
-        with tempfile.TemporaryDirectory(prefix="evenkeel-corpus-") as folder:
-            corpus.write(Path(folder), services)
-            compare(f"manifests of {services:,} services", other, asked.pairs, "--manifests", folder)
-        with replay.serving(services) as (address, _), kubeconfig(address) as file:
-            compare(f"a cluster of {services:,}", other, asked.pairs, "--kubeconfig", file, "--profile", "managed")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("other", type=Path, help="the program `evenkeel` of the other version")
+    parser.add_argument("--services", type=int, nargs="*", default=[100, 1000, 5000])
+    parser.add_argument("--live", type=int, nargs="*", default=[], help="services to make in a real API server")
+    parser.add_argument("--pairs", type=int, default=9, help="at least 2")
+    parser.add_argument("--together", action="store_true", help="run both at the same time, on one processor")
+    asked = parser.parse_args()
+    print(f"{machine()}\n\n| what | other, CPU s | this, CPU s | median ratio | middle half |\n{'| --- ' * 5}|")
+    for subject, options in subjects(asked.services, asked.live):
+        compare(subject, options, asked.other.absolute(), asked.pairs, together=asked.together)
 
 
 if __name__ == "__main__":

@@ -98,7 +98,9 @@ class Expect:
 
     def enough(self, subject: Named | str, count: int, wanted: int, of: str, *, path: str, value: Any = None) -> bool:
         """Judge a number, `of` what is counted: "1 Ready pod(s), wanted 2"."""
-        return self(subject, count >= wanted, f"{count} {of}, wanted {wanted}", path=path, value=value)
+        if count >= wanted:
+            return self(subject, True)
+        return self(subject, False, f"{count} {of}, wanted {wanted}", path=path, value=value)
 
     def uncertain(self, subject: Named | str, reason: str) -> None:
         """This object can't be judged; the others can. Without findings the verdict becomes `unknown`."""

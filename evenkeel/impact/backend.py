@@ -95,7 +95,13 @@ class Backend:
         self.checked = checked  # and whoever sends from outside asks each node first whether it has any
         self.by_node: dict[str, list[Member]] = {}
         self.by_zone: dict[str, list[Member]] = {}
+        self.makers: dict[Workload, list[Member]] = {}
+        self.interchangeable = not local  # any pod can serve for any other, and a new one gets requests only when Ready
         for member in members:
+            if member.kind != "Deployment" or not member.probed:
+                self.interchangeable = False
+            if member.workload is not None:
+                self.makers.setdefault(member.workload, []).append(member)
             if member.node:
                 self.by_node.setdefault(member.node, []).append(member)
             if member.zone:
@@ -141,8 +147,8 @@ def of_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[Member]:
     """Pods of a cluster, with what made them and where they are."""
     if not pods:
         return []
-    made, owners, zones = snapshot.derive(_workloads), snapshot.derive(indexes.owners), snapshot.derive(_zones)
-    members = []
+    made, owners = snapshot.derive(_workloads), snapshot.derive(indexes.owners)
+    zones, members = snapshot.derive(zones_of_nodes), []
     for pod in pods:
         key, node = owners.get(id(pod)), pod.spec.node_name
         workload = made.get(key) if key is not None else None
@@ -150,7 +156,8 @@ def of_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[Member]:
     return members
 
 
-def _zones(snapshot: Snapshot) -> dict[str, str]:
+def zones_of_nodes(snapshot: Snapshot) -> dict[str, str]:
+    """For `Snapshot.derive`."""
     return {node.name: node.zone for node in snapshot.of(Node)}
 
 

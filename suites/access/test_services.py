@@ -8,7 +8,6 @@ from datetime import timedelta
 from evenkeel.audit.nouns import Expect, Nodes, Profile, Services, Snapshot, Workloads, control
 from evenkeel.kube.loose import moment
 from evenkeel.kube.objects.access import Service
-from evenkeel.kube.objects.base import numbered
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import DaemonSet, StatefulSet
 from evenkeel.snapshot.views.operators import changer, maker
@@ -43,15 +42,17 @@ def test_selector_and_ports(services: Services, snapshot: Snapshot, expect: Expe
         message = "its selector matches no pod and no workload"
         if not expect(service, backends, message, path="spec.selector", value=service.spec.selector):
             continue
-        for path, port in numbered("spec.ports", service.spec.ports):
+        for number, port in enumerate(service.spec.ports or ()):
             found, declared = resolves(port, backends)
+            if found:
+                continue
             message = (
                 f"port {port.port} leads to targetPort {port.target}, which no container declares; declared: {declared}"
             )
             if found is None:
                 expect.uncertain(service, f"{message}. A container may listen on it all the same")
             else:
-                expect(service, found, message, path=f"{path}.targetPort", value=port.target)
+                expect(service, False, message, path=f"spec.ports[{number}].targetPort", value=port.target)
 
 
 def _perhaps_elsewhere(namespace: str, snapshot: Snapshot) -> str:
@@ -106,15 +107,18 @@ def test_endpoints_are_the_ready_pods(services: Services, expect: Expect) -> Non
     for service in services.selecting():
         pods = services.pods(service)
         ready, targets = {pod.name for pod in pods if pod.ready}, services.targets(service)
+        if ready == targets:
+            expect(service, True)
+            continue
         wrong = []
         if missing := sorted(ready - targets):
             wrong.append(f"Ready pods that are not listed as endpoints: {', '.join(missing)}")
         if extra := sorted(targets - ready):
             wrong.append(f"listed as endpoints, but not Ready: {', '.join(extra)}")
-        if wrong and _settling(services, service, pods):
+        if _settling(services, service, pods):
             expect.uncertain(service, "its pods or endpoints were changing while they were read")
         else:
-            expect(service, not wrong, "; ".join(wrong), path="endpoints", value=sorted(targets))
+            expect(service, False, "; ".join(wrong), path="endpoints", value=sorted(targets))
 
 
 def _settling(services: Services, service: Service, pods: list[Pod]) -> bool:

@@ -93,14 +93,16 @@ def test_one_budget_a_pod(budgets: Budgets, snapshot: Snapshot, profile: Profile
     that selects nothing is unknown where custom objects or the cluster itself (`scope.system`) may make such pods.
     """
     for budget in budgets.of(PodDisruptionBudget):
-        selects = budgets.selected(budget)
+        if budgets.selected(budget):
+            expect(budget, True)
+            continue
         brought = not snapshot.live and profile.scope.brought(budget.namespace)
-        if not selects and (other := "the cluster itself" if brought else maker(snapshot, budget.namespace)):
+        if other := "the cluster itself" if brought else maker(snapshot, budget.namespace):
             expect.uncertain(budget, f"selects nothing in these manifests, but {other} may make such pods")
             continue
         value = msgspec.to_builtins(budget.spec.selector)
         message = "selects no pod" if value is not None else "has no selector, so it selects no pod"
-        expect(budget, selects, message, path="spec.selector", value=value)
+        expect(budget, False, message, path="spec.selector", value=value)
     for subject, found in budgets.over():
         names = sorted(budget.name for budget in found)
         message = f"its pods can't be evicted, because {len(found)} disruption budgets select them: {', '.join(names)}"

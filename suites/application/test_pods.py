@@ -94,14 +94,16 @@ def test_no_bare_pods(view: View, snapshot: Snapshot, expect: Expect) -> None:
     """Each pod has an owner that controls it. Left out: static pods, finished pods, Helm's hooks and tests, and one-off
     pods (restartPolicy Never or OnFailure) that no Service selects.
     """
-    services = snapshot.derive(indexes.services_by_selector)
     for pod in view.of(Pod):
         if pod.finished or "helm.sh/hook" in pod.annotations or pod.static:
             continue
-        if pod.spec.restart_policy == "Always" or any(
-            indexes.selects(each, pod.labels) for each in services.candidates(pod.namespace, pod.labels)
-        ):
+        if pod.spec.restart_policy == "Always" or _called(pod, snapshot):
             expect(pod, pod.controller is not None, "no controller manages it", path="metadata.ownerReferences")
+
+
+def _called(pod: Pod, snapshot: Snapshot) -> bool:
+    near = snapshot.derive(indexes.services_by_selector).candidates(pod.namespace, pod.labels)
+    return any(indexes.selects(service, pod.labels) for service in near)
 
 
 @control(

@@ -97,7 +97,7 @@ def test_no_addresses(workloads: Workloads, snapshot: Snapshot, expect: Expect) 
 
 def _texts(workload: Workload) -> Iterator[tuple[str, str]]:
     """Field and value of what may hold an address."""
-    for place, container in workload.all_containers:
+    for place, container in workload.spec.all_containers:
         path = f"{workload.spec_path}.{place}"
         for number, variable in enumerate(container.env or ()):
             if addresses.possible(variable.value):

@@ -87,9 +87,11 @@ def test_spread_declared(workloads: Workloads, snapshot: Snapshot, expect: Expec
         if workload.effective_replicas < 2:
             continue
         found, path = list(rules(workload)), "spec.template.spec.topologySpreadConstraints"
-        apart = one_a_node(workload) or any(rule.own for rule in found)
-        message = "its spread rules don't select its own pods" if found else "no rule spreads its pods over nodes"
-        expect(workload, apart, message, path=path, value=[rule.value for rule in found] or None)
+        if any(rule.own for rule in found) or one_a_node(workload):
+            expect(workload, True)
+        else:
+            message = "its spread rules don't select its own pods" if found else "no rule spreads its pods over nodes"
+            expect(workload, False, message, path=path, value=[rule.value for rule in found] or None)
         hard = [rule for rule in found if rule.own and rule.hard]
         bound = workload.spec.node_selector or workload.spec.affinity.node_affinity
         if snapshot.live and (hard or bound):

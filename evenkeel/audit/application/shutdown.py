@@ -41,7 +41,7 @@ def end_of(container: Container) -> End:
     handler = container.lifecycle.pre_stop if container.lifecycle is not None else None
     end = End(handler is not None, _sleep_s(handler))
     for name, value in settings(container):
-        seconds = _announced(name, value)
+        seconds = _announced(value) if _about_the_end(name) else None
         if seconds is not None and _DELAY.search(name):
             end.delay_s = max(end.delay_s or 0.0, seconds)
         elif seconds is not None:
@@ -73,10 +73,8 @@ def _about_the_end(name: str) -> bool:
     return _SUBJECT.search(name) is not None and _OTHER.search(name) is None
 
 
-def _announced(name: str, value: str) -> float | None:
-    """Seconds that a shutdown setting gives; None for other settings and those that are switched off."""
-    if not _about_the_end(name):
-        return None
+def _announced(value: str) -> float | None:
+    """Seconds that a shutdown setting gives; None for one that is switched off."""
     if value.lower() in ("graceful", "true"):  # such as SERVER_SHUTDOWN=graceful
         return 0.0
     match = _DURATION.fullmatch(value)

@@ -56,6 +56,8 @@ def rules(workload: Workload) -> Iterator[Rule]:
         hard = constraint.when_unsatisfiable == "DoNotSchedule"
         yield Rule(path, constraint, own, hard)
     anti = spec.affinity.pod_anti_affinity
+    if not anti.required and not anti.preferred:
+        return
     terms = numbered("required", anti.required)
     terms += [(place, each.pod_affinity_term) for place, each in numbered("preferred", anti.preferred)]
     for place, term in terms:

@@ -21,11 +21,9 @@ from evenkeel.snapshot.views.workloads import Workload
 
 def estimate(backend: Backend, world: World) -> Estimate:
     """The node whose drain hurts most. On manifests all pods may be on one."""
-    return world.snapshot.derive(_worst, backend)  # an upgrade asks for the same again
-
-
-def _worst(snapshot: Snapshot, backend: Backend) -> Estimate:
-    count = len(backend.members)
+    count, snapshot = len(backend.members), world.snapshot
+    if len(backend.by_node) > 1 and backend.interchangeable and not any(map(_blocking, backend.makers)):
+        return NOTHING
     if snapshot.live:
         return worst(_drained(node, members, count, snapshot) for node, members in backend.by_node.items())
     found = _drained("", backend.members, count, snapshot)

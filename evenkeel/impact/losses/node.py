@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from evenkeel.audit.application.spread import one_a_node, rules
 from evenkeel.impact import causes, leaders
-from evenkeel.impact.backend import Backend, Member
+from evenkeel.impact.backend import Backend, Member, zones_of_nodes
 from evenkeel.impact.estimate import FOR_EVER, NOTHING, Estimate, out, part, stuck, worst
 from evenkeel.impact.replacement import after_node
 from evenkeel.impact.world import World
@@ -22,7 +22,8 @@ def estimate(backend: Backend, world: World) -> Estimate:
     """The node whose loss hurts most. Until it counts as lost its pods are sent requests; then they are replaced."""
     if not world.snapshot.live:
         return _planned(backend, world, "node")
-    return worst(_lost("node", node, [node], members, backend, world) for node, members in backend.by_node.items())
+    places = _candidates(backend.by_node, world.leading, backend)
+    return worst(_lost("node", node, [node], members, backend, world) for node, members in places)
 
 
 def of_zone(backend: Backend, world: World) -> Estimate:
@@ -32,7 +33,8 @@ def of_zone(backend: Backend, world: World) -> Estimate:
     zones = world.snapshot.derive(_nodes_by_zone)
     if len(zones) < 2:
         raise NotApplicable("the cluster has fewer than two zones")
-    return worst(_lost("zone", zone, zones[zone], members, backend, world) for zone, members in backend.by_zone.items())
+    places = _candidates(backend.by_zone, world.snapshot.derive(zones_of_nodes).get(world.leading, ""), backend)
+    return worst(_lost("zone", zone, zones[zone], members, backend, world) for zone, members in places)
 
 
 def of_master(backend: Backend, world: World) -> Estimate:
@@ -42,6 +44,17 @@ def of_master(backend: Backend, world: World) -> Estimate:
         raise NotApplicable("there is no control-plane node to be seen")
     places = ((node, members) for node, members in backend.by_node.items() if node in masters)
     return worst(_lost("node", node, [node], members, backend, world) for node, members in places)
+
+
+def _candidates(
+    places: Mapping[str, list[Member]], leading: str, backend: Backend
+) -> Iterable[tuple[str, list[Member]]]:
+    """The nodes or zones whose loss may hurt most. Of interchangeable pods that is the one with most of them, unless
+    the leading controller-manager is in one: that loss is noticed later.
+    """
+    if places and backend.interchangeable and leading not in places:
+        return [max(places.items(), key=lambda place: len(place[1]))]
+    return places.items()
 
 
 def _nodes_by_zone(snapshot: Snapshot) -> dict[str, set[str]]:

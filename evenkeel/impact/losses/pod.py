@@ -11,6 +11,8 @@ from evenkeel.impact.world import World
 
 def estimate(backend: Backend, world: World) -> Estimate:
     """The pod leaves its Services at once, and its controller makes another."""
+    if len(backend.members) > 1 and backend.interchangeable:
+        return NOTHING
     return worst(_of(member, backend, world) for member in backend.members)
 
 

@@ -15,8 +15,7 @@ from evenkeel.snapshot.views.workloads import Workload
 
 def estimate(backend: Backend, world: World) -> Estimate:
     """Of several workloads behind one Service only one is updated at a time."""
-    makers = {id(member.workload): (member, member.workload) for member in backend.members if member.workload}
-    return worst(_updated(member, workload, backend, world) for member, workload in makers.values())
+    return worst(_updated(members[-1], workload, backend, world) for workload, members in backend.makers.items())
 
 
 def _updated(member: Member, workload: Workload, backend: Backend, world: World) -> Estimate:
@@ -27,7 +26,7 @@ def _updated(member: Member, workload: Workload, backend: Backend, world: World)
         plan = None  # as of kinds without one
     if plan is not None and plan.surge and not plan.unavailable and not fits(member, world.snapshot):
         return stuck("", causes.no_room_beside(member))
-    own = sum(each.workload is workload for each in backend.members)
+    own = len(backend.makers[workload])
     if own == count:
         if plan is not None and plan.wrong and plan.unavailable >= plan.replicas:
             waits = member.starts_s if plan.path == "spec.strategy.type" else after_eviction_s(member)

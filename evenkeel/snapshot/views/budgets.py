@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from typing import Any, TypeVar
+from collections.abc import Iterator
+from typing import Any
 
 from msgspec import Struct
 
-from evenkeel.kube.matching import ByLabels
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import Malformed, scaled
 from evenkeel.snapshot.snapshot import Snapshot, View
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.indexes import guards
-from evenkeel.snapshot.views.workloads import Workload, all_workloads, workloads_by_labels
-
-T = TypeVar("T")
+from evenkeel.snapshot.views.workloads import Workload, all_workloads, guarded
 
 
 class Room(Struct, frozen=True):
@@ -67,18 +64,18 @@ class Budgets(View):
 
     def selected(self, budget: PodDisruptionBudget) -> bool:
         """Whether it selects any pod: one that is there, or one that some workload would make."""
-        return self.snapshot.derive(_selects_any, budget)
+        return _selects_any(self.snapshot, budget)
 
     def over(self) -> Iterator[tuple[Workload | Pod, list[PodDisruptionBudget]]]:
         """Workloads in scope that budgets select, with these; and a pod of each unknown maker. The members of a
         StatefulSet have labels of their own, so that they are looked at one by one.
         """
-        every = self.snapshot.derive(indexes.budgets_by_selector)
         spaces = {budget.namespace for budget in self.of(PodDisruptionBudget)}
         known: set[indexes.Key] = set()
 
         def over(namespace: str, labels: dict[str, str]) -> list[PodDisruptionBudget]:
-            return [budget for budget in every.candidates(namespace, labels) if guards(budget, labels)]
+            near = self.snapshot.derive(indexes.budgets_by_selector).candidates(namespace, labels)
+            return [budget for budget in near if guards(budget, labels)]
 
         for workload in self.snapshot.derive(all_workloads):
             known.add((workload.namespace, workload.kind, workload.name))
@@ -110,8 +107,7 @@ class Budgets(View):
 
 def replicas(snapshot: Snapshot, budget: PodDisruptionBudget) -> int:
     """`Budgets.replicas`, for `Snapshot.derive`."""
-    near = _near(snapshot, budget, workloads_by_labels)
-    return sum(each.effective_replicas for each in near if each.replicated and guards(budget, each.pod_labels))
+    return sum(each.effective_replicas for each in snapshot.derive(guarded)[id(budget)] if each.replicated)
 
 
 def room(snapshot: Snapshot, budget: PodDisruptionBudget) -> Room | None:
@@ -147,11 +143,7 @@ def _observed(budget: PodDisruptionBudget) -> Room | None:
 
 
 def _selects_any(snapshot: Snapshot, budget: PodDisruptionBudget) -> bool:
-    pods, workloads = _near(snapshot, budget, indexes.pods_by_labels), _near(snapshot, budget, workloads_by_labels)
-    by_template = any(guards(budget, workload.pod_labels) for workload in workloads)
-    return by_template or any(guards(budget, pod.labels) for pod in pods if not pod.finished)
-
-
-def _near(snapshot: Snapshot, budget: PodDisruptionBudget, index: Callable[[Snapshot], ByLabels[T]]) -> Sequence[T]:
-    demanded = budget.spec.selector.match_labels if budget.spec.selector is not None else None
-    return snapshot.derive(index).candidates(budget.namespace, demanded or {})
+    pods = snapshot.derive(indexes.pods_by_labels)
+    if snapshot.derive(guarded)[id(budget)]:
+        return True
+    return any(guards(budget, pod.labels) for pod in indexes.near(budget, pods) if not pod.finished)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from typing import TypeVar
 
 from evenkeel.kube import selectors
 from evenkeel.kube.matching import ByLabels, BySelector
@@ -13,8 +14,9 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionB
 from evenkeel.kube.objects.workload import Job, ReplicaSet
 from evenkeel.snapshot.snapshot import Snapshot
 
+T = TypeVar("T")
 Key = tuple[str, str, str]  # namespace, kind, name
-DEEPEST = 10  # owners above a pod that are followed: the API server accepts objects that own each other
+DEEPEST = 10  # owners of owners that are followed: the API server accepts objects that own each other
 SERVICE_NAME = "kubernetes.io/service-name"
 
 
@@ -27,6 +29,12 @@ def guards(budget: PodDisruptionBudget, labels: Mapping[str, str]) -> bool:
     return selectors.matches(budget.spec.selector, labels)
 
 
+def near(budget: PodDisruptionBudget, index: ByLabels[T]) -> Sequence[T]:
+    """What it may select; `guards` decides."""
+    selector = budget.spec.selector
+    return () if selector is None else index.candidates(budget.namespace, selector.match_labels or {})
+
+
 def autoscalers(snapshot: Snapshot) -> dict[Key, HorizontalPodAutoscaler | ScaledObject]:
     """By target. KEDA's own HorizontalPodAutoscaler says less than the ScaledObject it was made from."""
     every: list[HorizontalPodAutoscaler | ScaledObject] = [
@@ -37,13 +45,18 @@ def autoscalers(snapshot: Snapshot) -> dict[Key, HorizontalPodAutoscaler | Scale
 
 
 def _parents(snapshot: Snapshot) -> dict[Key, Key]:
-    """From ReplicaSets and Jobs to the Deployments and CronJobs that made them."""
+    """From ReplicaSets and Jobs to the top of their owner chains: mostly a Deployment or a CronJob."""
     found: dict[Key, Key] = {}
     for model in (ReplicaSet, Job):
         for each in snapshot.of(model):
             owner = each.controller
             if owner is not None:
                 found[each.namespace, each.kind, each.name] = (each.namespace, owner.kind, owner.name)
+    for key, parent in found.items():
+        for _ in range(DEEPEST):
+            if parent not in found:
+                break
+            parent = found[key] = found[parent]
     return found
 
 
@@ -55,11 +68,7 @@ def owners(snapshot: Snapshot) -> dict[int, Key]:
         owner = pod.controller
         if owner is not None:
             key = (pod.metadata.namespace, owner.kind, owner.name)
-            for _ in range(DEEPEST):
-                if key not in parents:
-                    break
-                key = parents[key]
-            found[id(pod)] = key
+            found[id(pod)] = parents.get(key, key)
     return found
 
 

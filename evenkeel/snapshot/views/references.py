@@ -32,7 +32,7 @@ def references(workload: Workload) -> Sequence[Reference]:
         found.append(Reference(ServiceAccount, spec.account, field))
     for number, volume in workload.volumes:
         found += _shown(volume, f"volumes[{number}]")
-    for place, container in workload.all_containers:
+    for place, container in spec.all_containers:
         found += variables(container, place)
     return found
 

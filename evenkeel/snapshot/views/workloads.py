@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 
 from evenkeel.kube.matching import ByLabels
@@ -56,7 +57,6 @@ class Workload:
         # the field that `template` stands in, for findings
         self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(maker, CronJob) else "spec.template.spec"
         self.containers = _running(self.spec, self.spec_path)
-        self.all_containers = self.spec.all_containers  # with their fields within the pod's spec
 
     @property
     def volumes(self) -> list[tuple[int, Volume]]:
@@ -83,7 +83,6 @@ class Workload:
         return 1 if asked is None else asked
 
     @property
-    @remembered
     def autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
         return self.snapshot.derive(indexes.autoscalers).get((self.namespace, self.kind, self.name))
 
@@ -121,7 +120,6 @@ class Workload:
         return self.object.status if isinstance(self.object, REPLICATED) else None
 
     @property
-    @remembered
     def pods(self) -> Sequence[Pod]:
         """Its pods that are neither finished nor being deleted; empty on manifests."""
         return self.snapshot.derive(indexes.pods_by_owner).get((self.namespace, self.kind, self.name), ())
@@ -132,18 +130,14 @@ class Workload:
         return [pod for pod in self.pods if pod.ready]
 
     @property
-    @remembered
     def services(self) -> list[Service]:
         """The Services that select its pods."""
-        near = self.snapshot.derive(indexes.services_by_selector).candidates(self.namespace, self.pod_labels)
-        return [service for service in near if indexes.selects(service, self.pod_labels)]
+        return self.snapshot.derive(_services).get(self, [])
 
     @property
-    @remembered
     def budgets(self) -> list[PodDisruptionBudget]:
         """The disruption budgets that select its pods."""
-        near = self.snapshot.derive(indexes.budgets_by_selector).candidates(self.namespace, self.pod_labels)
-        return [budget for budget in near if indexes.guards(budget, self.pod_labels)]
+        return self.snapshot.derive(_budgets).get(self, [])
 
 
 def _running(spec: PodSpec, path: str) -> Places:
@@ -211,3 +205,29 @@ def all_workloads(snapshot: Snapshot) -> list[Workload]:
 def workloads_by_labels(snapshot: Snapshot) -> ByLabels[Workload]:
     """Every workload, to be found by a selector of its pods."""
     return ByLabels((w.namespace, w.pod_labels, w) for w in snapshot.derive(all_workloads))
+
+
+def guarded(snapshot: Snapshot) -> dict[int, list[Workload]]:
+    """By a disruption budget's identity: the workloads whose pods it selects."""
+    index, found = snapshot.derive(workloads_by_labels), {}
+    for budget in snapshot.of(PodDisruptionBudget):
+        near = indexes.near(budget, index)
+        found[id(budget)] = [workload for workload in near if indexes.guards(budget, workload.pod_labels)]
+    return found
+
+
+def _budgets(snapshot: Snapshot) -> dict[Workload, list[PodDisruptionBudget]]:
+    selected, found = snapshot.derive(guarded), defaultdict(list)
+    for budget in snapshot.of(PodDisruptionBudget):
+        for workload in selected[id(budget)]:
+            found[workload].append(budget)
+    return found
+
+
+def _services(snapshot: Snapshot) -> dict[Workload, list[Service]]:
+    index, found = snapshot.derive(workloads_by_labels), defaultdict(list)
+    for service in snapshot.of(Service):
+        for workload in index.candidates(service.namespace, service.spec.selector) if service.spec.selector else ():
+            if indexes.selects(service, workload.pod_labels):
+                found[workload].append(service)
+    return found
