@@ -55,7 +55,10 @@ def test_certificates_are_valid(snapshot: Snapshot, profile: Profile, expect: Ex
             days, when = left_s / DAY_S, f"expires in {left_s / DAY_S:.0f} days"
             if left_s < NOT_ROTATING:
                 expect(f"kubelet {node}", days >= profile.min_certificate_days, when, path=gauge, value=round(days))
-    for reason in seen.get("unseen", ()):
+    unseen = seen.get("unseen", ())
+    if unseen and not expect.judged:
+        expect.unknown(f"no certificate could be seen: {'; '.join(unseen)}")
+    for reason in unseen:
         expect.note(f"not seen: {reason}")
 
 

@@ -51,6 +51,11 @@ cases:
         caBundle: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCk1JSFFNSUdEb0FNQ0FRSUNBUUV3QlFZREsyVndNQkl4RURBT0JnTlZCQU1NQjNkbFltaHZiMnN3SGhjTk1qUXcKTVRBeE1EQXdNREF3V2hjTk1qWXdNVEV3TURBd01EQXdXakFTTVJBd0RnWURWUVFEREFkM1pXSm9iMjlyTUNvdwpCUVlESzJWd0F5RUFUaGo5K1Z5N0xoOStnSS91M3NTWGRHQ3FRS2t5angweC9sMy80ZlZJUlMwd0JRWURLMlZ3CkEwRUE1cnhldXFFS2tCR1NvdHpxOS81NThNc0lPMmJxdE5CbHlCb2tzc3MrTTZxQ0p6OGNSWEE2Y01NQlkzUFYKSk1YT21GV1gyZ2x1Tk1nM2pyY016eHJsQVE9PQotLS0tLUVORCBDRVJUSUZJQ0FURS0tLS0tCg==
     finds: ValidatingWebhookConfiguration check caBundle
 
+  unknown-none-could-be-seen:
+    change:
+      Evidence certificates data: {certificates: [], unseen: ["kubelet of worker-1: forbidden"]}
+      ValidatingWebhookConfiguration check: null
+
   unknown-refused:
     change:
       Evidence certificates data: {unreadable: refused}
