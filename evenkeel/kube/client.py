@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import time
+import zlib
 from base64 import b64decode
 from collections.abc import Mapping
 from contextlib import suppress
@@ -147,10 +148,27 @@ class Client:
 
 
 def _body(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
+    """The limit holds for what was sent, and again for what it unpacks to."""
+    sent = _sent(response, where)
+    if not sent or response.headers.get("Content-Encoding") != "gzip":
+        return sent
+    gzip, most = zlib.decompressobj(16 + zlib.MAX_WBITS), ANSWER_MIB.value * MIB
+    try:
+        body = gzip.decompress(sent, most + 1)
+    except zlib.error as error:
+        raise urllib3.exceptions.DecodeError(f"the answer to {where} is not valid gzip: {error}") from error
+    if len(body) > most:
+        raise ANSWER_MIB.passed(f"the answer to {where} unpacks to more than")
+    if not gzip.eof:
+        raise urllib3.exceptions.DecodeError(f"the answer to {where} was cut off")
+    return body
+
+
+def _sent(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
     parts, size, most = [], 0, ANSWER_MIB.value * MIB
     if response.length_remaining is not None and response.length_remaining <= most:
         return response.read(decode_content=False)  # no more than that is taken, whatever comes
-    for part in response.stream(MIB, decode_content=False):  # nothing compressed was asked for
+    for part in response.stream(MIB, decode_content=False):
         size += len(part)
         if size > most:
             raise ANSWER_MIB.passed(f"the answer to {where} is longer than")

@@ -58,9 +58,10 @@ def get(
     patience is with the server, and begins anew with each good answer.
     """
     url = f"{path}?{urlencode(query)}" if query else path
+    headers = {"Accept": accept, "Accept-Encoding": "gzip"}  # as kubectl asks; API servers compress large answers only
     attempt, began = 1, time.monotonic()
     while True:
-        asked = partial(client.ask, "GET", url, {"Accept": accept}, LITTLE_S if client.silent else timeout_s)
+        asked = partial(client.ask, "GET", url, headers, LITTLE_S if client.silent else timeout_s)
         try:
             answer = within(ANSWER_S, asked, f"the answer to {path} was not complete after")
             later_s = _later_s(answer)

@@ -35,7 +35,8 @@ def ask(client: Client) -> dict[str, Any]:
 def _asked(pool: urllib3.PoolManager, url: str) -> dict[str, Any]:
     response = pool.request("GET", url, preload_content=False, redirect=False)
     try:
-        found = _DATA.search(response.read(BEGINNING)) if response.status == 200 else None
+        beginning = response.read(BEGINNING)  # all of a refusal, so that its connection can be used again
+        found = _DATA.search(beginning) if response.status == 200 else None
         shown = {"shows": (found[1] or b"metrics").decode()} if found else {}
         return {"status": response.status, **shown}
     finally:
