@@ -1,0 +1,25 @@
+"""In a checkout the suites are run by their path, without `--evenkeel`."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def judged(folder: Path, *command: str) -> tuple[Any, dict[str, str]]:
+    """The failure matrix and the verdicts."""
+    options = ["--manifests", "examples/classic-mistakes", "--controls", "APP", "--run-dir", str(folder)]
+    subprocess.run([sys.executable, "-m", *command, *options], cwd=ROOT, capture_output=True, timeout=180)
+    run = json.loads((folder / "run.json").read_text())
+    return run["matrix"], {control["id"]: control["verdict"] for control in run["controls"]}
+
+
+def test_pytest_judges_the_suites_as_an_audit_does(tmp_path: Path) -> None:
+    matrix, verdicts = judged(tmp_path / "audit", "evenkeel", "audit")
+    assert matrix["rows"]
+    assert judged(tmp_path / "pytest", "pytest", "suites", "-pno:cacheprovider") == (matrix, verdicts)
