@@ -1,4 +1,4 @@
-"""In a checkout the suites are run by their path, `pytest suites --cluster=lab`, and need no `--evenkeel`."""
+"""Loads Evenkeel's plugins, so that `pytest suites` works in this repository without `--evenkeel`."""
 
 import pytest
 
@@ -6,6 +6,6 @@ from evenkeel.plugin import PARTS
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
-    """Not `pytest_plugins`: pytest refuses that variable when another project runs the suites of this checkout."""
+    """Do not replace this with `pytest_plugins`: pytest rejects that variable when started in another project."""
     for part in PARTS:
         pluginmanager.import_plugin(part)

@@ -148,7 +148,7 @@ class Client:
 
 
 def _body(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
-    """The limit holds for what was sent, and again for what it unpacks to."""
+    """The body, decompressed. Raises `LimitError` if it exceeds `ANSWER_MIB`, before or after decompression."""
     sent = _sent(response, where)
     if not sent or response.headers.get("Content-Encoding") != "gzip":
         return sent

@@ -170,7 +170,7 @@ def _pages(client: Client, kind: Kind, version: str, taken: Taken) -> Listing | 
             found.objects += decode.each(kind, page.items or (), found.problems.append)
         items, token = len(page.items or ()), page.metadata.continue_
         taken.add(items, len(response.body))
-        del response  # the next page can have its megabytes
+        del response  # free this page before the next one is read
         if not token:
             return found
         short += items < raw.PAGE

@@ -18,8 +18,8 @@ T = TypeVar("T", bound=Object)
 S = TypeVar("S")
 V = TypeVar("V")
 Kept = tuple[V, int, object]
-"""What a function returned, the kinds that it read (as bits), and its arguments. These must live as long: another
-object could get the id of one."""
+"""What a function returned, the kinds that it read (as bits), and its arguments. The arguments are kept so
+that no other object can get their ids."""
 
 
 class Unreadable(Exception):  # reads as what it says

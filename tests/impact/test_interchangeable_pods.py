@@ -1,4 +1,4 @@
-"""Of interchangeable pods only the worst node and zone are estimated. That saves time, and must change nothing."""
+"""For interchangeable pods the matrix skips most nodes and zones. The result must be the same as without skipping."""
 
 from __future__ import annotations
 

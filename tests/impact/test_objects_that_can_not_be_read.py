@@ -1,4 +1,4 @@
-"""A loss is not called harmless when an object that may decide it could not be decoded."""
+"""If a cell of the failure matrix depends on an object that could not be decoded, it is `unknown`, not `ok`."""
 
 from __future__ import annotations
 

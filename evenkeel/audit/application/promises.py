@@ -68,7 +68,7 @@ def _names_a_resource(text: str) -> bool:
 
 
 def promising(snapshot: Snapshot) -> set[str]:
-    """The namespaces in which a ConfigMap has such a setting. For `Snapshot.derive`."""
+    """The namespaces in which a ConfigMap has a memory or CPU setting. For `Snapshot.derive`."""
     entries = ((each, key, value) for each in snapshot.of(ConfigMap) for key, value in (each.data or {}).items())
     return {each.namespace for each, key, value in entries if any(promised(key, value))}
 

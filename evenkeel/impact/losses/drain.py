@@ -59,7 +59,7 @@ def _drained(node: str, members: Sequence[Member], count: int, snapshot: Snapsho
 
 @remembered
 def _blocking(workload: Workload) -> Cause | None:
-    """The first of its disruption budgets that lets no pod go."""
+    """The disruption budget that blocks every eviction of the workload's pods, if there is one."""
     for budget in workload.budgets:
         room = workload.snapshot.derive(budgets.room, budget)
         if room is not None and room.wrong:

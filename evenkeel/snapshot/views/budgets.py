@@ -47,7 +47,7 @@ class Budgets(View):
     """The disruption budgets of a snapshot."""
 
     def replicas(self, budget: PodDisruptionBudget) -> int:
-        """The fewest pods that the replicated workloads which it selects may run with, together."""
+        """The sum of the minimum replicas of all workloads that the budget selects."""
         return self.snapshot.derive(replicas, budget)
 
     def kept(self, budget: PodDisruptionBudget) -> tuple[int, int] | None:

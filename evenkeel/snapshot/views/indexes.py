@@ -30,7 +30,7 @@ def guards(budget: PodDisruptionBudget, labels: Mapping[str, str]) -> bool:
 
 
 def near(budget: PodDisruptionBudget, index: ByLabels[T]) -> Sequence[T]:
-    """What it may select; `guards` decides."""
+    """Candidates for the budget's selector. Check each with `guards`."""
     selector = budget.spec.selector
     return () if selector is None else index.candidates(budget.namespace, selector.match_labels or {})
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from msgspec import Struct
 
@@ -24,17 +24,16 @@ class Reference(Struct, frozen=True):
     key: str = ""
 
 
-def references(workload: Workload) -> Sequence[Reference]:
+def references(workload: Workload) -> Iterator[Reference]:
     """Everything that its pods name."""
-    spec, found = workload.spec, []
+    spec = workload.spec
     if spec.account != "default":
         field = "serviceAccountName" if spec.service_account_name else "serviceAccount"
-        found.append(Reference(ServiceAccount, spec.account, field))
+        yield Reference(ServiceAccount, spec.account, field)
     for number, volume in workload.volumes:
-        found += _shown(volume, f"volumes[{number}]")
+        yield from _shown(volume, f"volumes[{number}]")
     for place, container in spec.all_containers:
-        found += variables(container, place)
-    return found
+        yield from variables(container, place)
 
 
 def variables(container: Container, path: str = "") -> Iterator[Reference]:
