@@ -11,7 +11,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -37,11 +37,11 @@ class Server:
 
 
 @contextmanager
-def running() -> Iterator[Server]:
-    """The binaries are the lab's: `make setup` gets them."""
+def running(flags: Sequence[str] = (), binaries: Path | None = None) -> Iterator[Server]:
+    """Run the server with extra kube-apiserver `flags`. The binaries default to the lab's: `make setup` gets them."""
     from evenkeel.clusters.lab.supply import prepare
 
-    binaries = prepare(lambda text: None).binaries
+    binaries = binaries or prepare(lambda text: None).binaries
     with tempfile.TemporaryDirectory(prefix="evenkeel-apiserver-") as folder:
         home, etcd, peers, port = Path(folder), _free(), _free(), _free()
         (home / "service-accounts.key").write_bytes(_key())
@@ -50,7 +50,7 @@ def running() -> Iterator[Server]:
         processes: list[subprocess.Popen[bytes]] = []
         try:
             processes.append(_started(home, [f"{binaries}/etcd", *_etcd(home, etcd, peers)]))
-            processes.append(_started(home, [f"{binaries}/kube-apiserver", *_api(home, etcd, port)]))
+            processes.append(_started(home, [f"{binaries}/kube-apiserver", *_api(home, etcd, port), *flags]))
             server = _described(home, port, token)
             _wait(server, processes)
             yield server

@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 
-from evenkeel.clusters.lab.supply import SupplyError, conda, debian
+from evenkeel.clusters.lab.supply import SupplyError, conda, debian, prepare
 from evenkeel.clusters.lab.supply.cache import cache_root, filled, key
 from evenkeel.clusters.lab.supply.conda import Package
 
@@ -57,6 +57,15 @@ def conda_program(name: str, package: Package) -> Program:
         return Program(str(package.unpacked(print) / "bin" / name))
 
     return _or_skipped(find, f"{package.name} {package.version}")
+
+
+def kubernetes_binaries() -> Path:
+    """Return a directory with the lab's etcd, kube-apiserver and kubectl, fetching or building them if necessary."""
+
+    def find() -> Program:
+        return Program(str(prepare(print).binaries))
+
+    return Path(_or_skipped(find, "etcd, kube-apiserver and kubectl").path)
 
 
 def _or_skipped(find: Callable[[], Program], what: str) -> Program:

@@ -25,6 +25,12 @@ def contexts(file: Path) -> tuple[str, list[str]]:
     return str(config.get("current-context") or ""), list(_named(config, "context"))
 
 
+def default_namespace(file: Path, context: str | None) -> str:
+    """Return the namespace that a context (by default the current one) names, or an empty string."""
+    config = _read(file)
+    return str(_named(config, "context").get(context or str(config.get("current-context")), {}).get("namespace") or "")
+
+
 def entries(file: Path, context: str | None) -> tuple[str, dict[str, Any], dict[str, Any]]:
     """The name of a context, the current one unless it is named, and what is said of its cluster and its user. Raises
     ClusterError naming the file and what is wrong with it.
