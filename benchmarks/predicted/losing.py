@@ -127,8 +127,7 @@ def _start(trial: Trial, fault: Aimed) -> None:
     `NotMeasuredError`, `ProberError`."""
     asked = [one for one in measuring.targets(trial) if one.name in SHARED or one.kind == REFERENCE]
     slower = [msgspec.structs.replace(one, interval_s=PROBED_EVERY_S) for one in asked]
-    tls = trial.scene.rest.client.tls
-    trial.prober = Prober(Config(targets=[*slower, *fault.doors], samples=str(trial.samples_path), tls=tls))
+    trial.prober = Prober(Config(targets=[*slower, *fault.doors], samples=str(trial.samples_path)))
     trial.prober.start()
     baseline.find(trial)
 

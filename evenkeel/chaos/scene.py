@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import Any
 
 import msgspec
 
@@ -14,6 +15,7 @@ from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.kube.selectors import matches
+from evenkeel.prober.config import Target
 from evenkeel.safety.guarded import GuardedRest, guarded
 from evenkeel.safety.preflight import Scenery, health
 
@@ -44,6 +46,16 @@ class Scene(msgspec.Struct):
     @property
     def app(self) -> str:
         return str(self.applications[0])
+
+    def api_target(self, path: str, **fields: Any) -> Target:
+        """Return a prober target for `path` on the API server; `fields` are those of `Target`.
+
+        No other target gets the cluster's TLS settings or credentials.
+        """
+        client = self.rest.client
+        tls = msgspec.structs.replace(client.tls, curve=self.cluster.curve)
+        target = Target(url=f"{self.rest.host}{path}", tls=tls, **fields)
+        return msgspec.structs.replace(target, headers=target.headers | client.credentials())
 
     def workload(self) -> Workload:
         """The application that faults hit. Raises `RestError`, also when there is none."""

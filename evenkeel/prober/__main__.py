@@ -22,10 +22,9 @@ from pathlib import Path
 import msgspec
 import uvloop
 
-from evenkeel.prober import http
 from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Writer
-from evenkeel.prober.schedule import Knocker
+from evenkeel.prober.schedule import Knocker, prepare
 
 FLUSH_S = 0.1
 LEAD_S = 0.05  # the first probe is due this long after the start
@@ -48,13 +47,8 @@ async def probe(config: Config) -> str:
     loop.add_reader(0, _listen, end)
     loop.call_later(config.max_duration_s, end, f"its maximum duration of {config.max_duration_s:g} s was over")
 
-    secure = any(http.address_of(target.url).tls for target in config.targets)
-    context = config.tls.context() if secure else None
     with contextlib.closing(Writer(Path(config.samples), config.targets)) as writer:
-        knockers = [
-            Knocker(number, target, context, config.tls.server_name, writer.add)
-            for number, target in enumerate(config.targets)
-        ]
+        knockers = [Knocker(number, target, writer.add) for number, target in enumerate(config.targets)]
         gc.collect()
         gc.freeze()
         first = time.monotonic() + LEAD_S
@@ -98,7 +92,7 @@ def main() -> int:
     try:
         config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
         for target in config.targets:
-            http.address_of(target.url)
+            prepare(target)
     except (msgspec.MsgspecError, ValueError) as error:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
         return BAD_CONFIG

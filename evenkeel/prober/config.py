@@ -13,15 +13,20 @@ ONLY_WATCHED = (REFERENCE, "prometheus")  # kinds of targets that no fault has a
 
 
 class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """One URL that is probed on a fixed schedule. To `tcp://host:port` the body is sent as it is, and the server must
-    hang up when it has answered."""
+    """One URL that is probed on a fixed schedule.
+
+    `tcp://host:port` only connects, unless there is a body to send or a text to expect. `grpc://host:port/service`
+    (with TLS: `grpcs`) is a gRPC health check.
+    """
 
     name: str
     url: str
     kind: str = "http"  # "api-read", "api-write", "app", "prometheus", REFERENCE
     method: str = "GET"
     headers: dict[str, str] = {}
-    body: str = ""  # `{seq}` becomes the probe's number, so that every write has a key of its own
+    tls: Tls = Tls()  # by default the machine's trust store, and no client certificate
+    body: str = ""
+    numbered: bool = True  # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
     reuse: bool = False  # False: a new connection for every probe
     interval_s: float = 0.05
     timeout_s: float = 1.0  # an answer later than this is a failure: Kubernetes' own objective for mutating calls
@@ -33,7 +38,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def public(self) -> Target:
         """What may be written to disk: without headers, bodies, and a URL's user, password and query, any of which may
         be a secret."""
-        return msgspec.structs.replace(self, url=address(self.url), headers={}, body="", expect="")
+        return msgspec.structs.replace(self, url=address(self.url), headers={}, tls=Tls(), body="", expect="")
 
 
 class Config(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,5 +46,4 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
 
     targets: list[Target]
     samples: str  # path of the file that samples are written to
-    tls: Tls = Tls()  # for `https` targets
     max_duration_s: float = 3600.0  # the prober ends by itself after this, whatever happens to its parent

@@ -8,34 +8,46 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import ssl
 import time
 from collections.abc import Callable
 
-from evenkeel.prober import http
+from evenkeel.prober import grpc, http, transport
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Sample
 
 EARLY_S = 0.0005  # the loop's timers count whole milliseconds: half of one early is on time
+CONNECTIONS: dict[str, type[transport.Connection]] = {
+    "http": http.HttpConnection,
+    "grpc": grpc.GrpcConnection,
+    "tcp": transport.TcpConnection,
+}
+
+
+def prepare(target: Target) -> None:
+    """Check that the target's request can be sent, and load its certificates before any probe is timed.
+
+    Raises:
+        ValueError: The URL, the method, a header or a TLS file can't be used. The message has no credentials.
+    """
+    address = transport.address_of(target.url)
+    http.head(target, address, 0)
+    if address.protocol == "grpc":
+        grpc.start(target, address)
+    if address.tls:
+        try:
+            transport.tls_context(target.tls, address.protocol)
+        except OSError as error:
+            raise ValueError(f"the CA, the client certificate or its key can't be loaded: {error}") from error
 
 
 class Knocker:
     """Sends one target's probes and records what became of them."""
 
-    def __init__(
-        self,
-        number: int,
-        target: Target,
-        context: ssl.SSLContext | None,
-        server_name: str | None,
-        record: Callable[[Sample], None],
-    ) -> None:
+    def __init__(self, number: int, target: Target, record: Callable[[Sample], None]) -> None:
         self._number, self._target, self._record = number, target, record
-        self._context, self._server_name = context, server_name
-        self._address = http.address_of(target.url)
-        self._head, self._body = http.head_of(target, self._address), target.body.encode()
+        self._address = transport.address_of(target.url)
         self._expected = target.expect.encode()
-        self._idle: list[http.Connection] = []
+        self._idle: list[transport.Connection] = []
         self._flying: set[asyncio.Task[None]] = set()
 
     async def knock(self, first: float) -> None:
@@ -67,12 +79,12 @@ class Knocker:
         try:
             async with asyncio.timeout(self._target.timeout_s):
                 connection = await self._connection()
-                answer = await self._ask(connection, seq)
+                answer = await connection.request(self._target, self._address, self._body(seq))
             status, outcome = answer.status, self._judged(answer, started)
         except asyncio.CancelledError:
             outcome = Outcome.ABANDONED
         except Exception as error:
-            outcome = http.outcome_of(error)
+            outcome = transport.outcome_of(error)
         self._record(Sample(seq, due, started, time.monotonic(), outcome, status, self._number))
         if connection is not None:
             if self._target.reuse and connection.usable:
@@ -80,27 +92,27 @@ class Knocker:
             else:
                 connection.drop()
 
-    async def _connection(self) -> http.Connection:
+    async def _connection(self) -> transport.Connection:
         while self._idle:
             kept = self._idle.pop(0)
             if kept.usable:
                 return kept
             kept.drop()
-        return await http.connect(self._address, self._context, self._server_name)
+        reader, writer = await transport.connect(self._target, self._address)
+        return CONNECTIONS[self._address.protocol](reader, writer)
 
-    async def _ask(self, connection: http.Connection, seq: int) -> http.Answer:
-        body = self._body.replace(b"{seq}", b"%d" % seq)
-        if not self._address.path:
-            return await connection.tell(body)
-        length = b"Content-Length: %d\r\n" % len(body) if body else b""
-        return await connection.ask(self._head + length + b"\r\n" + body)
+    def _body(self, seq: int) -> bytes:
+        body = self._target.body
+        return (body.replace("{seq}", str(seq)) if self._target.numbered else body).encode()
 
-    def _judged(self, answer: http.Answer, started: float) -> Outcome:
+    def _judged(self, answer: transport.Response, started: float) -> Outcome:
         low, high = self._target.good_status
         if answer.cached:
             return Outcome.CACHED
         if not low <= answer.status <= high:
             return Outcome.STATUS
+        if not answer.serving:
+            return Outcome.NOT_SERVING
         if time.monotonic() - started > self._target.timeout_s:
             return Outcome.UNSEEN  # this process did not run, or the timeout would have ended the wait
         return Outcome.OK if self._expected in answer.body else Outcome.CONTENT

@@ -220,6 +220,16 @@ class Target(Struct, kw_only=True, frozen=True):
         str,
         Meta(description="the workload behind it; empty: the experiment's, or none", examples=["StatefulSet shop/db"]),
     ] = ""
+    probe: Annotated[
+        str,
+        Meta(
+            description="what was sent, without query, headers or body; empty: not recorded",
+            examples=["TCP connect", "GET /healthz (readiness path)", "POST /orders"],
+        ),
+    ] = ""
+    functional: Annotated[
+        bool, Meta(description="true: a real request that the user defined; false: it shows only reachability")
+    ] = False
     budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not judged")] = None
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it is unknown, or why the default budget was used")] = ""

@@ -29,8 +29,8 @@ def test_a_prober_shows_the_certificate_of_the_kubeconfig(tmp_path: Path) -> Non
     with serving(authority, tmp_path) as (address, seen):
         file = kubeconfig(tmp_path / "kubeconfig", address, authority, killed.by_file(*pair, tmp_path))
         tls = connect(KubeconfigCluster.open(file, None)).tls
-        one = Target(name="api", url=f"{address}/")
-        with Prober(Config(targets=[one], samples=str(tmp_path / "samples"), tls=tls)):
+        one = Target(name="api", url=f"{address}/", tls=tls)
+        with Prober(Config(targets=[one], samples=str(tmp_path / "samples"))):
             deadline = time.monotonic() + 5
             while not seen and time.monotonic() < deadline:
                 time.sleep(0.05)

@@ -62,10 +62,8 @@ def targets(scene: Scene, node: str = "") -> list[Target]:
         answered(scene, path)  # or can't be asked; whether names resolve is what is to be measured
     except RestError:
         return []
-    url = f"{scene.rest.host}{path}?{urlencode(QUESTION)}"
-    return [
-        Target(name="names", kind="dns", url=url, headers=scene.rest.client.credentials(), reuse=True, interval_s=0.1)
-    ]
+    path = f"{path}?{urlencode(QUESTION)}"
+    return [scene.api_target(path, name="names", kind="dns", reuse=True, interval_s=0.1)]
 
 
 def _path(scene: Scene, node: str) -> str:

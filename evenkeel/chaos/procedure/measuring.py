@@ -32,13 +32,10 @@ def start(trial: Trial) -> None:
     """Start measuring; returns when there is a baseline. Raises `NotMeasuredError`."""
     scene, fault = trial.scene, trial.fault
     try:
-        tls = msgspec.structs.replace(scene.rest.client.tls, curve=scene.cluster.curve)
         if fault.watches_leaders:
             trial.raft = (etcd.known(scene), None)
         probed = [*targets(trial), *fault.probes(scene)]
-        trial.prober = Prober(
-            Config(targets=probed, samples=str(trial.samples_path), tls=tls, max_duration_s=LONGEST_S)
-        )
+        trial.prober = Prober(Config(targets=probed, samples=str(trial.samples_path), max_duration_s=LONGEST_S))
         trial.prober.start()
         trial.observer.start(scene.workload().spec.selector, fault.watches(scene))
         clients.start(trial, LONGEST_S)
@@ -71,19 +68,17 @@ def targets(trial: Trial) -> list[Target]:
     Reads are of what an API server has in memory, as controllers and kubelets read: they need no etcd. Every client
     that opens a connection, and every one that keeps it, is a case of its own.
     """
-    rest = trial.scene.rest
-    entrances = trial.scene.cluster.entrances()
-    headers = rest.client.credentials()
-    read, write = f"{rest.host}{READ}", f"{rest.host}{CONFIG_MAPS}"
+    scene = trial.scene
+    entrances = scene.cluster.entrances()
     found = [
-        Target(name="api-read", kind="api-read", url=read, headers=headers),
-        Target(name="api-read-reused", kind="api-read", url=read, headers=headers, reuse=True),
-        Target(
+        scene.api_target(READ, name="api-read", kind="api-read"),
+        scene.api_target(READ, name="api-read-reused", kind="api-read", reuse=True),
+        scene.api_target(
+            CONFIG_MAPS,
             name="api-write",
             kind="api-write",
-            url=write,
             method="POST",
-            headers={**headers, "Content-Type": "application/json"},
+            headers={"Content-Type": "application/json"},
             body=_write(trial.id),
             reuse=True,
             interval_s=WRITE_EVERY_S,

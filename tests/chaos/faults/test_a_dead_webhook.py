@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import ssl
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -21,7 +22,9 @@ from evenkeel.chaos.faults.control_plane.certificates import certify
 from evenkeel.chaos.faults.control_plane.webhook_dead import CREATE, WebhookDead
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
+from tests.chaos.fake_api import FakeApi
 from tests.chaos.faults.victims import MASTER
 
 FAULT = WebhookDead()
@@ -63,12 +66,11 @@ def test_its_certificate_is_for_its_service_and_its_own_authority() -> None:
     ssl.create_default_context(cadata=pem.decode())
 
 
-def test_pods_are_asked_for_and_never_made() -> None:
-    client = SimpleNamespace(credentials=lambda: {"Authorization": "Bearer x"})
-    rest = SimpleNamespace(host="https://api", client=client)
-    [target] = FAULT.probes(cast(Scene, SimpleNamespace(rest=rest)))
+def test_pods_are_asked_for_and_never_made(api: FakeApi, tmp_path: Path) -> None:
+    cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
+    [target] = FAULT.probes(Scene(cluster, Rest.of(cluster), []))
     assert (target.kind, target.method) == (CREATE, "POST")
-    assert target.url == "https://api/api/v1/namespaces/evenkeel/pods?dryRun=All"
+    assert target.url == f"{api.url}/api/v1/namespaces/evenkeel/pods?dryRun=All"
     assert FAULT.stops == {CREATE}
 
 

@@ -45,12 +45,12 @@ class WebhookDead(Fault):
     def probes(self, scene: Scene) -> list[Target]:
         """Pods that are asked for and, being dry runs, never made."""
         return [
-            Target(
+            scene.api_target(
+                f"{own_pods.PATH}?dryRun=All",
                 name=CREATE,
                 kind=CREATE,
-                url=f"{scene.rest.host}{own_pods.PATH}?dryRun=All",
                 method="POST",
-                headers={**scene.rest.client.credentials(), "Content-Type": "application/json"},
+                headers={"Content-Type": "application/json"},
                 body=msgspec.json.encode(own_webhook.pod()).decode(),
                 reuse=True,
                 interval_s=0.2,
