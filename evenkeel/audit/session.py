@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel import clusters, public
+from evenkeel import clusters
 from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
 from evenkeel.audit import waivers as waiving
@@ -67,8 +67,7 @@ class Session:
             raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
         with _in_one_line(profiles.ProfileError):
             found = profiles.load(self.option("profile") or self._provided.profile)
-        self.profile = found.asking(self.option("prometheus_url"))
-        self._ask_about()
+        self.profile = found.with_prometheus_url(self.option("prometheus_url"))
         if file := self.option("waivers") or self._provided.waivers:
             with _in_one_line(waiving.WaiverError):
                 self.waivers = waiving.read(Path(file))
@@ -84,6 +83,7 @@ class Session:
                 self.read = saved.load(Path(self.option("snapshot")))
         if self.provider != "none":
             self._reach()
+        self._ask_about()
         self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
 
     def _ask_about(self) -> None:
@@ -95,7 +95,8 @@ class Session:
         from evenkeel.prometheus import watchers
 
         with _in_one_line(watchers.WatcherError, DataError):
-            watchers.check(self.option("prometheus_url"), self.option("grafana_url"))
+            client = self.client if self.cluster else None
+            watchers.check(self.profile, self.option("prometheus_url"), self.option("grafana_url"), client)
             if url := self.option("data"):
                 find(url)
 
@@ -109,6 +110,8 @@ class Session:
             self.cluster.reach_nodes_by(self.profile.nodes)
             self.client = connect(self.cluster)
             self.facts = reach.facts(self.cluster, self.client)
+        if not self.profile.prometheus.url:
+            self.profile = self.profile.with_prometheus_url(self.cluster.entrances().prometheus)
         if self.option("allow_disruption"):
             self._refuse_if_busy()
 
@@ -195,8 +198,8 @@ class Session:
         values = msgspec.to_builtins(self.profile)
         for apart in ("name", "extends", "description"):
             del values[apart]
-        if self.profile.lifecycle.prometheus:
-            values["lifecycle"]["prometheus"] = public.address(self.profile.lifecycle.prometheus)
+        values["prometheus"] = msgspec.to_builtins(self.profile.prometheus.redacted())
+        values["grafana"] = msgspec.to_builtins(self.profile.grafana.redacted())
         return {
             "cluster": cluster,
             "profile": {"name": self.profile.name, "values": values},

@@ -60,7 +60,7 @@ def _settings(cluster: str, kubeconfig: Path | None, context: str, run_dir: Path
 @contextmanager
 def breaking(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
     """Turn errors of the request or the cluster into one line and exit code 4; clean up after the last experiment."""
-    from evenkeel.chaos import runner
+    from evenkeel.chaos import monitoring, runner
     from evenkeel.chaos.custom import Custom
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.data.catalogue import find
@@ -76,7 +76,7 @@ def breaking(settings: Settings, ids: Collection[str] = (), *, allowed: bool) ->
                 if isinstance(fault, Custom) and (stays := fault.not_undone()):
                     say(f"{one}: Evenkeel can't undo {', '.join(stays)}; only the file's own rollbacks can")
             _ = settings.applications  # says what is wrong with their names
-            watchers.check(settings.prometheus_url, settings.grafana_url)
+            monitoring.check_options(settings)
             if settings.data:
                 find(settings.data)
             reached = runner.reach(settings, alone=allowed)

@@ -12,6 +12,7 @@ from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.load.apply import Applier
 from evenkeel.load.sampler import Workload
 from evenkeel.load.stage import AbsentError, Stage, StageError
+from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.client import Prometheus
 from evenkeel.safety.undo import undoes, way_back
 
@@ -35,10 +36,10 @@ def require(stage: Stage) -> None:
 
 def prometheus(stage: Stage) -> str:
     """Where pods ask the Prometheus that KEDA is to go by. Raises StageError where none is known."""
-    known = stage.cluster.prometheus_for_pods() or stage.profile.lifecycle.prometheus
-    if known is None:
+    known = stage.cluster.prometheus_for_pods() or stage.profile.prometheus.in_cluster_url
+    if not known:
         raise StageError(
-            "KEDA needs a Prometheus that counts the gateway's requests: set lifecycle.prometheus in the profile"
+            "KEDA needs a Prometheus that counts the gateway's requests: set prometheus.in_cluster_url in the profile"
         )
     return known
 
@@ -51,7 +52,7 @@ def counted(stage: Stage, retries: int = RETRIES) -> None:
     pods = stage.rest.items(resource("pods", stage.namespace), Pod, {"labelSelector": "app=gateway"})
     stage.cluster.scrape(stage.namespace, [f"{pod.status.pod_ip}:{METRICS_PORT}" for pod in pods])
     if (known := stage.cluster.entrances().prometheus) is not None:
-        server, up = Prometheus(known), f'sum(up{{namespace="{stage.namespace}"}})'
+        server, up = Prometheus(MonitoringServer(url=known)), f'sum(up{{namespace="{stage.namespace}"}})'
         what = f"Prometheus scrapes the {len(pods)} pods of the gateway"
         stage.wait(what, lambda: server.value(up, time.time()) == len(pods), _SCRAPED_S, 0.5)
 

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
 from functools import cache, cached_property
-from typing import Annotated, Literal, get_args
+from pathlib import Path
+from typing import Annotated, Literal, Self, get_args
 
 from msgspec import Meta, Struct
 from msgspec.structs import replace
 
+from evenkeel import public
 from evenkeel.result.matrix import Loss
 
 Count = Annotated[int, Meta(ge=0)]
@@ -97,6 +100,82 @@ class ErrorRatio(Section, frozen=True):
     """The kind of probed target (app) whose requests these counters see, to compare with."""
     max_ratio: Positive = 0.01
     """Share that may fail when all is well."""
+
+
+class Secret(Section, frozen=True):
+    """Where a secret is read from: an environment variable or a file."""
+
+    env: str = ""
+    file: str = ""
+
+    def __post_init__(self) -> None:
+        if bool(self.env) == bool(self.file):
+            raise ValueError("give either env or file")
+
+    def read(self) -> str:
+        """Return the secret without surrounding white space.
+
+        Raises:
+            ValueError: The variable or file is missing, unreadable or empty.
+        """
+        try:
+            value = os.environ.get(self.env, "") if self.env else Path(self.file).expanduser().read_text()
+        except OSError as error:
+            raise ValueError(f"can't read {self.file}: {error.strerror}") from error
+        if not value.strip():
+            raise ValueError(f"${self.env} is not set" if self.env else f"{self.file} is empty")
+        return value.strip()
+
+
+class MonitoringServer(Section, frozen=True):
+    """How to connect to Prometheus or Grafana."""
+
+    url: str = ""
+    """A URL, or a path on the API server: /api/v1/namespaces/NAMESPACE/services/NAME:PORT/proxy."""
+    ca_file: str = ""
+    """The only certificate authority to trust. By default those of this machine, or $SSL_CERT_FILE."""
+    cert_file: str = ""
+    """A client certificate."""
+    key_file: str = ""
+    """Its key, unless that is in `cert_file`."""
+    insecure_skip_verify: bool = False
+    headers: Mapping[Annotated[str, Meta(pattern=r"^[A-Za-z0-9_.-]+$")], str | Secret] = {}
+    tenant: str = ""
+    """Sent as X-Scope-OrgID."""
+    bearer_token: Secret | None = None
+    username: str = ""
+    """For basic authentication."""
+    password: Secret | None = None
+
+    def __post_init__(self) -> None:
+        if self.key_file and not self.cert_file:
+            raise ValueError("key_file needs cert_file")
+        if self.password and not self.username:
+            raise ValueError("password needs username")
+
+    def __repr__(self) -> str:
+        """Tracebacks show arguments, and the URL or a header may hold a secret."""
+        return f"{type(self).__name__}(url={public.address(self.url)!r})"
+
+    def at(self, url: str | None) -> Self:
+        """Return the same settings for another URL, or unchanged if `url` is empty."""
+        return replace(self, url=url or self.url)
+
+    def redacted(self) -> Self:
+        """Return the settings as a report may show them: without header values and the URL's credentials."""
+        return replace(self, url=public.address(self.url), headers=dict.fromkeys(self.headers, public.HIDDEN))
+
+
+class PrometheusServer(MonitoringServer, frozen=True):
+    """How to connect to Prometheus. Without a URL, the audit looks for its Service in the cluster."""
+
+    in_cluster_url: str = ""
+    """Where pods reach it, for load tests that scale on its metrics. Pods get no credentials."""
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        if "@" in self.in_cluster_url or "?" in self.in_cluster_url:
+            raise ValueError("in_cluster_url is written into manifests, so it can't hold credentials or a query")
 
 
 class Corroboration(Section, frozen=True):
@@ -222,8 +301,6 @@ class Lifecycle(Section, frozen=True):
     min_alertmanagers: Count = 3
     alerts: tuple[Alert, ...] = get_args(Alert)
     """What must be alerted on. etcd's is left out where the control plane is hidden."""
-    prometheus: str | None = None
-    """URL of a Prometheus outside the cluster; else one inside is asked."""
     monitored: tuple[Component, ...] = get_args(Component)
     """Components that must be scraped; those of a hidden control plane are left out."""
     min_quorum: Count = 3
@@ -294,6 +371,8 @@ class Profile(Section, frozen=True):
     inside: tuple[Inside, ...] = get_args(Inside)
     """What pods of Evenkeel probe inside the cluster during a fault. Empty: there are no such pods."""
     nodes: Nodes = Nodes()
+    prometheus: PrometheusServer = PrometheusServer()
+    grafana: MonitoringServer = MonitoringServer()
     corroboration: Corroboration = Corroboration()
     annotation_waivers: bool = False
     """Whether evenkeel.dev/waive annotations on objects count."""
@@ -312,11 +391,9 @@ class Profile(Section, frozen=True):
         """Whether the cluster must survive it."""
         return self.survive is None or loss in self.survive
 
-    def asking(self, prometheus: str) -> Profile:
-        """The same with another Prometheus to be asked; itself when none is given."""
-        if not prometheus:
-            return self
-        return replace(self, lifecycle=replace(self.lifecycle, prometheus=prometheus))
+    def with_prometheus_url(self, url: str | None) -> Profile:
+        """Return the profile with another URL for Prometheus, or unchanged if `url` is empty."""
+        return replace(self, prometheus=self.prometheus.at(url))
 
     def for_manifests(self) -> Profile:
         """The same for manifests: whoever hands over those of kube-system wants them judged."""

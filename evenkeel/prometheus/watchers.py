@@ -1,27 +1,39 @@
-"""Checks the addresses given with --prometheus-url and --grafana-url before anything else is done."""
+"""Checks the settings of Prometheus and Grafana before a run starts."""
 
 from __future__ import annotations
 
-from urllib.parse import urlsplit
+from typing import TYPE_CHECKING
 
-from evenkeel import public
+from evenkeel.profile import Profile
 from evenkeel.prometheus.client import Prometheus, PrometheusError
+
+if TYPE_CHECKING:
+    from evenkeel.kube.client import Client
+
+GRAFANA_TOKEN = "GRAFANA_TOKEN"  # the variable's name
 
 
 class WatcherError(Exception):
-    """What was named by hand isn't there; the text names the option."""
+    """Prometheus or Grafana can't be used. The message names the option."""
 
 
-def check(prometheus_url: str, grafana_url: str) -> None:
-    """Ask Prometheus for the time; only look at Grafana's address, which may be down. Raises `WatcherError`."""
+def check(profile: Profile, prometheus_url: str, grafana_url: str, cluster: Client | None) -> None:
+    """Check the servers given as options, with the profile's TLS settings and credentials.
+
+    Prometheus must respond to a query. Grafana may be down, so only its settings are checked.
+
+    Raises:
+        WatcherError: A setting is invalid, or Prometheus does not respond.
+    """
     if prometheus_url:
         try:
-            Prometheus(prometheus_url).clock()
+            Prometheus(profile.prometheus.at(prometheus_url), cluster).clock()
         except PrometheusError as error:
             raise WatcherError(f"--prometheus-url: {error}") from error
     if grafana_url:
-        parts = urlsplit(grafana_url)
-        if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise WatcherError(
-                f"--grafana-url: {public.address(grafana_url)!r} is not a URL; give one like https://grafana.example"
-            )
+        from evenkeel.prometheus import transport  # requests is slow to import
+
+        try:
+            transport.open_session(profile.grafana.at(grafana_url), GRAFANA_TOKEN, cluster)
+        except transport.ConfigError as error:
+            raise WatcherError(f"--grafana-url: {error}") from error

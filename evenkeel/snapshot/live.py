@@ -91,13 +91,15 @@ def read(
         unreadable={kind.model: listing.unreadable for kind, listing in listings.items() if listing.unreadable},
         problems=problems,
         cluster=facts,
-        ask=(lambda name: _asked(client, name)) if evidence else None,
+        ask=(lambda name, *arguments: _asked(client, name, *arguments)) if evidence else None,
     )
 
 
-def _asked(client: Client, name: str) -> Any:
+def _asked(client: Client, name: str, *arguments: object) -> Any:
     try:
-        return within(EVIDENCE_S, lambda: beyond.ask(name, client), f"{name} evidence was not complete after")
+        return within(
+            EVIDENCE_S, lambda: beyond.ask(name, client, *arguments), f"{name} evidence was not complete after"
+        )
     except LimitError as error:
         raise Unreadable(str(error)) from error
     except (msgspec.DecodeError, RecursionError) as error:

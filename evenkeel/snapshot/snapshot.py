@@ -66,7 +66,7 @@ class Snapshot:
         unreadable: Mapping[type[Object], str] | None = None,
         problems: Sequence[Problem] = (),
         others: Sequence[Object] = (),
-        ask: Callable[[str], Any] | None = None,
+        ask: Callable[..., Any] | None = None,
         cluster: Mapping[str, Any] | None = None,
     ) -> None:
         self.source = source
@@ -133,8 +133,9 @@ class Snapshot:
         since = loose.moment(moment)
         return None if since is None else (self.taken - since).total_seconds()
 
-    def ask(self, evidence: str) -> Any:
+    def ask(self, evidence: str, *arguments: object) -> Any:
         """Evidence that no object holds, such as "etcd". Asked for once, and only when a control wants it.
+        `arguments` tell a live snapshot where to fetch it; those of the first call count.
 
         Raises `NoCluster` on manifests, `Unreadable` with the reason when the cluster would not say.
         """
@@ -142,7 +143,7 @@ class Snapshot:
             if self._ask is None:
                 raise NoCluster("needs a live cluster")
             try:
-                self._answers[evidence] = self._ask(evidence)
+                self._answers[evidence] = self._ask(evidence, *arguments)
             except Unreadable as error:
                 self._answers[evidence] = error
         answer = self._answers[evidence]

@@ -84,7 +84,7 @@ def _wanted(view: View) -> list[str]:
 def _exist(alerts: list[alerting.Rule], made: Set[str], view: View, expect: Expect) -> None:
     """`made`: the metrics that Prometheus makes itself."""
     try:
-        if not view.profile.lifecycle.prometheus and not monitoring.present(view.snapshot):
+        if not view.profile.prometheus.url and not monitoring.present(view.snapshot):
             raise Unreadable("found no Prometheus to ask whether the metrics exist")
         there = made | set(monitoring.scraped(view).metrics)
     except Unreadable as error:

@@ -168,7 +168,7 @@ def _finds_targets(monitor: monitoring.Monitor, services: Services, expect: Expe
     source="S4-25, S3-16",
 )
 def test_targets(workloads: Workloads, control_plane: ControlPlane, expect: Expect) -> None:
-    """Prometheus is asked for its targets: at the profile's `lifecycle.prometheus`, or through the API at a Service
+    """Prometheus is asked for its targets: at the profile's `prometheus.url`, or through the API at a Service
     labelled as its operator and charts do. Every target is up (one not scraped yet is unknown). Each component in
     `lifecycle.monitored` has as many instances up as it has pods (kubelets: nodes), found by the usual job names. Each
     ServiceMonitor and PodMonitor in scope that Prometheus selects has at least one target, and so has each Ready pod
@@ -176,11 +176,9 @@ def test_targets(workloads: Workloads, control_plane: ControlPlane, expect: Expe
     requires monitoring.
     """
     snapshot, bounds = workloads.snapshot, workloads.profile.lifecycle
-    if not bounds.prometheus and not monitoring.present(snapshot):
+    if not workloads.profile.prometheus.url and not monitoring.present(snapshot):
         if "monitoring" not in bounds.required:
-            expect.not_applicable(
-                "found no Prometheus in the cluster, and none is set in the profile (lifecycle.prometheus)"
-            )
+            expect.not_applicable("found no Prometheus in the cluster, and none is set in the profile (prometheus.url)")
         expect("cluster", False, "the profile requires monitoring, but there is no Prometheus")
         return
     targets = monitoring.scraped(workloads).targets

@@ -17,6 +17,7 @@ from evenkeel.chaos import runner
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
+from evenkeel.profile.fields import MonitoringServer
 
 RESULT = Result(
     name="pod-kill",
@@ -71,7 +72,7 @@ def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[Grafana]:
 
 
 def test_the_window_reaches_from_the_injection_to_health(server: Grafana) -> None:
-    check = grafana.annotate(server.url, RESULT)
+    check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
     assert check is not None
     assert (check.verdict, check.judged) == ("pass", False)
     [written] = server.written
@@ -85,7 +86,7 @@ def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_toke
     server: Grafana, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("GRAFANA_TOKEN", "wr0ng")
-    check = grafana.annotate(server.url, RESULT)
+    check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
     assert check is not None
     assert (check.verdict, check.judged) == ("not-applicable", False)
     assert "$GRAFANA_TOKEN" in check.message
@@ -96,7 +97,7 @@ def test_a_grafana_that_does_not_answer_is_given_up_on(monkeypatch: pytest.Monke
     monkeypatch.setattr(grafana, "TIMEOUT_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         began = time.monotonic()
-        check = grafana.annotate(f"http://127.0.0.1:{silent.getsockname()[1]}", RESULT)
+        check = grafana.annotate(MonitoringServer(url=f"http://127.0.0.1:{silent.getsockname()[1]}"), RESULT)
         assert time.monotonic() - began < 3
     assert check is not None
     assert "no answer" in check.message
@@ -104,7 +105,10 @@ def test_a_grafana_that_does_not_answer_is_given_up_on(monkeypatch: pytest.Monke
 
 
 def test_nothing_injected_is_nothing_to_annotate() -> None:
-    assert grafana.annotate("http://127.0.0.1:1", msgspec.structs.replace(RESULT, injected=None)) is None
+    assert (
+        grafana.annotate(MonitoringServer(url="http://127.0.0.1:1"), msgspec.structs.replace(RESULT, injected=None))
+        is None
+    )
 
 
 def test_an_experiment_tells_grafana_its_window(server: Grafana, settings: Settings) -> None:

@@ -61,8 +61,9 @@ class Scraped(msgspec.Struct):
 
 def scraped(view: View) -> Scraped:
     """Raises `Unreadable`, or `NoCluster` for manifests."""
-    address = view.profile.lifecycle.prometheus if view.snapshot.source == "live" else None
-    said = view.snapshot.ask(f"prometheus@{address}" if address else "prometheus")
+    config = view.profile.prometheus
+    configured = config.url and view.snapshot.source == "live"
+    said = view.snapshot.ask("prometheus", config) if configured else view.snapshot.ask("prometheus")
     try:
         return msgspec.convert(said, Scraped)
     except msgspec.ValidationError as error:

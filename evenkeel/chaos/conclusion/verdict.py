@@ -41,8 +41,9 @@ def conclude(trial: Trial) -> Result:
     if trial.injected < NEVER:
         _measured(trial, result)
     result.verdict, result.reason = verdict(trial, result)
-    if trial.settings.grafana_url:
-        written = grafana.annotate(trial.settings.grafana_url, result)
+    grafana_config = trial.profile.grafana.at(trial.settings.grafana_url)
+    if grafana_config.url:
+        written = grafana.annotate(grafana_config, result, trial.scene.cluster)
         result.checks += [written] if written else []
     return result
 

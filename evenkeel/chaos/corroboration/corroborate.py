@@ -8,9 +8,9 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from evenkeel import public
 from evenkeel.chaos.corroboration import doubts, errors, recovered
 from evenkeel.chaos.corroboration.view import View
+from evenkeel.chaos.monitoring import prometheus_for
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Corroboration, Statement, Target
 from evenkeel.chaos.trial import Trial
@@ -27,19 +27,21 @@ LONGEST_S = 75.0  # that is waited for scrapes after the recovery: enough for on
 def corroborate(trial: Trial, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
     """What Prometheus recorded, and the checks on it. Never raises: if Prometheus does not answer, the result says so
     and nothing fails."""
-    url = trial.settings.prometheus_url or trial.scene.cluster.entrances().prometheus
-    if not url:
-        return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
+    address = ""
     try:
-        statements = _ask(trial, Prometheus(url))
+        prometheus = prometheus_for(trial.settings, trial.profile, trial.scene.cluster)
+        if prometheus is None:
+            return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
+        address = prometheus.address
+        statements = _ask(trial, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
         said = Check(name=NAME, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", judged=False)
-        return Corroboration(source=public.address(url), reason=str(error)), [said]
+        return Corroboration(source=address, reason=str(error)), [said]
     kinds = {errors.name(rule): rule.target for rule in trial.profile.corroboration.errors}
     healthy = None if trial.healthy == NEVER else trial.healthy - trial.injected
     checks = [recovery(statements), agreement(statements, kinds, measured, healthy)]
-    return Corroboration(source=public.address(url), statements=statements), checks
+    return Corroboration(source=address, statements=statements), checks
 
 
 def recovery(statements: Sequence[Statement]) -> Check:

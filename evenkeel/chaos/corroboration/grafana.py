@@ -1,30 +1,28 @@
 """Fault windows as annotations in Grafana: its dashboards then shade what was done on purpose.
 
-The token of a service account that may write annotations comes from $GRAFANA_TOKEN and goes nowhere else. A Grafana
+The token of a service account that may write annotations comes from the profile or $GRAFANA_TOKEN. A Grafana
 that does not answer costs a warning, never a verdict. Source: Grafana HTTP API, Annotations, POST /api/annotations.
 """
 
 from __future__ import annotations
 
-import os
-from urllib.parse import urlsplit
-
-import msgspec
-import urllib3
-from urllib3.exceptions import HTTPError
+from typing import Any
 
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, unix
+from evenkeel.kube.access import Access, ClusterError
+from evenkeel.kube.client import connect
+from evenkeel.profile.fields import MonitoringServer
+from evenkeel.prometheus.watchers import GRAFANA_TOKEN
 
-TOKEN = "GRAFANA_TOKEN"  # the variable's name
 TIMEOUT_S = 3.0
 NAME = "grafana-annotation"
 
 
-def annotate(url: str, result: Result) -> Check | None:
+def annotate(config: MonitoringServer, result: Result, cluster: Access | None = None) -> Check | None:
     """Push the window of a result's fault; what came of it, or None when there was none to push."""
     if result.injected is None:
         return None
-    refused = _refused(url, window(result))
+    refused = _post(config, cluster, window(result))
     verdict = NOT_APPLICABLE if refused else PASS
     said = f"not written: {refused}" if refused else "the fault's window is in Grafana"
     return Check(name=NAME, verdict=verdict, message=said, judged=False)
@@ -42,16 +40,22 @@ def window(result: Result) -> dict[str, object]:
     }
 
 
-def _refused(url: str, body: dict[str, object]) -> str:
-    """Why it was not taken, and by whom; empty when it was."""
-    headers = {"Content-Type": "application/json"}
-    if token := os.environ.get(TOKEN):
-        headers["Authorization"] = f"Bearer {token}"
-    host, data = urlsplit(url).hostname, msgspec.json.encode(body)
-    pool = urllib3.PoolManager(timeout=urllib3.Timeout(connect=TIMEOUT_S, read=TIMEOUT_S), retries=False)
+def _post(config: MonitoringServer, cluster: Access | None, body: dict[str, Any]) -> str:
+    """Post an annotation. Return why that failed, or an empty string."""
+    from requests import HTTPError, RequestException  # slow to import
+
+    from evenkeel.prometheus import transport
+
     try:
-        answer = pool.request("POST", f"{url.rstrip('/')}/api/annotations", body=data, headers=headers, redirect=False)
-    except (HTTPError, OSError) as error:
-        return f"no answer from {host}: {type(error).__name__}"
-    hint = f"; does ${TOKEN} hold a token that may write annotations?" if answer.status in (401, 403) else ""
-    return "" if answer.status == 200 else f"{host} says HTTP {answer.status}{hint}"
+        address, session = transport.open_session(config, GRAFANA_TOKEN, None if cluster is None else connect(cluster))
+        with session:
+            session.post(f"{address}/api/annotations", json=body, timeout=TIMEOUT_S)
+    except (transport.ConfigError, ClusterError) as error:
+        return str(error)
+    except HTTPError as error:
+        denied = error.response is not None and error.response.status_code in (401, 403)
+        hint = f"; ${GRAFANA_TOKEN} or the profile's grafana section needs credentials that may write annotations"
+        return f"{address} says {error}{hint if denied else ''}"
+    except RequestException as error:
+        return f"no answer from {address}: {transport.describe(error, 'grafana')}"
+    return ""

@@ -23,7 +23,7 @@ def _kubevela_usage(client: Client) -> dict[str, Any]:
     return {"pods": pods}
 
 
-ASKERS: dict[str, Callable[[Client], Any]] = {
+ASKERS: dict[str, Callable[..., Any]] = {
     "etcd": etcd.ask,
     "etcd-metrics": etcd.metrics,
     "certificates": certificates.ask,
@@ -34,10 +34,8 @@ ASKERS: dict[str, Callable[[Client], Any]] = {
 }
 
 
-def ask(name: str, client: Client) -> Any:
-    """Raises `Unreadable` with the reason when the cluster would not say. `prometheus@URL` asks one outside of it."""
-    if name.startswith("prometheus@"):
-        return prometheus.ask(client, name.partition("@")[2])
+def ask(name: str, client: Client, *arguments: object) -> Any:
+    """Raises `Unreadable` with the reason when the cluster would not say. `arguments` go to the evidence's function."""
     if name not in ASKERS:
         raise Unreadable(f"nobody knows how to ask a cluster for {name}")
-    return ASKERS[name](client)
+    return ASKERS[name](client, *arguments)

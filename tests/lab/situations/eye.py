@@ -58,7 +58,7 @@ class Eye:
     def __init__(self, lab: Lab, profile: Profile) -> None:
         self.lab = lab
         self.rest = Rest.of(lab)
-        self.profile = profile
+        self.profile = profile.with_prometheus_url(lab.entrances().prometheus)
         self.controls = [c for c in catalogue.controls().values() if _looks(c)]
         self._calm: dict[bool, dict[str, Said]] = {}
         self._client = connect(lab)

@@ -89,7 +89,7 @@ class Asked:
         self.time = Time()
         self.said = Said(self.time)
         monkeypatch.setattr(corroborate, "time", self.time)
-        monkeypatch.setattr(corroborate, "Prometheus", lambda url: self.said)
+        monkeypatch.setattr(corroborate, "prometheus_for", lambda *_: self.said)
 
     def corroborate(self) -> tuple[Corroboration, Check]:
         """And the check that is judged by it."""

@@ -24,7 +24,7 @@ cases:
   passes-prometheus-outside:
     change:
       Prometheus monitoring/main: null
-    settings: {lifecycle: {prometheus: http://prometheus.example, monitored: [kubelet]}}
+    settings: {prometheus: {url: http://prometheus.example}, lifecycle: {monitored: [kubelet]}}
 
   fails-down:
     change:

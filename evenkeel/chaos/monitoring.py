@@ -1,0 +1,41 @@
+"""Selects the Prometheus server of an experiment."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.client import connect
+from evenkeel.profile import Profile, load
+from evenkeel.prometheus import watchers
+from evenkeel.prometheus.client import Prometheus, PrometheusError
+
+
+def check_options(settings: Settings) -> None:
+    """Check `--prometheus-url` and `--grafana-url` before the first experiment.
+
+    Raises:
+        WatcherError: A setting is invalid, or Prometheus does not respond.
+        ClusterError: The kubeconfig can't be used.
+        ProfileError: The profile is invalid.
+    """
+    if settings.prometheus_url or settings.grafana_url:
+        client = connect(settings.open_cluster())
+        watchers.check(load(settings.profile_name), settings.prometheus_url, settings.grafana_url, client)
+
+
+def prometheus_for(settings: Settings, profile: Profile, cluster: Cluster) -> Prometheus | None:
+    """Return a client for the run's Prometheus, or None if none is known. No request is sent.
+
+    The URL is that of `--prometheus-url`, else the profile's, else the provider's. TLS settings and credentials come
+    from the profile's `prometheus` section.
+
+    Raises:
+        PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
+    """
+    url = settings.prometheus_url or profile.prometheus.url or cluster.entrances().prometheus
+    if not url:
+        return None
+    try:
+        return Prometheus(profile.prometheus.at(url), connect(cluster))
+    except ClusterError as error:
+        raise PrometheusError(str(error)) from error
