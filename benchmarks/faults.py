@@ -26,7 +26,6 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.timings import machine, say  # noqa: E402
-from evenkeel import profile as profiles  # noqa: E402
 from evenkeel.chaos import interrupt, runner  # noqa: E402
 from evenkeel.chaos.faults import catalogue  # noqa: E402
 from evenkeel.chaos.settings import Settings  # noqa: E402
@@ -111,7 +110,7 @@ def _begun(settings: Settings, folder: Path) -> Run:
     if (folder / "run.json").exists():
         return runs.read_run(folder / "run.json")
     cluster = settings.open_cluster()
-    profile = profiles.load(settings.profile_name)
+    profile = settings.load_profile()
     return Run(
         id=folder.name,
         started=timestamp(),

@@ -51,10 +51,9 @@ def targets(cluster: Cluster, only: list[str]) -> list[tuple[str, str]]:
     return found
 
 
-def allowed(profile: str, name: str, within_s: float) -> float:
+def allowed(profile: profiles.Profile, name: str, within_s: float) -> float:
     """Seconds for an experiment: what was asked for, or the cluster's own budget for its faults, if that is longer."""
-    budgets = profiles.load(profile).budgets
-    granted = budgets.get(experiment.find(name).fault, {})
+    granted = profile.budgets.get(experiment.find(name).fault, {})
     return max(within_s, granted.get("return", 0.0), granted.get("*", 0.0))
 
 
@@ -98,7 +97,7 @@ def main() -> int:
             if asked.minutes and time.monotonic() - began > asked.minutes * 60:
                 break
             before = killing.steady(cluster)
-            within_s = allowed(settings.profile_name, plan.experiment, asked.within)
+            within_s = allowed(settings.load_profile(), plan.experiment, asked.within)
             kill = killing.kill(cluster, plan, Path(folder) / str(number), before)
             kills.append((kill, within_s))
             print(row(number, kill, within_s, asked.within), flush=True)

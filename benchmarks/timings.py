@@ -23,7 +23,6 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel import profile as profiles
 from evenkeel.chaos import experiment, runner
 from evenkeel.clusters import reach
 from evenkeel.clusters.cluster import ClusterError
@@ -113,7 +112,7 @@ def measured(timings: str, chosen: Sequence[tuple[str, str]], directory: Path) -
     """One lab, every fault, one run.json."""
     with lab(timings) as found:
         settings = runner.settings_for(found, allow_disruption=True, run_directory=str(directory))
-        profile = profiles.load(settings.profile_name)
+        profile = settings.load_profile()
         run = Run(
             id=directory.name,
             started=timestamp(),

@@ -24,13 +24,16 @@ class Option(NamedTuple):
 
 
 OPTIONS = {
-    "cluster": Option(f"Which cluster: {' or '.join(clusters.names())}.", choices=(*clusters.names(), "none")),
+    "cluster": Option(
+        f"Which cluster: {' or '.join(clusters.names())}; default: the current context's.",
+        choices=(*clusters.names(), "none"),
+    ),
     "kubeconfig": Option("Kubeconfig file; default: $KUBECONFIG or ~/.kube/config.", "FILE"),
     "context": Option("Context in the kubeconfig; default: the current one.", "NAME"),
     "manifests": Option("Manifests: a file, a directory, or - for standard input; may be repeated.", "PATH", []),
     "snapshot": Option("A file written by `evenkeel snapshot save`.", "FILE"),
     "profile": Option(
-        "Thresholds and budgets: kubeadm, managed, edge, lab, or your own file; default: what suits the cluster.",
+        "Thresholds and budgets: kubeadm, managed, edge, kind, lab, or your own file; default: what suits the cluster.",
         "NAME|FILE",
     ),
     "waivers": Option("File that lists accepted findings.", "FILE"),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
@@ -19,6 +19,7 @@ from evenkeel.audit import waivers as waiving
 from evenkeel.audit.advice import Weights
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
+from evenkeel.clusters import detection
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.clusters.provider import Provider
 from evenkeel.kube.decode import Problem
@@ -44,12 +45,17 @@ class Session:
     def option(self, name: str) -> Any:
         return self.config.getoption(f"evenkeel_{name}")
 
-    @property
+    @cached_property
     def provider(self) -> str:
         """The name of one, or "none" when manifests, a snapshot or nothing at all is judged."""
-        if given := self.option("cluster"):
-            return str(given)
-        return clusters.BY_KUBECONFIG if self.option("kubeconfig") or self.option("context") else "none"
+        name, kubeconfig, context = map(self.option, ("cluster", "kubeconfig", "context"))
+        from_files = self.option("manifests") or self.option("snapshot")
+        # A pytest run that only happens to load this plugin must not contact the current context.
+        by_default = self.config.getoption("evenkeel", default=False) and not from_files
+        if name == "none" or not (name or kubeconfig or context or by_default):
+            return "none"
+        with _in_one_line(ValueError):
+            return clusters.select(name, kubeconfig, context, fallback="none")
 
     @property
     def _provided(self) -> Provider:
@@ -65,13 +71,10 @@ class Session:
             raise pytest.UsageError(f"only one of these can be checked at a time: {' and '.join(sources)}")
         if self.option("allow_disruption") and self.provider == "none":
             raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
-        with _in_one_line(profiles.ProfileError):
-            found = profiles.load(self.option("profile") or self._provided.profile)
-        self.profile = found.with_prometheus_url(self.option("prometheus_url"))
+        self._select_profile({})  # reports a mistake in the file before anything slow is read
         if file := self.option("waivers") or self._provided.waivers:
             with _in_one_line(waiving.WaiverError):
                 self.waivers = waiving.read(Path(file))
-        self.waivers.annotations = self.profile.annotation_waivers
         if self.option("manifests"):
             with _in_one_line(OSError, LimitError):
                 self.read = manifests.read(self.option("manifests"))
@@ -81,10 +84,17 @@ class Session:
 
             with _in_one_line(OSError, LimitError, saved.SavedError):
                 self.read = saved.load(Path(self.option("snapshot")))
+            self._select_profile(self.read.cluster)
         if self.provider != "none":
             self._reach()
         self._ask_about()
+        self.waivers.annotations = self.profile.annotation_waivers
         self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
+
+    def _select_profile(self, facts: Mapping[str, Any]) -> None:
+        with _in_one_line(profiles.ProfileError):
+            selected = detection.select_profile(self.option("profile"), facts)
+        self.profile = selected.with_prometheus_url(self.option("prometheus_url"))
 
     def _ask_about(self) -> None:
         """Checks that a Prometheus or Grafana given as an option answers, while one from the profile or the provider
@@ -110,6 +120,7 @@ class Session:
             self.cluster.reach_nodes_by(self.profile.nodes)
             self.client = connect(self.cluster)
             self.facts = reach.facts(self.cluster, self.client)
+        self._select_profile(self.facts)
         if not self.profile.prometheus.url:
             self.profile = self.profile.with_prometheus_url(self.cluster.entrances().prometheus)
         if self.option("allow_disruption"):

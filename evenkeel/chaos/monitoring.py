@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.client import connect
-from evenkeel.profile import Profile, load
+from evenkeel.profile import Profile
 from evenkeel.prometheus import watchers
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 
@@ -20,7 +20,7 @@ def check_options(settings: Settings) -> None:
     """
     if settings.prometheus_url or settings.grafana_url:
         client = connect(settings.open_cluster())
-        watchers.check(load(settings.profile_name), settings.prometheus_url, settings.grafana_url, client)
+        watchers.check(settings.load_profile(), settings.prometheus_url, settings.grafana_url, client)
 
 
 def prometheus_for(settings: Settings, profile: Profile, cluster: Cluster) -> Prometheus | None:

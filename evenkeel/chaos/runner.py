@@ -83,7 +83,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
 
 def audits_for(settings: Settings) -> Audits:
     """The audits of the cluster that the settings name. Raises `ClusterError`, `ProfileError`."""
-    return around(settings.open_cluster(), preparation.profile_of(settings.profile_name))
+    return around(settings.open_cluster(), settings.load_profile())
 
 
 def plan(name: str, settings: Settings, target: str = "") -> Plan:

@@ -7,15 +7,22 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from evenkeel import clusters
+from evenkeel import profile as profiles
 from evenkeel.chaos import application
 from evenkeel.chaos.application import Application
+from evenkeel.clusters import detection, reach
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.client import connect
+from evenkeel.profile import Profile
+from evenkeel.snapshot import live
+from evenkeel.snapshot.snapshot import Snapshot
 
 YES = ("1", "yes", "true", "on")
 
@@ -27,7 +34,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     kubeconfig: str = ""  # KUBECONFIG
     context: str = ""  # EVENKEEL_CONTEXT
     confirmed: bool = False  # whether the context was named by hand: then it may be broken
-    profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: the lab's in the lab, else kubeadm's
+    profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: detected from the cluster
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
     run_directory: str = ""  # EVENKEEL_RUN_DIR: samples are kept there; empty: kept beside the undo journals
     app: str = "reference/web"  # EVENKEEL_APP: what is watched, with commas between several; faults hit the first
@@ -51,16 +58,30 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         """Raises ValueError when they are not named as they should be."""
         return application.parse(self.app)
 
-    @property
-    def profile_name(self) -> str:
-        return self.profile or clusters.provider(self.cluster).profile
+    def load_profile(self) -> Profile:
+        """Return the requested profile, or the one detected for the cluster.
+
+        Raises:
+            ClusterError: The cluster can't be reached to detect its distribution.
+            ProfileError: The requested profile is invalid.
+        """
+        return _load_profile(self.profile, self.cluster, self.kubeconfig, self.context)
+
+    def read_snapshot(self) -> Snapshot:
+        """Read the cluster's objects as they are now, without evidence such as etcd's status.
+
+        Raises:
+            ClusterError: The cluster can't be reached.
+        """
+        cluster = self.open_cluster()
+        client = connect(cluster)
+        return live.read(client, reach.facts(cluster, client), evidence=False)
 
     def open_cluster(self) -> Cluster:
         """The cluster that they name, its nodes reached as the profile says. Raises `ClusterError`, `ProfileError`."""
-        from evenkeel import profile
-
         found = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
-        found.reach_nodes_by(profile.load(self.profile_name).nodes)
+        if self.profile:  # no built-in profile has `nodes`, so this needs no detection and works while the API is down
+            found.reach_nodes_by(profiles.load(self.profile).nodes)
         return found
 
     def samples_directory(self) -> Path:
@@ -70,11 +91,22 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         return Path(self.run_directory).absolute() if self.run_directory else state_directory() / "samples"
 
 
+@cache
+def _load_profile(requested: str, provider: str, kubeconfig: str, context: str) -> Profile:
+    """Cached, so that all experiments of a process have the same limits."""
+    if requested in profiles.names() or provider != clusters.BY_KUBECONFIG:
+        return detection.select_profile(requested, {"provider": provider})
+    cluster = clusters.open_cluster(provider, kubeconfig, context)
+    return detection.select_profile(requested, reach.facts(cluster, connect(cluster)))
+
+
 def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
     """As plain `chaos run` finds them: most variables are named as the field."""
     variables = {field: f"EVENKEEL_{field.upper()}" for field in Settings.__struct_fields__}
     variables |= {"kubeconfig": "KUBECONFIG", "run_directory": "EVENKEEL_RUN_DIR"}
     given: dict[str, Any] = {field: environment[name] for field, name in variables.items() if name in environment}
+    # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
+    given["cluster"] = clusters.select(given.get("cluster", ""), None, given.get("context"))
     given["confirmed"] = bool(given.get("context"))
     given["allow_disruption"] = given.get("allow_disruption", "").lower() in YES
     return msgspec.convert(given, Settings, strict=False)

@@ -25,8 +25,12 @@ USAGE = 4
 
 def configure_control() -> None:
     """Chaos Toolkit calls it before anything else. Without permission to disrupt: exit code 4."""
-    if not from_environment().allow_disruption:
-        sys.stderr.write(f"evenkeel: {NOT_ALLOWED}\n")
+    try:
+        refusal = "" if from_environment().allow_disruption else NOT_ALLOWED
+    except ValueError as error:
+        refusal = str(error)
+    if refusal:
+        sys.stderr.write(f"evenkeel: {refusal}\n")
         raise SystemExit(USAGE)
 
 

@@ -11,6 +11,7 @@ from typing import Annotated
 
 import typer
 
+from evenkeel import clusters
 from evenkeel.cli import options
 from evenkeel.cli.answers import NOTHING_JUDGED, print_json, refuse, refusing, say
 from evenkeel.snapshot import gc_pause
@@ -62,8 +63,9 @@ def audit(
 
     Without any of them: the cluster of the kubeconfig's current context.
     """
-    if not any((kubeconfig, context, cluster, manifests, snapshot)):
-        cluster = _by_default()
+    if not manifests and not snapshot:
+        with refusing(ValueError):
+            cluster = clusters.select(cluster, kubeconfig, context, fallback="")
     source = {"cluster": cluster, "manifests": manifests, "snapshot": snapshot, "if": supposed}
     given = options.given(kubeconfig=kubeconfig, context=context, **source)
     with gc_pause.paused():  # an audit keeps nearly all that it makes, until it ends
@@ -90,14 +92,6 @@ def audit(
     for complaint in done.complaints:  # last: it is why the exit code is what it is
         say(f"ERROR: {complaint}")
     raise typer.Exit(done.exit_code)
-
-
-def _by_default() -> str:
-    """The provider to ask when nothing was named; none where there is no kubeconfig either."""
-    from evenkeel.clusters import BY_KUBECONFIG
-    from evenkeel.kube.kubeconfig import default_file
-
-    return BY_KUBECONFIG if default_file().is_file() else ""
 
 
 @app.command()
@@ -149,7 +143,7 @@ def save(
     file: Annotated[Path, typer.Argument(metavar="FILE", help="File to write, usually named *.snapshot.json.gz.")],
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
-    cluster: options.Cluster = "kubeconfig",
+    cluster: options.Cluster = "",
     suites: options.Suites = None,
 ) -> None:
     """Read a cluster once and keep it, compressed, without anything secret.
@@ -163,8 +157,8 @@ def save(
     from evenkeel.kube.client import connect
     from evenkeel.snapshot import evidence, live, saved
 
-    with refusing(ClusterError, OSError):
-        found = open_cluster(cluster, kubeconfig, context)
+    with refusing(ClusterError, OSError, ValueError):
+        found = open_cluster(clusters.select(cluster, kubeconfig, context), kubeconfig, context)
         client = connect(found)
         read = live.read(client, reach.facts(found, client))
         size = saved.save(read, file, tuple(evidence.ASKERS), vocabulary.words(suites or ()))

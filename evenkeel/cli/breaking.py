@@ -20,7 +20,7 @@ else:
 
 
 CHANGING: options.Group = {
-    "cluster": (options.Cluster, "lab"),
+    "cluster": (options.Cluster, ""),
     "kubeconfig": (options.Kubeconfig, None),
     "context": options.option(
         str, "", "Context in the kubeconfig; only a cluster that you name is changed.", metavar="NAME"
@@ -47,8 +47,10 @@ def _settings(cluster: str, kubeconfig: Path | None, context: str, run_dir: Path
     from evenkeel.chaos.settings import Settings
 
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
+    with refusing(ValueError):
+        provider = clusters.select(cluster, kubeconfig, context, fallback="lab")
     return Settings(
-        cluster=clusters.chosen(cluster, kubeconfig, context),
+        cluster=provider,
         kubeconfig=str(kubeconfig or ""),
         context=context,
         confirmed=bool(context),

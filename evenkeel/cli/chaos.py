@@ -177,16 +177,16 @@ def heal(
 ) -> None:
     """Undo the changes of runs that were killed. Runs that are still running are left alone. If changes are left in
     several clusters, name one. Exit code 1: something could not be undone."""
-    from evenkeel.clusters import open_cluster
+    from evenkeel.clusters import open_cluster, select
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.safety import leftovers
     from evenkeel.safety.state import StateError, journal_paths
 
-    named = "kubeconfig" if kubeconfig or context else cluster
+    named = bool(cluster or kubeconfig or context)
     with refusing(StateError, ClusterError, ValueError):
         found = leftovers.find(journal_paths())
         if named:
-            found = leftovers.of(found, open_cluster(named, kubeconfig, context))
+            found = leftovers.of(found, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context))
     dead = [one for one in found if one.state != leftovers.State.RUNNING]
     clusters = sorted({one.where for one in dead})
     if len(clusters) > 1 and not named:

@@ -14,7 +14,7 @@ app = typer.Typer()
 
 @app.command()
 def doctor(
-    cluster: options.Cluster = "kubeconfig",
+    cluster: options.Cluster = "",
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
     profile: Annotated[
@@ -37,19 +37,16 @@ def doctor(
         typer.echo(matrix(), nl=False)
         return
     from evenkeel import clusters
-    from evenkeel import profile as profiles
     from evenkeel.chaos import doctor
-    from evenkeel.clusters import reach
+    from evenkeel.clusters import detection, reach
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.kube.client import connect
 
     with refusing(ClusterError, ValueError):
-        provider = clusters.chosen(cluster, kubeconfig, context)
+        provider = clusters.select(cluster, kubeconfig, context)
         found = clusters.open_cluster(provider, kubeconfig, context)
         facts = reach.facts(found, connect(found))
-        suits = clusters.provider(provider).profile
-        if provider == clusters.BY_KUBECONFIG:
-            suits = reach.PROFILES.get(facts["distribution"], suits)
-        found.reach_nodes_by(profiles.load(profile or suits).nodes)
-        diagnosis = doctor.examine(found, facts["distribution"], suits)
+        selected = detection.select_profile(profile, facts)
+        found.reach_nodes_by(selected.nodes)
+        diagnosis = doctor.examine(found, facts["distribution"], selected.name)
     answer(diagnosis, diagnosis_text(diagnosis), json=output == "json")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import msgspec
 import typer
 
-from evenkeel.cli.answers import FAILED, refuse, refusing
+from evenkeel.cli.answers import FAILED, refuse
 from evenkeel.cli.breaking import WATCHED, Settings, breaking, exit_by, with_settings
 
 if TYPE_CHECKING:
@@ -59,18 +59,9 @@ def prove(
 
 def _row(service: str, settings: Settings) -> Row:
     """The service's row of the cluster's failure matrix."""
-    from evenkeel import profile
-    from evenkeel.clusters import reach
-    from evenkeel.clusters.cluster import ClusterError
     from evenkeel.impact import matrix
-    from evenkeel.kube.client import connect
-    from evenkeel.snapshot import live
 
-    cluster = settings.open_cluster()
-    with refusing(ClusterError):
-        client = connect(cluster)
-        snapshot = live.read(client, reach.facts(cluster, client), evidence=False)
-    rows = matrix.of(snapshot, profile.load(settings.profile_name)).rows
+    rows = matrix.of(settings.read_snapshot(), settings.load_profile()).rows
     found = next((row for row in rows if row.name == service and not row.shared), None)
     if found is None:
         known = ", ".join(row.name for row in rows if not row.shared) or "none"

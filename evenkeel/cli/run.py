@@ -30,7 +30,7 @@ app = typer.Typer()
 @app.command()
 @options.having(options.JUDGING | options.WATCHING | options.APP, "given")
 def run(
-    cluster: options.Cluster = "lab",
+    cluster: options.Cluster = "",
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
     set: Annotated[str, options.described("set")] = "standard",  # noqa: A002 - the option's word
@@ -42,12 +42,12 @@ def run(
 ) -> None:
     """Audit a cluster, run experiments on it if permitted, and write a report.
 
-    Without --cluster it uses the lab, which is started if needed and stopped again. Exit code 0: nothing failed;
-    1: a control failed; 4: bad input; 5: there was nothing to judge.
+    The lab (--cluster lab, and the default without a kubeconfig) is started if needed and stopped again.
+    Exit code 0: nothing failed; 1: a control failed; 4: bad input; 5: there was nothing to judge.
     """
+    with refusing(ValueError):
+        cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
     provider = clusters.provider(cluster)
-    if (kubeconfig or context) and not provider.kubeconfig:
-        refuse(f"--kubeconfig and --context can't be used with --cluster {cluster}: add --cluster kubeconfig")
     given += options.given(cluster=cluster, kubeconfig=kubeconfig, context=context, set=set)
     during = provider.during(timings, keep, say) if provider.during is not None else nullcontext("")
     try:

@@ -31,10 +31,22 @@ def provider(name: str) -> Provider:
     return found
 
 
-def chosen(name: str, kubeconfig: object, context: object) -> str:
-    """The provider to use. If a kubeconfig or context is given, `kubeconfig` replaces a provider that takes neither."""
-    named = bool(kubeconfig or context)
-    return BY_KUBECONFIG if named and name in names() and not provider(name).kubeconfig else name
+def select(name: str, kubeconfig: object, context: object, *, fallback: str = BY_KUBECONFIG) -> str:
+    """Return the provider that `--cluster`, `--kubeconfig` and `--context` select. Every command uses this rule.
+
+    Without any of them it is the kubeconfig's current context, as for kubectl. `fallback` applies only on a machine
+    without a kubeconfig.
+
+    Raises:
+        ValueError: The provider is unknown, or the options name two different clusters.
+    """
+    from evenkeel.kube.kubeconfig import default_file  # `--help` must not pay for this import
+
+    if not name:
+        return BY_KUBECONFIG if kubeconfig or context or default_file().is_file() else fallback
+    if (kubeconfig or context) and not provider(name).kubeconfig:
+        raise ValueError(f"--cluster {name} takes no --kubeconfig or --context: leave out one or the other")
+    return name
 
 
 def open_cluster(name: str, kubeconfig: Path | str | None = None, context: str | None = None) -> Cluster:

@@ -92,8 +92,6 @@ _BY_VERSION = {
     "-aliyun": "ACK",
     "+k0s": "k0s",
 }
-PROFILES = {"kind": "kind", **dict.fromkeys(("EKS", "GKE", "AKS", "TKE", "ACK"), "managed")}
-"""The profile that suits a distribution; for all others it is kubeadm's."""
 _BY_LABEL = {"minikube.k8s.io/name": "minikube", "node.openshift.io/os_id": "OpenShift"}
 _BY_PROVIDER = {"azure": "AKS", "kind": "kind", "kwok": "kwok"}
 

@@ -11,7 +11,6 @@ from pathlib import Path
 import msgspec
 
 from evenkeel import private
-from evenkeel import profile as profiles
 from evenkeel.chaos import watch
 from evenkeel.chaos.procedure.preparation import not_permitted
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, timestamp
@@ -73,7 +72,7 @@ def run(id_: str, settings: Settings, variant: str = "") -> Result:
     if variant == OWN and not settings.app_url:
         raise UsageError("to load your own service, give --host URL and --app NAMESPACE/DEPLOYMENT")
     cluster = settings.open_cluster()
-    profile = profiles.load(settings.profile_name)
+    profile = settings.load_profile()
     made = Result(
         name=play.name,
         title=play.title,

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from evenkeel.profile.fields import Application, Disruption, ErrorRatio, Nodes, Power, Profile, Scope, among
-from evenkeel.profile.reading import ProfileError, load, names, of
+from evenkeel.profile.reading import DEFAULT, ProfileError, load, names, of
 
 __all__ = [
+    "DEFAULT",
     "Application",
     "Disruption",
     "ErrorRatio",

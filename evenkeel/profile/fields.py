@@ -13,6 +13,7 @@ from msgspec import Meta, Struct
 from msgspec.structs import replace
 
 from evenkeel import public
+from evenkeel.profile import stock
 from evenkeel.result.matrix import Loss
 
 Count = Annotated[int, Meta(ge=0)]
@@ -322,7 +323,7 @@ class Profile(Section, frozen=True):
 
     name: str
     extends: str | None = None
-    """The built-in profile whose values hold where this one is silent."""
+    """The built-in profile whose values hold where this one is silent. Default: the one detected for the cluster."""
     description: str = ""
 
     control_plane: Literal["visible", "hidden"] = "visible"
@@ -341,6 +342,9 @@ class Profile(Section, frozen=True):
     """The longest outage where `budgets` is silent."""
     budgets: Mapping[str, Mapping[str, Amount]] = {}
     """Seconds by fault and target: {F-10: {api-write: 4}}. Target * is the rest."""
+    stock_timings: bool = True
+    """Whether recovery steps without a figure in `budgets` may take as long as Kubernetes' default settings make them:
+    30 s for a leader takeover, 450 s to replace the pods of a dead node. If false, they get `recovery_budget_s`."""
 
     survive: Sequence[Loss] | None = None
     """Losses that the cluster must survive within its budgets. Unless given: all; in manifests, which don't show
@@ -377,15 +381,30 @@ class Profile(Section, frozen=True):
     annotation_waivers: bool = False
     """Whether evenkeel.dev/waive annotations on objects count."""
 
-    def budget(self, fault: str, target: str) -> float:
-        """Seconds of outage allowed for a fault at a target: the fault's own figure, else `recovery_budget_s`."""
+    def objective(self, fault: str, target: str) -> float:
+        """Return the seconds that `budgets` has for a fault and target, else `recovery_budget_s`."""
         of_fault = self.budgets.get(fault, {})
         return float(of_fault.get(target, of_fault.get("*", self.recovery_budget_s)))
 
+    def budget(self, fault: str, target: str) -> float:
+        """Return the seconds allowed for an outage or recovery step: the objective, or what `stock_timings` allows."""
+        if self._has_figure(fault, target):
+            return self.objective(fault, target)
+        return max(self.recovery_budget_s, self._stock_limit_s(fault, target))
+
     def budget_by_default(self, fault: str, target: str) -> str:
-        """Why `recovery_budget_s` holds for a fault at a target; empty where `budgets` has a figure for it."""
-        given = self.budgets.get(fault, {}).keys() & {target, "*"}
-        return "" if given else f"recovery_budget_s: the profile has no budgets.{fault}.{target}"
+        """Return which setting decides the limit for a fault and target; empty where `budgets` has a figure."""
+        if self._has_figure(fault, target):
+            return ""
+        is_stock = self._stock_limit_s(fault, target) > self.recovery_budget_s
+        setting = "stock_timings" if is_stock else "recovery_budget_s"
+        return f"{setting}: the profile has no budgets.{fault}.{target}"
+
+    def _has_figure(self, fault: str, target: str) -> bool:
+        return bool(self.budgets.get(fault, {}).keys() & {target, "*"})
+
+    def _stock_limit_s(self, fault: str, step: str) -> float:
+        return stock.LIMITS_S.get(fault, {}).get(step, 0.0) if self.stock_timings else 0.0
 
     def survives(self, loss: Loss) -> bool:
         """Whether the cluster must survive it."""

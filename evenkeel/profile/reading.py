@@ -14,6 +14,7 @@ from evenkeel.profile.fields import Profile, Section
 from evenkeel.wording import near
 
 HERE = content.folder("fixtures") / "profiles"
+DEFAULT = "kubeadm"
 
 
 class ProfileError(ValueError):
@@ -25,14 +26,18 @@ def names() -> list[str]:
     return sorted(path.stem for path in HERE.glob("*.yaml"))
 
 
-def load(name: str) -> Profile:
-    """A built-in profile by name, or one's own by its file's path. Raises `ProfileError`."""
+def load(name: str, base: str = DEFAULT) -> Profile:
+    """Return a built-in profile by its name, or a user's by its path. A user's without `extends` extends `base`.
+
+    Raises:
+        ProfileError: There is no such profile, or it is invalid.
+    """
     path = HERE / f"{name}.yaml"
     if name not in names():
         path = Path(name)
         if not path.is_file():
             raise ProfileError(f"profile {name!r}: neither a built-in one{near(name, names())} nor a file")
-    values = {"name": path.stem, **_values(path)}
+    values = {"name": path.stem, **_values(path, None if name in names() else base)}
     try:
         return of(values)
     except msgspec.ValidationError as error:
@@ -44,15 +49,15 @@ def of(values: Mapping[str, Any]) -> Profile:
     return msgspec.convert(values, Profile, strict=False)
 
 
-def _values(path: Path) -> dict[str, Any]:
+def _values(path: Path, base: str | None = None) -> dict[str, Any]:
     """What the file says, over what the profile that it extends says."""
     raw = _read(path)
-    parent = raw.get("extends")
+    parent = raw.get("extends", base)
     if parent is None:
         return raw
     if parent not in names():
         raise ProfileError(f"profile {path}: extends unknown profile {parent!r}{near(str(parent), names())}")
-    return _merged(_values(HERE / f"{parent}.yaml"), raw)
+    return _merged(_values(HERE / f"{parent}.yaml"), raw | {"extends": parent})
 
 
 def _read(path: Path) -> dict[str, Any]:

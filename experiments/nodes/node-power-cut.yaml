@@ -13,4 +13,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-04, target: worker, observe_s: [8, 400]}
+      arguments: {fault: F-04, target: worker, observe_s: [8, 460]}

@@ -12,4 +12,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-05, target: worker, observe_s: [8, 400]}
+      arguments: {fault: F-05, target: worker, observe_s: [8, 460]}

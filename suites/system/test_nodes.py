@@ -136,6 +136,6 @@ def test_node_failure_time(control_plane: ControlPlane, snapshot: Snapshot, prof
         parts = f"grace {grace:g} s, period {period:g} s, access layer {access:g} s"
         message = f"a failed node gets traffic for {noticed:g} s ({parts}), allowed are {budget:g} s"
         expect(pod, noticed <= budget, message, path="--node-monitor-grace-period", value=stated)
-        replaced, allowed = noticed + toleration, profile.budget("F-04", "replacement-ready")
+        replaced, allowed = noticed + toleration, profile.objective("F-04", "replacement-ready")
         parts = f"its pods are replaced after {replaced:g} s (toleration {toleration:g} s)"
         expect(pod, replaced <= allowed, f"{parts}, allowed are {allowed:g} s", path=f"--{flag}", value=toleration)

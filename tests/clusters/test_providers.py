@@ -58,7 +58,7 @@ def test_a_run_brings_its_cluster_up(folder: Path) -> None:
 
 def test_its_clusters_are_judged_by_its_profile(folder: Path) -> None:
     code = "from evenkeel.clusters import providers; providers.__path__.append(sys.argv[1])\n"
-    code += "from evenkeel.chaos.settings import Settings; print(Settings(cluster='ours').profile_name)"
+    code += "from evenkeel.chaos.settings import Settings; print(Settings(cluster='ours').load_profile().name)"
     done = subprocess.run(
         [sys.executable, "-c", f"import sys\n{code}", str(folder)], capture_output=True, text=True, check=True
     )

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from evenkeel import profile as profiles
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
@@ -21,5 +20,5 @@ def judged(control: str, aimed: Settings, workloads: Sequence[Any] = ()) -> tupl
         results.append(runner.run(experiment, aimed, target))
         return results[-1]
 
-    profile = profiles.load(aimed.profile_name)
+    profile = aimed.load_profile()
     return seen_failing.judged(control, run, profile, workloads=workloads), results

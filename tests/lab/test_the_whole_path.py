@@ -48,7 +48,7 @@ def directory(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The run's directory. Its exit code is judged by what it says: 0 nothing failed, 1 a control did."""
     settled(lab)
     where = tmp_path_factory.mktemp("run")
-    command = [sys.executable, "-m", "evenkeel", "run", "--allow-disruption", f"--run-dir={where}"]
+    command = [sys.executable, "-m", "evenkeel", "run", "--cluster=lab", "--allow-disruption", f"--run-dir={where}"]
     selected = ",".join((*FIRST, *RECOVERIES))
     done = subprocess.run(
         [*command, f"--controls={selected}"], capture_output=True, text=True, timeout=900, check=False

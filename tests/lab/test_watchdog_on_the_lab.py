@@ -43,7 +43,7 @@ def runner(lab: Lab, state: Path) -> Iterator[subprocess.Popen[bytes]]:
     process = subprocess.Popen(
         [
             *(sys.executable, "-c", "from evenkeel.cli.chaos import app; app()"),
-            *("run", "master-power-cut", "--allow-disruption"),
+            *("run", "master-power-cut", "--cluster=lab", "--allow-disruption"),
         ],
         cwd=ROOT,
         env={**os.environ, "EVENKEEL_STATE": str(state)},

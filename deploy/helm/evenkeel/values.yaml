@@ -7,7 +7,7 @@ image:
   pullSecrets: []
 
 clusterName: in-cluster
-profile: kubeadm
+profile: ""
 customProfile: {}
 waivers: []
 

@@ -26,6 +26,15 @@ def judge(step: Step, budget_s: float, sight: Sight, injected: float, until: flo
     return Check(name=step.name, subject=step.subject, verdict=verdict, message=said, seconds=seconds, budget_s=budget)
 
 
+def follows_rollback(step: Step, rollback_at: float) -> bool:
+    """Return whether a step that the cluster must take unaided came after the rollback began (monotonic clock).
+
+    A limit may be longer than its fault lasts. Pods that come back with their node were not replaced.
+    """
+    unaided = step.judged and step.name in ("replacement-ready", "takeover")
+    return unaided and step.at is not None and step.at > rollback_at
+
+
 def _seen(at: float, seconds: float, budget: float | None, sight: Sight, until: float) -> tuple[Verdict, str]:
     if budget is None:
         return PASS, ""

@@ -64,6 +64,8 @@ def _budgeted(trial: Trial) -> list[Check]:
         by_default = trial.profile.budget_by_default(trial.fault.id, step.name)
         if check.verdict == FAIL and check.budget_s is not None and by_default:
             check = msgspec.structs.replace(check, message=f"{check.message} ({by_default})")
+        if check.verdict == PASS and trial.entry is not None and recoveries.follows_rollback(step, trial.healing):
+            check = _doubted(check, "only after the rollback, so it is not known whether the cluster does it alone")
         found.append(check)
     return found
 

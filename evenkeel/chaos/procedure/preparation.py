@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import cache
 
-from evenkeel import profile as profiles
 from evenkeel.chaos import watch
 from evenkeel.chaos.application import FORMS, Application, is_there, resolved
 from evenkeel.chaos.clients import client
@@ -67,7 +65,7 @@ def open_trial(experiment: Experiment, settings: Settings, fault: Fault) -> Tria
     `ProfileError`, and ValueError for applications not named as they should be and an `app_rate` out of range."""
     if not MIN_RATE <= settings.app_rate <= MAX_RATE:
         raise ValueError(f"--app-rate {settings.app_rate:g}: choose {MIN_RATE} to {MAX_RATE} requests a second")
-    cluster, profile = settings.open_cluster(), profile_of(settings.profile_name)
+    cluster, profile = settings.open_cluster(), settings.load_profile()
     rest = Rest.of(cluster)
     scene = Scene(
         cluster,
@@ -80,16 +78,10 @@ def open_trial(experiment: Experiment, settings: Settings, fault: Fault) -> Tria
     return Trial(experiment, fault, settings, scene, profile, Observer(scene))
 
 
-@cache
-def profile_of(name: str) -> Profile:
-    """Read once: all experiments of one process are judged by the same budgets."""
-    return profiles.load(name)
-
-
 def refuse_all(settings: Settings) -> None:
     """Raises `RefusedError` for what would refuse every experiment with these settings; changes nothing."""
     cluster = settings.open_cluster()
-    refusals = not_permitted(settings, profile_of(settings.profile_name), cluster)
+    refusals = not_permitted(settings, settings.load_profile(), cluster)
     with suppress(RestError):  # who may not look is told by each experiment
         refusals += _no_application(Rest.of(cluster), settings.applications[0])
     if refusals:

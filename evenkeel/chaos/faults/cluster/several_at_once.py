@@ -34,7 +34,7 @@ class SeveralAtOnce(ZoneOutage):
         PAIR: "the master that leads etcd and the worker that runs most pods of the application, at once",
         ROLLING: "every worker is rebooted, one after the other, each when all is well again",
     }
-    observe_s = (10, 120)
+    observe_s = (10, 460)
     claims_by = (NODES,)
     permissions = (*ZoneOutage.permissions, Permission("list", "pods"))
 

@@ -24,7 +24,7 @@ class ZoneOutage(MastersHit, PowerCut):
         "leader": "the zone of the master that leads etcd",
         "follower": "of the others, the one that runs most pods of the application",
     }
-    observe_s = (8, 400)
+    observe_s = (8, 460)
     healthy_within_s = 240
     soaks = True
     replaced_in_time = False

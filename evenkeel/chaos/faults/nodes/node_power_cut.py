@@ -14,5 +14,5 @@ class NodePowerCut(PowerCut):
 
     id = "F-04"
     title = "cut the power of a worker"
-    observe_s = (8, 400)
+    observe_s = (8, 460)
     soaks = True

@@ -15,7 +15,7 @@ class NodeReboot(PowerCut):
 
     id = "F-05"
     title = "reboot a worker"
-    observe_s = (8, 400)
+    observe_s = (8, 460)
     soaks = True
 
     def inject(self, scene: Scene, victim: Victim) -> None:

@@ -1,0 +1,28 @@
+"""Chooses the profile for a cluster. Every command does so through this module."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from evenkeel import clusters, profile
+from evenkeel.profile import Profile
+
+_BY_DISTRIBUTION = {"kind": "kind", **dict.fromkeys(("EKS", "GKE", "AKS", "TKE", "ACK"), "managed")}
+
+
+def select_profile(requested: str, facts: Mapping[str, Any]) -> Profile:
+    """Return the profile that `--profile` requests, or the one that suits the cluster if `requested` is empty.
+
+    `facts` come from `reach.facts` or a saved snapshot, and are empty for manifests. A profile file without `extends`
+    extends the profile that suits the cluster.
+
+    Raises:
+        ProfileError: The requested profile does not exist or is invalid.
+    """
+    provider = facts.get("provider")
+    if provider in clusters.names() and provider != clusters.BY_KUBECONFIG:
+        detected = clusters.provider(str(provider)).profile
+    else:
+        detected = _BY_DISTRIBUTION.get(str(facts.get("distribution")), profile.DEFAULT)
+    return profile.load(requested or detected, base=detected)
