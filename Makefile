@@ -103,7 +103,7 @@ reference: $(READY) supply
 	@rm -rf $(REFERENCE); trap '$(VENV)/bin/evenkeel lab down' EXIT; $(VENV)/bin/evenkeel lab up --control-planes $(CONTROL_PLANES); \
 	for set in $(SETS); do $(VENV)/bin/evenkeel lab add $${set//,/ }; \
 	if [ $$set = $(SHOP) ]; then how='$(AUDIT)'; else how='$(LEADERS)'; fi; \
-	$(VENV)/bin/evenkeel run --cluster lab --allow-disruption --set complete $$how \
+	$(VENV)/bin/evenkeel run --cluster lab --allow-disruption --accept-outage --set complete $$how \
 	--run-dir $(REFERENCE)/$$set $(ARGS) || [ $$? = 1 ]; \
 	$(VENV)/bin/evenkeel lab remove $${set//,/ }; done; \
 	$(VENV)/bin/evenkeel report join $(REFERENCE)/*/ --out $(REFERENCE)

@@ -90,6 +90,7 @@ def main() -> int:
         confirmed=bool(given.context),
         profile=given.profile,
         allow_disruption=True,
+        accept_outage=True,
         run_directory=str(given.runs),
         app=given.app,
         app_url=given.app_url,

@@ -48,6 +48,9 @@ rules:
     resources: [apiservices]
     resourceNames: [v1beta1.metrics.k8s.io]
     verbs: [get]
+  - apiGroups: ["discovery.k8s.io"]
+    resources: [endpointslices]
+    verbs: [list]
   - apiGroups: ["policy"]
     resources: [poddisruptionbudgets]
     verbs: [list]
@@ -96,9 +99,6 @@ rules:
   - apiGroups: ["coordination.k8s.io"]
     resources: [leases]
     verbs: [create, delete, get, update]
-  - apiGroups: ["discovery.k8s.io"]
-    resources: [endpointslices]
-    verbs: [list]
   - apiGroups: ["metrics.k8s.io"]
     resources: [pods]
     verbs: [get]
@@ -204,9 +204,6 @@ rules:
   - apiGroups: ["apps"]
     resources: [replicasets]
     verbs: [delete, get, list]
-  - apiGroups: ["discovery.k8s.io"]
-    resources: [endpointslices]
-    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

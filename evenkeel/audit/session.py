@@ -206,16 +206,21 @@ class Session:
             cluster = {"name": str(self.option("snapshot")), "provider": "snapshot"}
         else:
             cluster = dict(getattr(self, "facts", {}))
-        values = msgspec.to_builtins(self.profile)
-        for apart in ("name", "extends", "description"):
-            del values[apart]
-        values["prometheus"] = msgspec.to_builtins(self.profile.prometheus.redacted())
-        values["grafana"] = msgspec.to_builtins(self.profile.grafana.redacted())
         return {
             "cluster": cluster,
-            "profile": {"name": self.profile.name, "values": values},
+            "profile": profile_header(self.profile),
             "problems": [str(problem) for problem in self.problems()],
         }
+
+
+def profile_header(profile: Profile) -> dict[str, Any]:
+    """Return the name and the values of `profile` for run.json, without secrets."""
+    values = msgspec.to_builtins(profile)
+    for apart in ("name", "extends", "description"):
+        del values[apart]
+    values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
+    values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
+    return {"name": profile.name, "values": values}
 
 
 NOTHING_GIVEN = (

@@ -69,7 +69,8 @@ class Aftermath(msgspec.Struct, frozen=True, kw_only=True):
         unprobed = seconds - max((at for at in due if at < seconds), default=0.0)
         if seconds - unprobed <= budget < seconds and unprobed > RESOLUTION_S:
             return checked(name, None, f"{said}; it was not probed in the {unprobed:.1f} s before that")
-        return checked(name, seconds <= budget, said)
+        check = checked(name, seconds <= budget, said)
+        return msgspec.structs.replace(check, seconds=round(seconds, 3), budget_s=budget)
 
     def refused(self, target: str, *, heard_s: float = 0.0) -> Check:
         """Whether every request was refused while the fault must prevent it. For `heard_s` seconds after the proof

@@ -19,6 +19,7 @@ import yaml
 
 from evenkeel import bounded_yaml
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.custom_footprint import SCALES, footprints
 from evenkeel.chaos.experiment import Experiment, breaks_by_itself, described
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Evidence, Fault, Victim
@@ -31,10 +32,10 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.undo import Undo, undoes, way_back
 
 CORDONS = frozenset({"cordon_node", "drain_nodes"})
-SCALES = {"scale_deployment": "deployments", "scale_statefulset": "statefulsets", "scale_microservice": "deployments"}
 MENDED = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})
 """Actions of chaostoolkit-kubernetes: after these nothing is left to undo, for controllers replace the pods."""
 
@@ -109,6 +110,9 @@ class Custom(Fault):
     def choose(self, scene: Scene, target: str) -> Victim:
         called = ", ".join(dict.fromkeys(action for action, _ in self.actions()))
         return Victim(kind="Experiment", name=str(self._document["title"]), why=called or "no actions")
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        return footprints(scene.rest, self.actions())
 
     def way_back(self, scene: Scene, victim: Victim) -> Undo | None:
         scaled: list[Scaled] = []

@@ -27,6 +27,8 @@ def judge(result: Result, expect: Expect) -> None:
     for check in result.checks:
         if check.name not in OF_THE_WHOLE_RUN:
             _judge_check(result, check, expect)
+    if result.verdict == FAIL and result.healthy is None:
+        expect(f"Experiment {result.name}", False, result.reason)
 
 
 def throughout(experiments: Sequence[Result], name: str, expect: Expect) -> None:

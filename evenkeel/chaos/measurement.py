@@ -10,8 +10,10 @@ from evenkeel.chaos.trial import Trial
 from evenkeel.prober import config
 from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
 from evenkeel.prober.latency import latency, timeline
-from evenkeel.prober.outage import RESOLUTION_S, Outage, doubtful, outage, stalls
+from evenkeel.prober.outage import GOOD_RUN, RESOLUTION_S, Outage, doubtful, outage, stalls
 from evenkeel.prober.sample import Recording, Sample
+
+ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
 
 
 def doubts(trial: Trial, recording: Recording) -> list[str]:
@@ -53,6 +55,10 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
     reason = _doubt(found, budget) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = trial.profile.budget_by_default(fault.id, kind)
+    cut_short = _cut_short(trial, target, samples, found)
+    if cut_short and verdict == PASS and budget is not None:
+        verdict = UNKNOWN
+        reason = f"out for at least {found.longest:.1f} s, and not seen to recover by itself"
     at = trial.clock.text
     return Target(
         name=target.name,
@@ -67,6 +73,7 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
         total_outage_s=round(found.total, 3),
         error_bar_s=round(found.error_bar, 3),
         at_least_s=round(found.at_least, 3),
+        cut_short=cut_short,
         windows=[
             Window(
                 start=at(w.start),
@@ -86,6 +93,20 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
         samples=file.name if trial.settings.run_directory else None,
         timeline=timeline(samples, trial.injected),
     )
+
+
+def _cut_short(trial: Trial, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
+    """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
+    if not measured.windows:
+        return False
+    latest = [sample for sample in samples if sample.outcome.judged][-GOOD_RUN:]
+    if not any(sample.ok for sample in latest):
+        return True
+    if trial.recovered and target.kind not in trial.fault.stops:
+        return False
+    if trial.entry is None:
+        return False  # nothing was rolled back
+    return any(window.start <= trial.healing <= window.end + ONGOING_S for window in measured.windows)
 
 
 def _verdict(found: Outage, budget: float | None, *, stops: bool) -> Verdict:

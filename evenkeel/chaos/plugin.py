@@ -31,12 +31,13 @@ def _settings(cluster: Cluster, config: pytest.Config) -> Settings:
 
     given = session_of(config).option
     same = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url", "data")
+    safety = ("accept_outage", "stop_after_outage", "stop_on_query", "stop_on_alert")
     return runner.settings_for(
         cluster,
         confirmed=bool(given("context")),
         allow_disruption=True,
         run_directory=str(Path(given("run_dir")).absolute()) if given("run_dir") else "",
-        **{name: given(name) for name in same},
+        **{name: given(name) for name in (*same, *safety)},
     )
 
 

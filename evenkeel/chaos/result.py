@@ -37,9 +37,16 @@ def unix(text: str) -> float:
     return model.moment(text).timestamp()
 
 
+def outage_text(target: Target) -> str:
+    """Return the longest outage of `target` with its error bar, or as a lower bound if it was cut short."""
+    if target.cut_short:
+        return f"at least {target.longest_outage_s:.1f} s"
+    return f"{target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}"
+
+
 def explain(target: Target) -> str:
     """One target's figures in one sentence."""
-    said = f"{target.name}: longest outage {target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}"
+    said = f"{target.name}: longest outage {outage_text(target)}"
     if target.budget_s is not None:
         said += f", budget {target.budget_s:g} s"
         if target.verdict == FAIL and target.reason:

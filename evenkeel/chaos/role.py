@@ -15,6 +15,8 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure.preparation import NODE_PODS, own
 from evenkeel.clusters.cluster import Capability
+from evenkeel.safety import blast_radius
+from evenkeel.safety.preflight import APP
 
 NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
@@ -31,12 +33,19 @@ def with_nodes() -> list[Fault]:
     return [fault for fault in catalogue.every().values() if not fault.needs & beyond]
 
 
+def reaches_other_namespaces(fault: Fault) -> bool:
+    """Return whether the blast radius of `fault` can include pods outside the application's namespace."""
+    return bool(fault.needs) or any(permission.namespace != APP for permission in fault.permissions)
+
+
 def text(faults: Sequence[Fault], applications: Sequence[Application], asked: str = "") -> str:
     """One role for the cluster and one for each namespace, with what the cluster's doesn't grant already; each with a
     rule for each resource, so that none grants more than was asked for. Faults hit the first of the applications."""
     nodes = any(fault.needs for fault in faults)
     needed = {*own(applications), *(NODE_PODS if nodes else ())}
     needed |= {p.within(applications[0].namespace) for fault in faults for p in fault.permissions}
+    if any(map(reaches_other_namespaces, faults)):
+        needed |= set(blast_radius.PERMISSIONS)
     roles: dict[str, dict[tuple[str, str, str], set[str]]] = defaultdict(lambda: defaultdict(set))
     for one in needed:
         if not one.namespace or msgspec.structs.replace(one, namespace="", name="") not in needed:

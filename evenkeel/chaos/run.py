@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import logging
 
+from evenkeel.chaos import progress
 from evenkeel.chaos.conclusion import verdict
 from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.interrupt import Interrupted, ending_in_order
-from evenkeel.chaos.procedure import ending, injection, measuring, preparation, recovery
-from evenkeel.chaos.result import UNKNOWN, Result
+from evenkeel.chaos.procedure import ending, injection, measuring, preparation, recovery, stop_conditions
+from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.profile import ProfileError
 from evenkeel.snapshot.snapshot import Unreadable
@@ -21,12 +24,28 @@ logger = logging.getLogger("evenkeel.experiments")
 def run(experiment: Experiment, settings: Settings, fault: Fault) -> Result:
     """Inject a fault, measure the outages, and undo it. Errors are in the result's verdict and reason.
 
-    When this returns, everything is undone, or the result says what is not and the watchdog keeps trying.
+    When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
+    experiment that has no verdict because other work starved the machine is run once more.
     """
+    first, repeatable = _attempt(experiment, settings, fault)
+    if not (repeatable and first.starvation and first.verdict == UNKNOWN):
+        return first
+    progress.report(f"{first.starvation}; trying once more")
+    second, _ = _attempt(experiment, settings, fault)
+    if second.injected is None:
+        first.checks.append(Check(name="retry", verdict=UNKNOWN, message=second.reason, judged=False))
+        return first
+    second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, judged=False))
+    return second
+
+
+def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Result, bool]:
+    """Run the experiment once. Return its result, and whether it is safe to run it again."""
+    progress.report(f"{experiment.name}: preflight and baseline")
     try:
         trial = preparation.open_trial(experiment, settings, fault)
     except (ClusterError, Unreadable, ProfileError, ValueError) as error:
-        return Result(
+        not_started = Result(
             name=experiment.name,
             fault=experiment.fault,
             title=experiment.title,
@@ -35,17 +54,18 @@ def run(experiment: Experiment, settings: Settings, fault: Fault) -> Result:
             verdict=UNKNOWN,
             reason=f"not started: preflight failed: {error}",
         )
+        return not_started, False
     with ending_in_order():
         try:
             preparation.check(trial)  # permission, health, nobody else at work
             preparation.guard(trial)  # a watchdog that undoes what this process can't
             measuring.start(trial)  # returns when there is a baseline
-            injection.inject(trial)  # writes the way back down, then breaks it
-            injection.prove(trial)
-            recovery.observe(trial)
+            injection.prepare(trial)  # records the rollback
+            _disrupt(trial)
             recovery.heal(trial)
             recovery.wait_healthy(trial)
             measuring.afterglow(trial)
+            trial.read_cpu_usage()
         except Interrupted as interrupted:
             trial.troubles.append(f"interrupted by {interrupted}")
         except preparation.NotBegunError as refused:
@@ -59,4 +79,23 @@ def run(experiment: Experiment, settings: Settings, fault: Fault) -> Result:
             except Exception as error:
                 logger.exception("ending the experiment")
                 trial.troubles.append(f"{type(error).__name__}: {error}")
-        return verdict.conclude(trial)
+        progress.report("evaluating")
+        result = verdict.conclude(trial)
+    built_in = fault.id in catalogue.every()  # the actions of a user's own file may not be repeatable
+    return result, built_in and not trial.troubles and not result.stopped
+
+
+def _disrupt(trial: Trial) -> None:
+    """Inject, verify and observe the fault, until the cluster has recovered or a stop condition triggers."""
+
+    def disrupt() -> None:
+        injection.inject(trial)
+        injection.prove(trial)
+        recovery.observe(trial)
+
+    conditions = stop_conditions.configured(trial)
+    stop_conditions.require_clear(conditions)
+    trial.monitor.run(conditions, disrupt)
+    if trial.monitor.trigger is not None:
+        trial.cut_short = True
+        progress.report(f"stop condition: {trial.monitor.trigger.message}")

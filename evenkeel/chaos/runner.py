@@ -14,7 +14,7 @@ from evenkeel.chaos.checks.audits import Audits, around
 from evenkeel.chaos.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.procedure import injection, preparation
+from evenkeel.chaos.procedure import consent, injection, preparation
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.run import run as run_one
 from evenkeel.chaos.settings import Settings
@@ -43,6 +43,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     would: str  # empty when no victim could be chosen
     undo: str  # how it is mended
     refusals: list[str]
+    blast_radius: list[str] = []  # the services whose last Ready pod would be hit
+    not_applicable: str = ""  # why this cluster cannot have the fault at all
 
 
 def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
@@ -92,6 +94,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     trial = preparation.open_trial(chosen, settings, fault)
     trial.scene.cluster.dry = True
     refusals: list[str] = []
+    radius = consent.BlastRadius()
     would, undo = "", ""
     try:
         preparation.check(trial)
@@ -101,7 +104,8 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
         try:
             victim = fault.choose(trial.scene, chosen.target)
             would = fault.plan(victim)
-            refusals += [str(r) for r in injection.refusals(trial, victim)]
+            radius = consent.blast_radius(trial.scene, fault, victim)
+            refusals += [str(r) for r in injection.refusals(trial, victim, radius)]
             try:
                 back = fault.way_back(trial.scene, victim)
                 undo = back.text if back else "not needed, the cluster recovers by itself"
@@ -113,7 +117,15 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
             refusals.append(str(error))
         except Exception as error:  # a dry run on a broken cluster says so and goes on
             refusals.append(f"{type(error).__name__}: {error}")
-    return Plan(name=chosen.name, fault=fault.id, would=would, undo=undo, refusals=refusals)
+    return Plan(
+        name=chosen.name,
+        fault=fault.id,
+        would=would,
+        undo=undo,
+        refusals=refusals,
+        blast_radius=radius.describe(),
+        not_applicable=trial.not_applicable,
+    )
 
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:

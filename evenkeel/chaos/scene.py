@@ -16,7 +16,7 @@ from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.kube.selectors import matches
 from evenkeel.prober.config import Target
-from evenkeel.safety.guarded import GuardedRest, guarded
+from evenkeel.safety.guarded import Around, GuardedRest, guarded
 from evenkeel.safety.preflight import Scenery, health
 
 
@@ -39,9 +39,11 @@ class Scene(msgspec.Struct):
     def app_name(self) -> str:
         return self.applications[0].name
 
-    def asking(self, ask: Callable[[], None]) -> Scene:
-        """The same, with `ask` called before each change: for whoever breaks something."""
-        return msgspec.structs.replace(self, cluster=guarded(self.cluster, ask), rest=GuardedRest(self.rest, ask))
+    def asking(self, ask: Callable[[], None], around: Around) -> Scene:
+        """Return a copy that calls `ask` before each change, and makes the change within `around`."""
+        return msgspec.structs.replace(
+            self, cluster=guarded(self.cluster, ask, around), rest=GuardedRest(self.rest, ask, around)
+        )
 
     @property
     def app(self) -> str:

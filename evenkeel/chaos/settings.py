@@ -6,7 +6,7 @@ Chaos Toolkit's `chaos run` takes them from the environment.
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -36,6 +36,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     confirmed: bool = False  # whether the context was named by hand: then it may be broken
     profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: detected from the cluster
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
+    accept_outage: bool = False  # EVENKEEL_ACCEPT_OUTAGE: a fault may hit the last Ready pod of a service
+    stop_after_outage: float = 0.0  # EVENKEEL_STOP_AFTER_OUTAGE: seconds; 0 sets no limit
+    stop_on_query: Sequence[str] = ()  # EVENKEEL_STOP_ON_QUERY: PromQL; the variable holds one expression
+    stop_on_alert: Sequence[str] = ()  # EVENKEEL_STOP_ON_ALERT: globs of alert names; the variable holds one
     run_directory: str = ""  # EVENKEEL_RUN_DIR: samples are kept there; empty: kept beside the undo journals
     app: str = "reference/web"  # EVENKEEL_APP: what is watched, with commas between several; faults hit the first
     load_peak: float = 100.0  # requests a second at a service of the user's
@@ -108,5 +112,8 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
     # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
     given["cluster"] = clusters.select(given.get("cluster", ""), None, given.get("context"))
     given["confirmed"] = bool(given.get("context"))
-    given["allow_disruption"] = given.get("allow_disruption", "").lower() in YES
+    for switch in ("allow_disruption", "accept_outage"):
+        given[switch] = given.get(switch, "").lower() in YES
+    for repeatable in ("stop_on_query", "stop_on_alert"):
+        given[repeatable] = [given[repeatable]] if given.get(repeatable) else []
     return msgspec.convert(given, Settings, strict=False)

@@ -35,6 +35,7 @@ class Worst(msgspec.Struct, frozen=True, kw_only=True):
 
     seconds: float
     experiment: str
+    cut_short: bool = False  # `seconds` is a lower bound
 
 
 class Summary(msgspec.Struct, frozen=True, kw_only=True):
@@ -96,7 +97,11 @@ def summary(seed: int, among: Sequence[Pick], results: Sequence[Result], ended: 
         for target in result.targets:
             known = worst.get(target.kind)
             if target.budget_s is not None and (known is None or target.longest_outage_s > known.seconds):
-                worst[target.kind] = Worst(seconds=target.longest_outage_s, experiment=f"{result.fault} {result.name}")
+                worst[target.kind] = Worst(
+                    seconds=target.longest_outage_s,
+                    experiment=f"{result.fault} {result.name}",
+                    cut_short=target.cut_short,
+                )
     return Summary(
         seed=seed,
         drawn_from=len(among),
@@ -112,6 +117,8 @@ def text(of: Summary) -> str:
     """For a person at a terminal."""
     counted = ", ".join(f"{count} {verdict}" for verdict, count in sorted(of.verdicts.items())) or "none"
     lines = [f"soak with seed {of.seed}: {of.ran} experiments, chosen from {of.drawn_from}: {counted}"]
-    lines += [f"  longest outage of {kind}: {w.seconds:.2f} s, in {w.experiment}" for kind, w in of.worst.items()]
+    for kind, worst in of.worst.items():
+        bound = "at least " if worst.cut_short else ""
+        lines.append(f"  longest outage of {kind}: {bound}{worst.seconds:.2f} s, in {worst.experiment}")
     lines += [f"  {line}" for line in of.not_passed]
     return "\n".join([*lines, f"  ended: {of.ended}"])

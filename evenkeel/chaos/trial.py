@@ -18,7 +18,9 @@ from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import Check, timestamp
 from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.stopping.monitor import Monitor
 from evenkeel.chaos.watch import Watch
+from evenkeel.clusters.pressure import CpuUsage
 from evenkeel.data.writer import Writer
 from evenkeel.prober.prober import Prober
 from evenkeel.profile import Profile
@@ -67,8 +69,11 @@ class Trial(msgspec.Struct):
     healed: float = NEVER
     healthy: float = NEVER
     probed_until: float = NEVER
-    cut_short: bool = False  # the observation ended with the prober, before what was waited for could be seen
-    waits: list[tuple[float, float]] = []  # when, and how long something had waited for a processor by then
+    cut_short: bool = False  # the prober or a stop condition ended the observation before the recovery
+    recovered: bool = False  # without the rollback, as far as the fault lets anything recover
+    cpu_usage: list[CpuUsage | None] = []  # read between the phases
+    monitor: Monitor = msgspec.field(default_factory=Monitor)
+    blast_radius: list[str] = []  # the accepted outages
 
     victim: Victim = NOBODY
     before: Evidence = {}
@@ -115,8 +120,6 @@ class Trial(msgspec.Struct):
         """What the fault is judged by while it lasts."""
         return Observation(self.scene, self.victim, self.observer.changes, self.injected)
 
-    def note_waiting(self) -> None:
-        """How long something has waited for a processor by now, where all nodes share one machine."""
-        waited = self.scene.cluster.waited_s()
-        if waited is not None:
-            self.waits.append((self.clock.now(), waited))
+    def read_cpu_usage(self) -> None:
+        """Record the CPU counters of the machine that the nodes share, if they share one."""
+        self.cpu_usage.append(self.scene.cluster.cpu_usage())

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shutil
+import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NoReturn
@@ -18,6 +20,18 @@ FAILED, INTERRUPTED, BAD_INPUT, NOTHING_JUDGED = 1, 2, 4, 5
 def say(text: str) -> None:
     """On standard error, so that it is in nobody's way."""
     typer.echo(printable(text), err=True)
+
+
+def wrapped(text: str, hanging: int = 2) -> str:
+    """Return `text` wrapped to the terminal. Continuation lines are indented by `hanging` more columns."""
+    width = shutil.get_terminal_size().columns
+    lines = []
+    for line in printable(text).split("\n"):
+        indent = " " * (len(line) - len(line.lstrip()) + hanging)
+        lines.append(
+            textwrap.fill(line, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+        )
+    return "\n".join(lines)
 
 
 def print_json(value: object) -> None:

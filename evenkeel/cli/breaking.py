@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.answers import FAILED, INTERRUPTED, NOTHING_JUDGED, refusing, say
+from evenkeel.cli.answers import FAILED, INTERRUPTED, NOTHING_JUDGED, refusing, say, wrapped
 
 if TYPE_CHECKING:
     from evenkeel.chaos.settings import Settings as Settings
@@ -62,7 +62,7 @@ def _settings(cluster: str, kubeconfig: Path | None, context: str, run_dir: Path
 @contextmanager
 def breaking(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
     """Turn errors of the request or the cluster into one line and exit code 4; clean up after the last experiment."""
-    from evenkeel.chaos import monitoring, runner
+    from evenkeel.chaos import monitoring, progress, runner
     from evenkeel.chaos.custom import Custom
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.data.catalogue import find
@@ -82,7 +82,8 @@ def breaking(settings: Settings, ids: Collection[str] = (), *, allowed: bool) ->
             if settings.data:
                 find(settings.data)
             reached = runner.reach(settings, alone=allowed)
-            yield
+            with progress.shown(lambda line: say(wrapped(line, hanging=6))):
+                yield
     finally:
         if reached and allowed:
             runner.leave(settings)

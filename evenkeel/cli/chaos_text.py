@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.result import Result
+from evenkeel.chaos.result import Result, outage_text
 from evenkeel.chaos.runner import Plan
 from evenkeel.wording import printable
 
@@ -11,6 +11,7 @@ from evenkeel.wording import printable
 def result_text(result: Result) -> str:
     """One experiment in a dozen lines."""
     lines = [f"{result.verdict.upper():8} {result.fault} {result.name}: {result.target}", f"  {result.reason}"]
+    lines += [f"  accepted outage: {service}" for service in result.blast_radius]
     if result.proof.what:
         lines.append(f"  {'proven' if result.proof.proven else 'NOT proven'}:")
         lines += [
@@ -22,7 +23,7 @@ def result_text(result: Result) -> str:
         during = target.latency.during
         slowest = "" if during.max_s is None else f", p99 {during.p99_s or 0:.3f} s, max {during.max_s:.3f} s"
         lines.append(
-            f"  {target.verdict:8} {target.name:16} out {target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}"
+            f"  {target.verdict:8} {target.name:16} out {outage_text(target)}"
             f" ({budget}), {target.failed}/{target.requests} failed{slowest}"
         )
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.judged]
@@ -37,7 +38,10 @@ def plan_text(plan: Plan) -> str:
     lines = [f"{plan.fault} {plan.name}: would {plan.would}" if plan.would else f"{plan.fault} {plan.name}: can't run"]
     if plan.undo:
         lines.append(f"  undo: {plan.undo}")
-    lines += [f"  refused: {refusal}" for refusal in plan.refusals]
+    if plan.blast_radius:
+        lines.append("  would hit the last Ready pod of:")
+        lines += [f"    {service}" for service in plan.blast_radius]
+    lines += [f"  refused: {refusal.removeprefix('refused: ')}" for refusal in plan.refusals]
     return printable("\n".join(lines))
 
 

@@ -54,7 +54,7 @@ def list_(output: options.Output = "text") -> None:
 
 
 @app.command()
-@with_settings(OWN_SERVICE)
+@with_settings(OWN_SERVICE | options.group("accept_outage"))
 def run(
     ids: Annotated[list[str], typer.Argument(metavar="ID...", help="Load tests: control ids (ELA-05) or names.")],
     variant: Annotated[str, typer.Option(help="Variant of the test, as in `evenkeel load list`.")] = "",

@@ -118,6 +118,8 @@ WATCHING: Group = {
     **group("app_rate", min=2, max=100),
     **group("prometheus_url", "grafana_url"),
     **group("data", envvar="EVENKEEL_DATA"),
-    **group("allow_disruption"),
+    **group("allow_disruption", "accept_outage"),
+    **group("stop_after_outage", min=0),
+    **group("stop_on_query", "stop_on_alert"),
 }
 """Whether something may be broken, and what is watched meanwhile."""

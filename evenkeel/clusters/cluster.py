@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from evenkeel.clusters.pressure import CpuUsage
 from evenkeel.kube.access import ClusterError as ClusterError
 
 if TYPE_CHECKING:
@@ -156,9 +157,8 @@ class Cluster(ABC):
         """Where pods ask the provider's own Prometheus; None where it has none."""
         return None
 
-    def waited_s(self) -> float | None:
-        """Seconds so far in which something waited for a processor of the one machine that all nodes share; None where
-        they are machines of their own, or nobody counts."""
+    def cpu_usage(self) -> CpuUsage | None:
+        """Return the CPU counters of the machine that all nodes share, or None if there is none or it has none."""
         return None
 
     @property

@@ -1,11 +1,18 @@
-"""How long processes have waited for a CPU on a machine, from its kernel's pressure stall information."""
+"""Reads how busy a machine's CPUs are, and how long processes have waited for one, from the Linux kernel."""
 
 from __future__ import annotations
 
 import re
+import time
+from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
+import msgspec
+
 CPU = Path("/proc/pressure/cpu")
+STAT = Path("/proc/stat")
+TICKS_PER_S = 100  # USER_HZ, the unit of /proc/stat
 _SOME = re.compile(r"^some .*\btotal=(\d+)$", re.MULTILINE)  # microseconds since boot
 
 
@@ -21,3 +28,49 @@ def read(said: str) -> float | None:
     """The same from what such a file says."""
     found = _SOME.search(said)
     return int(found[1]) / 1e6 if found else None
+
+
+class CpuUsage(msgspec.Struct, frozen=True, kw_only=True):
+    """One reading of a machine's CPU counters, in seconds. Only the differences between two readings have a meaning."""
+
+    at: float  # the monotonic clock
+    cpus: int
+    waited_s: float  # in which a runnable task had no CPU
+    busy_s: float  # summed over all CPUs; includes what a hypervisor gave to other guests
+    own_s: Mapping[str, float]  # the part used by the cluster and by Evenkeel, by node; Evenkeel is ""
+
+
+def usage(counters: str, cluster_s: Mapping[str, float]) -> CpuUsage | None:
+    """Return a reading from the text of `STAT` and `CPU`, or None if the kernel does not count pressure.
+
+    `cluster_s` is the CPU time of the cluster's parts; that of this process and its children is added.
+
+    Source: proc_stat(5), and the kernel's documentation, "PSI - Pressure Stall Information".
+    """
+    waited = read(counters)
+    total = re.search(r"^cpu +(.*)$", counters, re.MULTILINE)
+    if waited is None or total is None:
+        return None
+    user, nice, system, _idle, _iowait, irq, softirq, steal = (int(n) / TICKS_PER_S for n in total[1].split()[:8])
+    cpus = len(re.findall(r"^cpu\d", counters, re.MULTILINE))
+    return CpuUsage(
+        at=time.monotonic(),
+        cpus=cpus,
+        waited_s=waited + steal / cpus,
+        busy_s=user + nice + system + irq + softirq + steal,
+        own_s={**cluster_s, "": _runner_s()},
+    )
+
+
+def _runner_s() -> float:
+    """Return the CPU time of this process and its children: prober, watchdog, load generators and commands."""
+    import psutil  # audits never need it
+
+    runner = psutil.Process()
+    times = runner.cpu_times()
+    seconds = times.user + times.system + times.children_user + times.children_system
+    for child in runner.children():
+        with suppress(psutil.Error):
+            times = child.cpu_times()
+            seconds += times.user + times.system
+    return seconds

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel import private
-from evenkeel.chaos import watch
+from evenkeel.chaos import starvation, watch
 from evenkeel.chaos.procedure.preparation import not_permitted
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, timestamp
 from evenkeel.chaos.settings import Settings
@@ -28,8 +28,8 @@ from evenkeel.load.series import series
 from evenkeel.load.stage import SUBJECT, AbsentError, Stage, address
 from evenkeel.load.traffic import TrafficError
 from evenkeel.profile import Profile
+from evenkeel.result.loads import Figure, Moment
 from evenkeel.result.loads import Load as Result
-from evenkeel.result.loads import Moment
 from evenkeel.safety import ground, preflight
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.guarded import GuardedRest
@@ -61,8 +61,23 @@ MAKING = (
 
 
 def run(id_: str, settings: Settings, variant: str = "") -> Result:
-    """Play it once. What could not be judged is a result with that verdict; raises `UsageError`, `ClusterError` and
-    `ProfileError` for what the user must mend."""
+    """Run a load test, and once more if it has no verdict because other work starved the machine.
+
+    Raises:
+        UsageError: The test or its variant is unknown, or disruption is not permitted.
+        ClusterError: The cluster can't be reached.
+        ProfileError: The profile is invalid.
+    """
+    first, starved = _attempt(id_, settings, variant)
+    if not starved:
+        return first
+    second, _ = _attempt(id_, settings, variant)
+    second.reason += f" (first attempt: {first.reason})"
+    return second
+
+
+def _attempt(id_: str, settings: Settings, variant: str) -> tuple[Result, bool]:
+    """Run a load test once. Return its result, and whether starvation prevented a verdict."""
     play = catalogue.play(id_)
     variant = variant or next(iter(play.variants))
     if variant not in play.variants:
@@ -83,12 +98,14 @@ def run(id_: str, settings: Settings, variant: str = "") -> Result:
         started=timestamp(time.time()),
     )
     recording: Recording | None = None
+    cpu_usage = [cluster.cpu_usage()]
     try:
         with _staged(cluster, settings, profile, variant) as stage:
             made.target = settings.app if variant == OWN else f"{stage.namespace}/{SUBJECT}"
             try:
                 play.run(stage)
             finally:
+                cpu_usage.append(cluster.cpu_usage())
                 recording = stage.stop()
                 private.write(stage.record / f"{play.name}.json", msgspec.json.encode(recording))
     except AbsentError as error:
@@ -101,7 +118,19 @@ def run(id_: str, settings: Settings, variant: str = "") -> Result:
     if recording is not None:
         conclude(made, play, recording, profile)
     made.finished = timestamp(time.time())
-    return made
+    contention = starvation.contention(cpu_usage)
+    if made.verdict != FAIL or contention is None or not contention.starved:
+        return made, False
+    made.figures = [_unless_starved(figure, contention) for figure in made.figures]
+    made.verdict, made.reason = judging.verdict(made.figures)
+    return made, made.verdict == UNKNOWN
+
+
+def _unless_starved(figure: Figure, contention: starvation.Contention) -> Figure:
+    missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
+    if missed_time_limit and figure.value is not None and contention.explains(figure.value, figure.budget or 0.0):
+        return msgspec.structs.replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
+    return figure
 
 
 def conclude(made: Result, play: Play, recording: Recording, profile: Profile) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.faults.catalogue import fault as find
+from evenkeel.chaos.procedure import consent, stop_conditions
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters import reopen
 from evenkeel.load.stage import Stage, StageError
@@ -28,7 +29,12 @@ def struck(stage: Stage, fault: str, target: str, app: str) -> Iterator[None]:
     kind = find(fault)
     scene = Scene(stage.cluster, stage.rest, parse(f"{stage.namespace}/{app}"))
     victim = kind.choose(scene, target)
-    if refusals := kind.blast(scene, victim):
+    if stop_conditions.any_given(stage.settings, stage.profile):
+        raise StageError(f"{fault}: stop conditions can't be evaluated within a load test; run it without them")
+    radius = consent.blast_radius(scene, kind, victim)
+    refusals = kind.blast(scene, victim)
+    refusals += consent.refusals(radius, stage.settings, stage.profile, disposable=stage.cluster.disposable)
+    if refusals:
         raise StageError(f"{fault}: {'; '.join(map(str, refusals))}")
     before = kind.evidence(scene, victim)
     back = kind.way_back(scene, victim)

@@ -7,9 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 from evenkeel.prober.sample import Sample
-from evenkeel.result.model import Bucket, Quantiles
-
-BUCKET_S = 0.25
+from evenkeel.result.model import BUCKET_S, Bucket, Quantiles
 
 
 def quantile(ordered: Sequence[float], share: float) -> float:

@@ -57,6 +57,19 @@ class Disruption(Section, frozen=True):
     beyond: tuple[str, ...] = ()
     """Ids of faults that may take more than one failure's worth: a quorum, the whole cluster, the last replica.
     Whatever else preflight would refuse of their victims' loss is let go."""
+    accept_outage: tuple[str, ...] = ()
+    """Globs of namespace/name: Services and workloads whose last Ready pod a fault may hit."""
+
+
+class Stop(Section, frozen=True):
+    """Conditions that roll a fault back at once. So does a condition that cannot be evaluated."""
+
+    outage_s: Positive | None = None
+    """Seconds that any probed target may be out."""
+    queries: tuple[str, ...] = ()
+    """PromQL expressions, written as for an alerting rule."""
+    alerts: tuple[str, ...] = ()
+    """Globs of the names of alerts that must not fire."""
 
 
 class Power(Section, frozen=True):
@@ -372,6 +385,7 @@ class Profile(Section, frozen=True):
     lifecycle: Lifecycle = Lifecycle()
     scope: Scope = Scope()
     disruption: Disruption = Disruption()
+    stop: Stop = Stop()
     inside: tuple[Inside, ...] = get_args(Inside)
     """What pods of Evenkeel probe inside the cluster during a fault. Empty: there are no such pods."""
     nodes: Nodes = Nodes()

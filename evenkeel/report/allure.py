@@ -130,7 +130,7 @@ def _steps(experiment: Experiment) -> list[Any]:
 
 def _outage(target: Target) -> str:
     return (
-        f"{target.name}: longest outage {wording.duration(target.longest_outage_s)}"
+        f"{target.name}: longest outage {wording.longest_outage(target)}"
         f" ± {wording.duration(target.error_bar_s)}{wording.allowance(target)};"
         f" {target.failed} of {target.requests} requests failed"
     )

@@ -133,7 +133,9 @@ def _cells(row: Row, form: Form) -> list[str]:
 
 def _cell(figure: Figure, form: Form) -> str:
     told = figure.missing or duration(figure.seconds)
-    if figure.error_s and figure.seconds:
+    if figure.cut_short:
+        told = f"at least {told}"
+    elif figure.error_s and figure.seconds:
         told += f" ± {duration(figure.error_s)}"
     return form.strong.format(told) if figure.verdict is Verdict.FAIL else told
 

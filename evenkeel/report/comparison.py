@@ -30,6 +30,7 @@ class Figure(Struct, frozen=True, kw_only=True):
     error_s: float = 0.0
     budget_s: float | None = None
     verdict: Verdict | None = None  # None: nobody promised anything
+    cut_short: bool = False  # `seconds` is a lower bound
     missing: str = ""  # why there is no figure
 
 
@@ -142,7 +143,11 @@ def figures(experiment: Experiment, run: Run) -> dict[tuple[str, str], Figure]:
         return {}
     found = {
         ("outage", f"{t.name} out"): Figure(
-            seconds=t.longest_outage_s, error_s=t.error_bar_s, budget_s=t.budget_s, verdict=t.verdict
+            seconds=t.longest_outage_s,
+            error_s=t.error_bar_s,
+            budget_s=t.budget_s,
+            verdict=t.verdict,
+            cut_short=t.cut_short,
         )
         for t in experiment.targets
         if t.budget_s is not None

@@ -59,7 +59,7 @@ def _control(control: Control, *, strict: bool) -> Case:
 def _experiment(experiment: Experiment) -> Case:
     e = experiment
     lines = [
-        f"{t.name}: {t.verdict.value}: longest outage {wording.duration(t.longest_outage_s)} of"
+        f"{t.name}: {t.verdict.value}: longest outage {wording.longest_outage(t)} of"
         f" {wording.duration(t.budget_s)}, {t.failed} of {t.requests} requests failed"
         for t in e.targets
     ]

@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from evenkeel.report import wording
-from evenkeel.result.matrix import OF_LEADERS, Cause, Cell, Effect, Loss, Matrix, Row
-from evenkeel.result.model import Control, Experiment, Target, Verdict
+from evenkeel.result.matrix import Cause, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.model import Control, Verdict
 from evenkeel.wording import few
 
 TITLES = {
@@ -43,8 +43,6 @@ _SAID = {
 """Each effect in a cell, and in a sentence."""
 SIGNS = {Effect.OK: "✓", Effect.UNKNOWN: "", Effect.PART: "◐", Effect.OUT: "●", Effect.STUCK: "■"}
 _DOWN = (Effect.OUT, Effect.STUCK)
-CALM_S = 1.0  # an outage up to which `ok` was right
-FACTOR = 4  # an outage that is so many times shorter than estimated refutes the estimate
 
 
 def columns(rows: Iterable[Row]) -> list[Loss]:
@@ -95,52 +93,6 @@ def fraction(share: float) -> str:
     """1/3 of something as people write it; per cent where that is no simple fraction."""
     simple = {1 / 2: "½", 1 / 3: "⅓", 1 / 4: "¼", 2 / 3: "⅔", 3 / 4: "¾", 1: "all"}
     return next((text for value, text in simple.items() if abs(share - value) < 0.005), f"{share:.0%}")
-
-
-@dataclass(frozen=True)
-class Measured:
-    """What a fault of the run showed: the longest outage, and whether the estimate held."""
-
-    seconds: float
-    error_bar_s: float
-    refuted: bool
-    number: int  # of the experiment in the report, from 1
-
-
-def measured(row: Row, found: Cell, experiments: Sequence[Experiment]) -> Measured | None:
-    """From proven faults alone, and from probes without holes; the longest outage of several. None: not tested."""
-    outages = [
-        (target.longest_outage_s, target.error_bar_s, number)
-        for number, one in enumerate(experiments, 1)
-        if one.proof.proven
-        for target in one.targets
-        if _shows(one, target, row, found)
-        if target.verdict is not Verdict.UNKNOWN and not target.holes
-    ]
-    if not outages:
-        return None
-    seconds, error_bar_s, number = max(outages)
-    return Measured(seconds, error_bar_s, _refuted(found, seconds, error_bar_s), number)
-
-
-def _shows(one: Experiment, target: Target, row: Row, found: Cell) -> bool:
-    """Whether the fault caused the loss of this cell, and the target measured the service of this row."""
-    if one.fault and one.fault == found.fault and target.kind == row.probed_as:
-        return row.shared or (target.application or one.application) in row.workloads
-    of_leader = one.fault == OF_LEADERS.get(found.loss) and target.kind != row.probed_as
-    return of_leader and target.application in row.workloads
-
-
-def _refuted(found: Cell, seconds: float, error_bar_s: float) -> bool:
-    """Whether nobody can still believe the estimate: an outage where there was to be none, or none where there was."""
-    match found.effect:
-        case Effect.OK:
-            return seconds - error_bar_s > CALM_S
-        case Effect.OUT if not found.possible:
-            return seconds + error_bar_s < (found.seconds or 0) / FACTOR
-        case Effect.STUCK if not found.possible:
-            return seconds + error_bar_s < CALM_S
-    return False
 
 
 def namespace(rows: Iterable[Row]) -> str:

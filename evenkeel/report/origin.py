@@ -29,12 +29,17 @@ def of(config: pytest.Config) -> Origin:
     folders = [found if found.is_dir() else found.parent for path in paths if (found := Path(path)).exists()]
     commit, changed = committed(folders[0]) if folders else ("", False)
     return Origin(
-        operator=f"{_user()}@{platform.node()}",
+        operator=operator(),
         approved_by=config.getoption("evenkeel_approved_by", default=None) or "",
         command=command(sys.argv),
         commit=commit,
         changed=changed,
     )
+
+
+def operator() -> str:
+    """Return who started this process, as user@machine."""
+    return f"{_user()}@{platform.node()}"
 
 
 def _user() -> str:

@@ -37,6 +37,7 @@ def environment() -> jinja2.Environment:
     )
     made.filters |= {function.__name__: function for function in WORDS}
     made.filters |= {
+        "longest_outage": wording.longest_outage,
         "losses": matrix.headline,
         "prose": prose,
         "sign": matrix.SIGNS.__getitem__,

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 import yaml
 
 from evenkeel.report import matrix, timeline, wording
-from evenkeel.report.matrix import Fix, Measured
+from evenkeel.report.matrix import Fix
+from evenkeel.report.measured import Measured, measured
 from evenkeel.result.matrix import Cell, Loss, Matrix, Patch, Row
 from evenkeel.result.model import Finding, Run
 
@@ -47,7 +48,7 @@ class Screen:
         return f"{wording.count(objects, 'object')} to edit, with a patch ready for {ready}"
 
     def seen(self, row: Row, cell: Cell) -> Measured | None:
-        return matrix.measured(row, cell, self.run.experiments)
+        return measured(row, cell, self.run.experiments)
 
     def moments(self, seen: Measured) -> list[timeline.Event]:
         """Of the fault that showed it."""

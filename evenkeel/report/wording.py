@@ -220,10 +220,13 @@ def against_budget(experiment: Experiment) -> str:
     worst = max(judged, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.longest_outage_s))
     if not worst.longest_outage_s and not worst.holes:
         return "no outage" if len(judged) > 1 else f"{printable(worst.name)}: no outage"
-    return (
-        f"{printable(worst.name)} out for {duration(worst.longest_outage_s)} (± {duration(worst.error_bar_s)})"
-        f"{allowance(worst)}"
-    )
+    error_bar = "" if worst.cut_short else f" (± {duration(worst.error_bar_s)})"
+    return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{allowance(worst)}"
+
+
+def longest_outage(target: Target) -> str:
+    """Return the longest outage of `target`, with "at least" before it if it did not end by a recovery."""
+    return f"{'at least ' if target.cut_short else ''}{duration(target.longest_outage_s)}"
 
 
 def outcome(experiment: Experiment) -> str:
@@ -233,6 +236,8 @@ def outcome(experiment: Experiment) -> str:
 
 def decisive(experiment: Experiment) -> str:
     """What the verdict comes from: the longest outage, or the reason where it is something else."""
+    if experiment.stopped:
+        return experiment.reason
     judged = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
     other = experiment.verdict is Verdict.FAIL and all(t.verdict is not Verdict.FAIL for t in experiment.targets)
     return experiment.reason if experiment.reason and (other or not judged) else against_budget(experiment)

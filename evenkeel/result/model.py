@@ -31,6 +31,8 @@ SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 NOT_REACHED = "not judged: the run ended before this control"
 """The reason of every control until it is judged."""
 
+BUCKET_S = 0.25
+
 Count = Annotated[int, Meta(ge=0)]
 
 
@@ -241,6 +243,10 @@ class Target(Struct, kw_only=True, frozen=True):
     at_least_s: Annotated[
         float | None, Meta(description="it surely lasted this long; above the budget the verdict is `fail`")
     ] = None
+    cut_short: Annotated[
+        bool,
+        Meta(description="true: requests still failed at the rollback or at the end, so the outage is a lower bound"),
+    ] = False
     windows: list[Window] = []
     holes: Annotated[list[Hole], Meta(description="when nothing was measured; part of the error bar")] = []
     latency: Latency = Latency()
@@ -317,6 +323,9 @@ class Experiment(Struct, kw_only=True):
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be judged")] = ""
     simulated: Annotated[bool, Meta(description="true: a stand-in was broken, not the real thing")] = False
+    blast_radius: Annotated[list[str], Meta(description="the services whose last Ready pod was hit, with consent")] = []
+    stopped: Annotated[str, Meta(description="the stop condition that ended the fault early, if one did")] = ""
+    starvation: Annotated[str, Meta(description="how other work starved the machine of the nodes, if it did")] = ""
     proof: Proof = Proof()
     started: Annotated[Timestamp | None, Meta(description="preflight began")] = None
     injected: Annotated[Timestamp | None, Meta(description="the fault was injected; null: it never was")] = None

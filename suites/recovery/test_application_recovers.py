@@ -76,7 +76,11 @@ def test_an_update_under_load_loses_no_request(run: Run, expect: Expect) -> None
         result = run("rolling-update", target=target)
         judge(result, expect)
         for app in result.targets if result.verdict != UNKNOWN else ():
-            if app.kind == "app" and app.budget_s is not None:
+            if app.kind != "app" or app.budget_s is None:
+                continue
+            if app.failed and result.starvation:
+                expect.uncertain(outage(result, app), f"{result.starvation}; {explain(app)}")
+            else:
                 expect(outage(result, app), app.failed == 0, explain(app))
 
 

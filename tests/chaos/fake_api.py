@@ -67,6 +67,7 @@ class FakeApi:
         self.objects: dict[str, dict[str, Any]] = {}
         self.app_back = 0.0
         self.template = TEMPLATE
+        self.spec: dict[str, Any] = {"replicas": 4}  # of the Deployment
         self.kubelet: Kubelet | None = None  # runs the pods in namespace evenkeel
         for name in ("master-1", "master-2", "master-3", "worker-1", "worker-2", "worker-3"):
             self.objects[f"/api/v1/nodes/{name}"] = node(name)
@@ -168,7 +169,7 @@ class FakeApi:
                 return 200, {"items": [self._web()]}
             case "GET" if path == "/api/v1/pods":
                 node_name = query.get("fieldSelector", ["spec.nodeName="])[0].partition("=")[2]
-                return 200, {"items": [p for p in self.below(PODS) if p["spec"]["nodeName"] == node_name]}
+                return 200, {"items": [p for p in self.below(PODS) if node_name in ("", p["spec"]["nodeName"])]}
             case "GET" if collection:
                 return 200, {"metadata": {}, "items": self.below(path)}
             case "GET":
@@ -180,7 +181,8 @@ class FakeApi:
             case "PUT" | "PATCH":
                 if path not in self.objects:
                     return 404, {"message": "not found"}
-                self.objects[path]["spec"] = self.objects[path].get("spec", {}) | body["spec"]
+                merged = self.objects[path].get("spec", {}) | body["spec"]
+                self.objects[path]["spec"] = {key: value for key, value in merged.items() if value is not None}
                 return 200, self.objects[path]
             case _:
                 return self._delete(path, collection)
@@ -200,7 +202,7 @@ class FakeApi:
 
     def _web(self) -> dict[str, Any]:
         selector = {"matchLabels": {"app": "web"}}
-        return {"metadata": {"name": "web"}, "spec": {"replicas": 4, "selector": selector, "template": self.template}}
+        return {"metadata": {"name": "web"}, "spec": {**self.spec, "selector": selector, "template": self.template}}
 
     def _delete(self, path: str, collection: bool) -> tuple[int, Any]:
         if path.startswith(f"{PODS}/"):
@@ -238,6 +240,12 @@ def pod(namespace: str, name: str, node_name: str) -> dict[str, Any]:
     }
 
 
+def kube_proxy(number: int) -> dict[str, Any]:
+    proxy = pod("kube-system", f"proxy-{number}", f"worker-{number}")
+    proxy["metadata"]["ownerReferences"] = [{"kind": "DaemonSet", "name": "kube-proxy", "controller": True}]
+    return proxy
+
+
 def budget(allowed: int) -> dict[str, Any]:
     return {
         "metadata": {"name": "web", "namespace": "reference"},
@@ -248,7 +256,7 @@ def budget(allowed: int) -> dict[str, Any]:
 
 def endpoints(pods: list[dict[str, Any]]) -> dict[str, Any]:
     return {
-        "metadata": {"name": "web-x", "labels": {"kubernetes.io/service-name": "web"}},
+        "metadata": {"name": "web-x", "namespace": "reference", "labels": {"kubernetes.io/service-name": "web"}},
         "endpoints": [
             {"addresses": ["198.18.64.1"], "targetRef": {"kind": "Pod", "name": p["metadata"]["name"]}} for p in pods
         ],

@@ -9,9 +9,11 @@ import typer
 from typer.testing import CliRunner
 
 from evenkeel.chaos.settings import Settings
-from evenkeel.cli import prove
+from evenkeel.cli import prove, proving
 from evenkeel.result.matrix import Cell, Effect, Loss, Row
+from evenkeel.result.model import Experiment, Verdict
 from tests.chaos.fake_api import FakeApi
+from tests.reports.measurements import CART, ONE_THIRD, experiment, target
 
 ROW = Row(
     name="shop/web",
@@ -35,13 +37,50 @@ def test_a_service_that_is_not_there_is_said_so_and_nothing_is_changed(
 
 
 def test_only_the_losses_that_were_asked_for_are_caused() -> None:
-    assert [cell.loss for cell in prove._chosen("node", ROW)] == [Loss.NODE]
-    assert len(prove._chosen("", ROW)) == 2
+    assert [cell.loss for cell in proving.select_cells(["node"], ROW)] == [Loss.NODE]
+    assert len(proving.select_cells([], ROW)) == 2
     with pytest.raises(typer.Exit):
-        prove._chosen("nodes", ROW)
+        proving.select_cells(["nodes"], ROW)
 
 
-def test_faults_hit_the_workload_behind_the_service() -> None:
-    assert prove._aimed(Settings(), ROW).app == "Deployment/shop/frontend"
+def test_the_named_service_is_the_one_that_is_probed() -> None:
+    assert proving.aim(Settings(), ROW).app == "service/shop/web"
     with pytest.raises(typer.Exit):
-        prove._aimed(Settings(), Row(name="shop/db", workloads=["DaemonSet shop/db"]))
+        proving.aim(Settings(), Row(name="shop/db", workloads=["DaemonSet shop/db"]))
+
+
+def test_a_refuted_estimate_fails_the_report_and_explains_the_exit_code() -> None:
+    outcome = proving.compare(CART, ONE_THIRD, experiment(target(129)))
+    assert outcome.result.verdict is Verdict.FAIL
+    assert proving.exit_status([outcome], named=True) == (1, "node: the estimate was refuted")
+
+
+def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
+    failed = experiment(target(50, 1 / 3, verdict=Verdict.FAIL), verdict=Verdict.FAIL)
+    status = proving.exit_status([proving.compare(CART, ONE_THIRD, failed)], named=True)
+    assert status == (1, "node: an outage was longer than the profile allows")
+
+
+def test_a_passed_experiment_that_did_not_probe_the_service_proves_nothing() -> None:
+    outcome = proving.compare(CART, ONE_THIRD, experiment(target(0, kind="api-read")))
+    assert proving.exit_status([outcome], named=False)[0] == 5
+
+
+@pytest.mark.parametrize(
+    ("verdict", "named", "code"),
+    [(Verdict.UNKNOWN, False, 5), (Verdict.NOT_APPLICABLE, True, 5), (Verdict.NOT_APPLICABLE, False, 0)],
+)
+def test_one_confirmed_cell_does_not_hide_one_that_was_refused(verdict: Verdict, named: bool, code: int) -> None:
+    confirmed = proving.compare(CART, ONE_THIRD, experiment(target(50, 1 / 3)))
+    untested = proving.compare(CART, ONE_THIRD, Experiment(name="drain", verdict=verdict))
+    assert proving.exit_status([confirmed, untested], named=named)[0] == code
+
+
+def test_tcp_connects_confirm_reachability_only(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    connects = target(50, 1 / 3, probe="TCP connect", functional=False)
+    output = proving.summary([proving.compare(CART, ONE_THIRD, experiment(connects))])
+    assert "reachability as estimated" in output
+    assert "probed: TCP connect" in output
+    assert "reachable, not that it works" in output
+    assert max(map(len, output.splitlines())) <= 80

@@ -16,8 +16,9 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Capability
+from evenkeel.safety import blast_radius
 from evenkeel.safety.preflight import APP, Permission
-from tests.chaos.fake_api import FakeApi, pod
+from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.rights import covers, right
 
 FILE = Path(__file__).parents[2] / "deploy" / "rbac" / "disruptor.yaml"
@@ -64,6 +65,7 @@ def test_the_role_for_nodes_is_one_of_its_own_and_grants_their_pods() -> None:
 def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fault) -> None:
     allowed = granted(documents(fault))
     declared = [*preparation.own(SHOP), *(p.within("shop") for p in fault.permissions)]
+    declared += blast_radius.PERMISSIONS if role.reaches_other_namespaces(fault) else ()
     assert [p for p in declared if not any(covers(a, p) for a in allowed)] == []
     assert [a for a in allowed if a not in declared] == []
 
@@ -84,13 +86,14 @@ def test_the_applications_namespace_is_the_only_one_beside_the_systems_own() -> 
 @pytest.mark.parametrize("id_", ["F-01", "F-03", "F-07"])
 def test_a_fault_uses_every_right_that_it_declares_and_no_other(api: FakeApi, settings: Settings, id_: str) -> None:
     for number in (1, 2, 3):
-        api.objects[f"{PROXIES}/proxy-{number}"] = pod("kube-system", f"proxy-{number}", f"worker-{number}")
+        api.objects[f"{PROXIES}/proxy-{number}"] = kube_proxy(number)
     result = runner.run(id_, settings)
     assert result.injected, result.reason
     used = {needed for one in api.asked if (needed := right(*one)) is not None}
     own = [Permission("create", "namespaces"), Permission("delete", "namespaces", name="evenkeel")]
     own += preparation.own(settings.applications, has_clients=False)
     declared = [*own, *(p.within(settings.applications[0].namespace) for p in catalogue.fault(id_).permissions)]
+    declared += blast_radius.PERMISSIONS if role.reaches_other_namespaces(catalogue.fault(id_)) else ()
     assert [str(u) for u in used if not any(covers(d, u) for d in declared)] == []
     of_the_fault = [p.within(settings.applications[0].namespace) for p in catalogue.fault(id_).permissions]
     assert [str(d) for d in of_the_fault if not any(covers(d, u) for u in used)] == []
@@ -130,7 +133,7 @@ def test_a_victim_in_a_namespace_that_nobody_named_is_refused(
     api: FakeApi, settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for number in (1, 2, 3):
-        api.objects[f"{PROXIES}/proxy-{number}"] = pod("kube-system", f"proxy-{number}", f"worker-{number}")
+        api.objects[f"{PROXIES}/proxy-{number}"] = kube_proxy(number)
     profile = tmp_path / "shy.yaml"
     profile.write_text("extends: lab\ndisruption: {namespaces: [shop]}\n")
     result = runner.run("kube-proxy-kill", msgspec.structs.replace(settings, profile=str(profile)))

@@ -38,7 +38,7 @@ def test_a_fault_is_proven_survived_and_undone(kind: Cluster, tmp_path: Path, fa
     before = killing.steady(kind)
     name, _, target = fault.partition(":")
     command = ["chaos", "run", name, "--target", target, "--cluster=kind", f"--context={kind.context}"]
-    command += ["--allow-disruption", "--run-dir", str(tmp_path), "--output=json"]
+    command += ["--allow-disruption", "--accept-outage", "--run-dir", str(tmp_path), "--output=json"]
     done = subprocess.run([sys.executable, "-m", "evenkeel", *command], capture_output=True, text=True, check=False)
     [result] = json.loads(done.stdout)
     assert result["proof"]["proven"], result["reason"]

@@ -118,7 +118,17 @@ def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.C
     context = yaml.safe_load(kubeconfig.read_text())["current-context"]
     return subprocess.run(
         [
-            *(sys.executable, "-m", "evenkeel", "chaos", "run", *faults, "--allow-disruption", "--output=json"),
+            *(
+                sys.executable,
+                "-m",
+                "evenkeel",
+                "chaos",
+                "run",
+                *faults,
+                "--allow-disruption",
+                "--accept-outage",
+                "--output=json",
+            ),
             *(f"--kubeconfig={kubeconfig}", f"--context={context}", "--profile=lab"),
             f"--app-url={lab.entrances().app}/healthz",
         ],

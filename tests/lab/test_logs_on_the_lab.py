@@ -41,7 +41,11 @@ WRITER = {
 def test_the_other_store_has_every_line_once_after_one_was_killed(lab: Lab, tmp_path: Path) -> None:
     with added(lab, "victorialogs") as place:
         aimed = runner.settings_for(
-            lab, allow_disruption=True, run_directory=str(tmp_path), app=f"StatefulSet/{NAMESPACE}/victorialogs"
+            lab,
+            allow_disruption=True,
+            accept_outage=True,
+            run_directory=str(tmp_path),
+            app=f"StatefulSet/{NAMESPACE}/victorialogs",
         )
         place.rest.post(PODS, WRITER)
         try:

@@ -86,6 +86,7 @@ def test_an_endpoint_that_fails_is_left_out_and_taken_back(lab: Lab, shop: tuple
     settings = runner.settings_for(
         lab,
         allow_disruption=True,
+        accept_outage=True,
         run_directory=str(tmp_path),
         app="Deployment/shop/shop-v1",
         app_url=f"{url}/hostname",

@@ -27,6 +27,7 @@ def settings(lab: Lab, subject: Deployed, tmp_path: Path, profile: str = BEYOND)
         lab,
         profile=profile,
         allow_disruption=True,
+        accept_outage=True,
         app=subject.app,
         app_url=subject.app_url,
         run_directory=str(tmp_path),

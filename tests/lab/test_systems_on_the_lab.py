@@ -30,7 +30,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
 def broken(lab: Lab, name: str, folder: Path, control: str = "REC-27") -> tuple[Outcome, list[Result]]:
     """The control's verdict on a system that it breaks, and what was measured."""
-    aimed = runner.settings_for(lab, allow_disruption=True, run_directory=str(folder))
+    aimed = runner.settings_for(lab, allow_disruption=True, accept_outage=True, run_directory=str(folder))
     there = SimpleNamespace(pod_labels={LABEL: name})
     try:
         return judged(control, aimed, workloads=[there])

@@ -39,7 +39,11 @@ def test_both_stores_have_every_acknowledged_trace_after_one_was_killed(lab: Lab
         sender = Thread(target=send, args=(place, sent, enough))
         sender.start()
         aimed = runner.settings_for(
-            lab, allow_disruption=True, run_directory=str(tmp_path), app=f"StatefulSet/{NAMESPACE}/jaeger"
+            lab,
+            allow_disruption=True,
+            accept_outage=True,
+            run_directory=str(tmp_path),
+            app=f"StatefulSet/{NAMESPACE}/jaeger",
         )
         try:
             result = runner.run("container-kill", aimed)

@@ -35,7 +35,8 @@ def serving() -> Iterator[Said]:
             said.asked.append((asked, query.get("time", [None])[0]))
             said.headers.append(dict(self.headers))
             result = said.answers.get(asked, [])
-            body = said.body if said.body is not None else json.dumps({"data": {"result": result}}).encode()
+            data = {"resultType": "vector", "result": result}
+            body = said.body if said.body is not None else json.dumps({"data": data}).encode()
             self.send_response(said.status)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()

@@ -58,7 +58,7 @@ def main() -> int:
 def record(lab: Lab, given: argparse.Namespace) -> int:
     """Exit code 0 when the control failed for the reason given."""
     settings = runner.settings_for(
-        lab, profile=given.profile, allow_disruption=True, app=given.app, app_url=given.app_url
+        lab, profile=given.profile, allow_disruption=True, accept_outage=True, app=given.app, app_url=given.app_url
     )
     try:
         return keep(

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.report import html, markdown, matrix, text
 from evenkeel.result.matrix import Cell, Effect, Loss, Matrix, Row
-from evenkeel.result.model import Experiment, Hole, Proof, Run, Target, Verdict
+from evenkeel.result.model import Run
 from tests.reports.example_matrix import EXAMPLE, out
 
 
@@ -41,68 +41,6 @@ def test_an_unknown_cell_is_never_a_calm_one() -> None:
 def test_what_clears_most_cells_is_fixed_first(run: Run) -> None:
     found = [(fix.remedy, fix.clears, fix.controls) for fix in matrix.fixes(EXAMPLE.rows, run.controls)]
     assert found == [("Run two pods", 3, ["APP-01"]), ("Let the disruption budget allow one pod to go", 1, [])]
-
-
-def broken(outage_s: float, **more: object) -> Experiment:
-    target = Target(name="app", kind="app", verdict=Verdict.PASS, longest_outage_s=outage_s, error_bar_s=0.1)
-    given = {"fault": "F-04", "proof": Proof(proven=True), "application": "Deployment shop/cart", "targets": [target]}
-    return Experiment(name="power-cut", verdict=Verdict.PASS, **given | more)
-
-
-CART = Row(name="shop/cart", workloads=["Deployment shop/cart"])
-CALM = Cell(loss=Loss.NODE, fault="F-04", effect=Effect.OK)
-
-
-def test_what_a_fault_showed_stands_beside_the_estimate() -> None:
-    seen = matrix.measured(CART, CALM, [broken(0.2), broken(0.4)])
-    assert seen is not None
-    assert (seen.seconds, seen.number, seen.refuted) == (0.4, 2, False)
-
-
-def test_an_outage_refutes_a_cell_that_said_ok() -> None:
-    seen = matrix.measured(CART, CALM, [broken(6.4)])
-    assert seen is not None
-    assert seen.refuted
-
-
-def test_no_outage_refutes_a_cell_that_said_out() -> None:
-    seen = matrix.measured(CART, Cell(loss=Loss.NODE, fault="F-04", effect=Effect.OUT, seconds=358), [broken(0)])
-    assert seen is not None
-    assert seen.refuted
-
-
-HOLE = Hole(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
-
-
-@pytest.mark.parametrize(
-    "lie",
-    [
-        broken(0, proof=Proof(proven=False)),  # the fault never happened
-        broken(0, application="Deployment shop/web"),  # another application answered
-        broken(0, targets=[Target(name="app", kind="app", verdict=Verdict.UNKNOWN)]),  # the prober died
-        broken(0, targets=[Target(name="app", kind="app", verdict=Verdict.PASS, holes=[HOLE])]),  # it was blind
-        broken(0, targets=[Target(name="r", kind="api-read", verdict=Verdict.PASS)]),  # something else was probed
-    ],
-)
-def test_what_shows_nothing_of_the_service_is_no_measurement(lie: Experiment) -> None:
-    assert matrix.measured(CART, CALM, [lie]) is None
-
-
-def test_the_death_of_a_leader_is_measured_at_its_own_system_and_nowhere_else() -> None:
-    """Beside it the application of the run was asked, which lost nothing."""
-    redis = Row(name="shop/redis", workloads=["StatefulSet shop/redis"])
-    asked = [
-        Target(name="app", kind="app", verdict=Verdict.PASS, longest_outage_s=0),
-        Target(
-            name="redis", kind="redis", application="StatefulSet shop/redis", verdict=Verdict.PASS, longest_outage_s=3
-        ),
-    ]
-    killed = broken(0, fault="F-46", targets=asked)
-    seen = matrix.measured(redis, CALM, [killed])
-    assert seen is not None
-    assert (seen.seconds, seen.refuted) == (3, True)
-    assert matrix.measured(CART, CALM, [killed]) is None
-    assert matrix.measured(Row(name="API", shared=True, probed_as="app"), CALM, [killed]) is None
 
 
 def test_every_report_begins_with_it(run: Run) -> None:

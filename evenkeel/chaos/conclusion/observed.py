@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 import msgspec
 
 from evenkeel.chaos.checks import recoveries
@@ -37,20 +35,6 @@ def checks(trial: Trial) -> list[Check]:
         return found
     early = "the experiment ended too early to wait for it"
     return [_doubted(check, early) if check.verdict == FAIL and check.seconds is None else check for check in found]
-
-
-def busy(waits: Sequence[tuple[float, float]]) -> list[Check]:
-    """If all nodes share one machine, a busy CPU can delay a recovery: how much of the time between the first reading
-    and the last something waited for a processor. A reading is when (s), and how long (s) by then. It decides nothing,
-    and there is none where nodes are machines of their own, or the counter began anew. Pure."""
-    if len(waits) < 2:
-        return []
-    (began, before), (ended, after) = waits[0], waits[-1]
-    if ended <= began or after < before:
-        return []
-    share = min(1.0, (after - before) / (ended - began))
-    said = f"all nodes share one machine: processes waited for a CPU {share:.0%} of the time the fault lasted"
-    return [Check(name="shared-machine", verdict=PASS, message=said, judged=False)]
 
 
 def _budgeted(trial: Trial) -> list[Check]:

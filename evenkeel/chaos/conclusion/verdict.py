@@ -2,12 +2,25 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos import starvation
 from evenkeel.chaos.conclusion import inside, leaders, observed
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.corroboration.corroborate import corroborate
 from evenkeel.chaos.measurement import doubts, targets
 from evenkeel.chaos.observing.sight import NEVER
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Phase, Proof, Result, Verdict, explain, unix
+from evenkeel.chaos.result import (
+    FAIL,
+    NOT_APPLICABLE,
+    PASS,
+    UNKNOWN,
+    Check,
+    Phase,
+    Proof,
+    Result,
+    Verdict,
+    explain,
+    unix,
+)
 from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.sample import SamplesError
 
@@ -37,10 +50,16 @@ def conclude(trial: Trial) -> Result:
         healthy=text(trial.healthy),
         finished=text(trial.clock.now()),
         checks=list(trial.checks),
+        blast_radius=trial.blast_radius,
     )
     if trial.injected < NEVER:
         _measured(trial, result)
+        if contention := starvation.contention(trial.cpu_usage):
+            starvation.account_for(result, contention)
     result.verdict, result.reason = verdict(trial, result)
+    if result.starvation and result.verdict == UNKNOWN:
+        result.reason = f"{result.starvation}; {result.reason}"
+    _record_stop(trial, result)
     grafana_config = trial.profile.grafana.at(trial.settings.grafana_url)
     if grafana_config.url:
         written = grafana.annotate(grafana_config, result, trial.scene.cluster)
@@ -48,9 +67,24 @@ def conclude(trial: Trial) -> Result:
     return result
 
 
+def _record_stop(trial: Trial, result: Result) -> None:
+    """A stopped experiment never passes. It fails if the condition was met during the fault."""
+    trigger = trial.monitor.trigger
+    if trigger is None:
+        return
+    during_fault = trial.injected <= trigger.at
+    when = f"{trigger.at - trial.injected:.1f} s after the injection" if during_fault else "before the injection"
+    result.stopped = f"stopped {when} by a stop condition: {trigger.message}"
+    verdict = FAIL if trigger.met and during_fault else UNKNOWN
+    result.checks.append(Check(name="stop-condition", verdict=verdict, message=result.stopped))
+    result.reason = result.stopped if result.verdict == PASS else f"{result.stopped}; {result.reason}"
+    if result.verdict != FAIL:
+        result.verdict = verdict
+
+
 def _measured(trial: Trial, result: Result) -> None:
     """Add the phases, checks, targets and leaders to the result."""
-    result.checks += [*observed.checks(trial), *observed.busy(trial.waits), *inside.remark(trial)]
+    result.checks += [*observed.checks(trial), *inside.remark(trial)]
     try:
         recording = trial.probing.recording()
         result.targets = [*targets(trial, recording, trial.samples_path), *inside.targets(trial)]
@@ -68,10 +102,10 @@ def _measured(trial: Trial, result: Result) -> None:
 
 
 def _answering_again(trial: Trial, result: Result) -> list[Phase]:
-    """The end of each target's longest outage, if it had one."""
+    """The end of each target's longest outage, if a recovery ended it."""
     found = []
     for target in result.targets:
-        if target.windows:
+        if not target.cut_short and target.windows:
             end = max(target.windows, key=lambda window: window.duration_s).end
             found.append(
                 Phase(

@@ -22,6 +22,7 @@ from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.prober.config import Target
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal
 from evenkeel.safety.undo import Undo
 
@@ -192,6 +193,16 @@ class Fault(ABC):
     def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
         """Why this victim must not be broken now; empty when it may."""
         return []
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        """Return the sets of pods that the fault hits at the same time; by default, the victim's pods or nodes.
+
+        Raises:
+            ClusterError: The pods cannot be determined.
+        """
+        if victim.kind in ("Pod", "Pods") and victim.uid:
+            return [Footprint(uids=victim.uid.split(","), namespace=victim.namespace)]
+        return [Footprint(nodes=victim.nodes)] if victim.kind == "Node" else []
 
     def watches(self, scene: Scene) -> Sequence[Watched]:
         """What the observer must look at for this fault, beside the application, nodes, leases and control plane."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from typing import ClassVar
 
 import msgspec
@@ -14,6 +14,7 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal, quorum, survivors
 from evenkeel.safety.undo import Undo, undoes, way_back
 from evenkeel.waiting import attempts, together
@@ -30,7 +31,10 @@ class NodesHit(Fault):
 
     def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
         scenery, nodes = scene.scenery(), victim.nodes
-        return [*quorum(scenery, nodes), *survivors(scenery, nodes), *alone(scene, nodes)]
+        return [*quorum(scenery, nodes), *survivors(scenery, nodes)]
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        return [Footprint(nodes=victim.nodes)]
 
     def steps(self, seen: Observation) -> list[Step]:
         """Who led on the nodes is replaced, and so are the replicas that the victim counts."""
@@ -96,15 +100,6 @@ def with_replicas(scene: Scene, victim: Victim) -> Victim:
     count = sum(pod.spec.node_name in victim.nodes for pod in ready)
     runs = f"runs {count} of {len(ready)} Ready pods of {scene.app}"
     return msgspec.structs.replace(victim, replicas=count, why=", ".join(filter(None, (victim.why, runs))))
-
-
-def alone(scene: Scene, nodes: Collection[str]) -> list[Refusal]:
-    """The application must have a Ready pod elsewhere than on the nodes about to be lost."""
-    ready = [p for p in scene.app_pods() if p.ready]
-    if any(p.spec.node_name not in nodes for p in ready):
-        return []
-    where = f"all {len(ready)} Ready pods are on {', '.join(sorted(nodes))}"
-    return [Refusal(scene.app, where, "losing them is an outage: spread its replicas over nodes and zones")]
 
 
 def boots(scene: Scene, victim: Victim) -> Evidence:

@@ -6,10 +6,12 @@ import logging
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
+from evenkeel.chaos import progress
 from evenkeel.chaos.checks import seen_meanwhile
 from evenkeel.chaos.faults.fault import Victim
+from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.observing.sight import NEVER
-from evenkeel.chaos.procedure import baseline
+from evenkeel.chaos.procedure import baseline, consent
 from evenkeel.chaos.trial import Trial
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import Refusal, RefusedError
@@ -20,7 +22,7 @@ logger = logging.getLogger("evenkeel.experiments")
 LOOK_S = 0.2
 
 
-def refusals(trial: Trial, victim: Victim) -> list[Refusal]:
+def refusals(trial: Trial, victim: Victim, radius: consent.BlastRadius) -> list[Refusal]:
     """Every reason not to break this victim now. Only the application's namespace and those named in the profile may be
     touched; in the lab, everything. The size of the loss is ignored if the profile lists this fault under
     `disruption.beyond`. Raises `RestError`."""
@@ -34,34 +36,57 @@ def refusals(trial: Trial, victim: Victim) -> list[Refusal]:
     ]
     if outside or fault.id in permitted.beyond:
         return outside
-    return fault.blast(scene, victim)
+    refused = fault.blast(scene, victim)
+    if not fault.exceeds:  # a total loss has its own, stricter permission
+        refused += consent.refusals(radius, trial.settings, trial.profile, disposable=scene.cluster.disposable)
+    return refused
 
 
-def inject(trial: Trial) -> None:
-    """Raises `NoVictimError`, `RefusedError`, `GuardError`, and whatever the fault does."""
-    fault, guard = trial.fault, trial.guarded.guard
+def prepare(trial: Trial) -> None:
+    """Choose the victim, record the rollback and read the evidence from before the fault.
+
+    Raises:
+        NoVictimError: The cluster has nothing that this fault could hit.
+        RefusedError: The victim must not be hit.
+        GuardError: The watchdog is gone.
+    """
+    fault = trial.fault
     victim = fault.choose(trial.scene, trial.experiment.target)
-    if refused := refusals(trial, victim):
+    radius = consent.blast_radius(trial.scene, fault, victim)
+    if refused := refusals(trial, victim, radius):
         raise RefusedError(refused)
     trial.victim = victim
+    trial.blast_radius = radius.describe()
+    for service in trial.blast_radius:
+        progress.report(f"accepted outage: {service}")
     if (back := fault.way_back(trial.scene, victim)) is not None:
         trial.entry = trial.guarded.journal.record(fault.id, back)
-    scene = trial.scene.asking(guard.check)  # the guard answers before each single change
+    scene = trial.scene.asking(trial.guarded.guard.check, trial.monitor.change)
     fault.set_up(scene, victim)
     if fault.needs and victim.nodes:
         scene.cluster.open_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
     for control in (*fault.warned_by, *fault.seen_by):
         trial.known[control] = seen_meanwhile.known(trial.scene.cluster, trial.profile, control)
+    trial.read_cpu_usage()
     baseline.keep(trial)
     _audit(trial, fault.foreseen_by, victim.name, seen_meanwhile.BEFORE)
     trial.before = dict(fault.evidence(trial.scene, victim))
-    trial.note_waiting()
+
+
+def inject(trial: Trial) -> None:
+    """Inject the prepared fault. Raises `GuardError` if the watchdog is gone, and whatever the fault raises."""
+    guard = trial.guarded.guard
+    progress.report(trial.fault.plan(trial.victim))
     guard.check()
     trial.injected = trial.clock.now()
-    fault.inject(scene, victim)
+    try:
+        trial.fault.inject(trial.scene.asking(guard.check, trial.monitor.change), trial.victim)
+    except Interrupted:
+        trial.monitor.check()  # Chaos Toolkit reports a stop like any other interruption
+        raise
     trial.in_place = trial.clock.now()
     guard.check()  # what was changed in the moment after a pause is undone at once
-    logger.info("injected %s", fault.plan(victim))
+    logger.info("injected %s", trial.fault.plan(trial.victim))
 
 
 def prove(trial: Trial) -> None:
@@ -71,6 +96,7 @@ def prove(trial: Trial) -> None:
     unseen = ""
     for _ in attempts(fault.proof_within_s, LOOK_S):
         guard.check()  # no fault stays in place without a watchdog
+        trial.monitor.check()
         try:
             trial.after, unseen = dict(fault.evidence(trial.scene, victim)), ""
             if fault.proven(victim, trial.before, trial.after):

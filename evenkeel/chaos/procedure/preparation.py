@@ -11,7 +11,7 @@ from evenkeel.chaos.clients import client
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
-from evenkeel.chaos.procedure import ending, measuring
+from evenkeel.chaos.procedure import ending, measuring, stop_conditions
 from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.trial import Trial
@@ -110,6 +110,10 @@ def check(trial: Trial) -> None:
         raise NotBegunError(str(preflight.RefusedError(refusals)))
     if trial.not_applicable:
         raise NotBegunError(trial.not_applicable)
+    try:
+        stop_conditions.require_clear(stop_conditions.on_prometheus(trial))
+    except preflight.RefusedError as error:
+        raise NotBegunError(str(error)) from error
 
 
 def permissions(scene: Scene, fault: Fault) -> list[Permission]:

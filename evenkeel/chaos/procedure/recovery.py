@@ -6,6 +6,7 @@ import logging
 import time
 from collections.abc import Collection
 
+from evenkeel.chaos import progress
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.procedure.injection import look_again
@@ -31,15 +32,18 @@ def observe(trial: Trial) -> None:
     while the prober runs. They are counted from when it was in place: by some ways into a node that takes longer.
     Raises `GuardError` if the watchdog is gone."""
     least_s, longest_s = trial.experiment.observe_s
+    progress.report(f"observing the recovery, for up to {longest_s:.0f} s")
     while (elapsed := trial.clock.now() - trial.in_place) < longest_s:
         trial.guarded.guard.check()
+        trial.monitor.check()
         if trial.probing.ended_early:
             trial.cut_short = True  # what is waited for now would prove nothing
             break
         if elapsed >= least_s and trial.fault.over(trial.observed) and _answering(trial, trial.fault.stops):
+            trial.recovered = True
             break
         time.sleep(LOOK_S)
-    trial.note_waiting()
+    trial.read_cpu_usage()
     look_again(trial)
 
 
@@ -49,6 +53,7 @@ def heal(trial: Trial) -> None:
         return
     trial.healing = trial.clock.now()
     if trial.entry is not None:
+        progress.report("rolling back")
         journal = trial.guarded.journal
         by = journal.undone_by(trial.entry)
         if by not in (None, RUNNER):
@@ -65,6 +70,7 @@ def wait_healthy(trial: Trial) -> None:
     """Wait until the cluster has been healthy for a while and pod status in the API is current again. After a timeout
     the trial says what is wrong."""
     experiment = trial.experiment
+    progress.report(f"waiting for a healthy cluster, for up to {experiment.healthy_within_s:.0f} s")
     since = NEVER
     troubles: list[str] = ["not checked yet"]
     for _ in attempts(experiment.healthy_within_s, LOOK_S):

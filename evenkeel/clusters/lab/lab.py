@@ -111,8 +111,11 @@ class Lab(Cluster):
     def scrape(self, namespace: str, addresses: Sequence[str]) -> None:
         monitoring.scrape(self.site.home, namespace, addresses)
 
-    def waited_s(self) -> float | None:
-        return pressure.waited_s()
+    def cpu_usage(self) -> pressure.CpuUsage | None:
+        try:
+            return pressure.usage(pressure.STAT.read_text() + pressure.CPU.read_text(), {"lab": cgroups.cpu_s()})
+        except OSError:  # the kernel does not count it
+            return None
 
     def power_off(self, node: str) -> None:
         power.switch_off(self.site.node(node).root)

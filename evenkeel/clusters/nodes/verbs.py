@@ -18,7 +18,7 @@ from evenkeel.clusters.cluster import (
     Netem,
     Node,
 )
-from evenkeel.clusters.nodes import clock, cut, link, processes, services, timer, ways
+from evenkeel.clusters.nodes import clock, cpu, cut, link, processes, services, timer, ways
 from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.clusters.nodes.shells.container import ContainerShell
 from evenkeel.clusters.nodes.shells.shell import Shell
@@ -130,17 +130,12 @@ class NodeVerbs(Cluster):
         if shell := self._ways().shell:
             shell.leave()
 
-    def waited_s(self) -> float | None:
+    def cpu_usage(self) -> pressure.CpuUsage | None:
         """Nodes that are containers share the machine that runs them, and its kernel counts for all."""
         shell = self._found.shell if self._found else None
         if not isinstance(shell, ContainerShell):
             return None
-        for node in self._nodes:
-            try:
-                return pressure.read(Machine(node, shell).do(f"cat {pressure.CPU}"))
-            except ClusterError:
-                continue  # it is off, or its kernel does not count
-        return None
+        return cpu.usage([Machine(node, shell) for node in self._nodes])
 
     def power_off(self, node: str) -> None:
         self._switch().off(self._node(node))

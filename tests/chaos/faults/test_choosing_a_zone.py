@@ -92,10 +92,10 @@ def test_a_zone_that_holds_the_quorum_must_not_fall() -> None:
     ]
 
 
-def test_a_zone_that_holds_every_replica_must_not_fall() -> None:
+def test_the_blast_radius_of_a_zone_includes_all_its_nodes_at_once() -> None:
     scene = stage(cluster(), {"worker-2": 4})
-    [refusal] = ZoneOutage().blast(scene, ZoneOutage().choose(scene, "leader"))
-    assert "all 4 Ready pods are on master-2, worker-2" in str(refusal)
+    [footprint] = ZoneOutage().footprints(scene, ZoneOutage().choose(scene, "leader"))
+    assert footprint.nodes == ["master-2", "worker-2"]
 
 
 def test_all_nodes_lose_power_though_one_can_not_be_reached() -> None:

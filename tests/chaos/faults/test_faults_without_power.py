@@ -10,7 +10,7 @@ import pytest
 from evenkeel.chaos import experiment, runner
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.settings import Settings
-from tests.chaos.fake_api import PODS, FakeApi, pod
+from tests.chaos.fake_api import PODS, FakeApi, kube_proxy
 
 PROXIES = "/api/v1/namespaces/kube-system/pods"
 
@@ -53,7 +53,7 @@ def test_pods_that_stand_together_on_one_node_are_not_all_killed(api: FakeApi, s
         one["spec"]["nodeName"] = "worker-1"
     result = runner.run("node-pods-kill", settings)
     assert result.verdict == "unknown"
-    assert "all 4 Ready pods are on worker-1" in result.reason
+    assert "Service reference/web (4 Ready pods): the fault would hit every Ready pod" in result.reason
     assert not [c for c in api.changed if c.startswith(f"DELETE {PODS}/")]
 
 
@@ -67,7 +67,7 @@ def test_a_spent_budget_keeps_the_pods_of_a_node_alive(api: FakeApi, settings: S
 
 def test_a_kube_proxy_that_nobody_replaces_fails(api: FakeApi, settings: Settings) -> None:
     for number in (1, 2, 3):
-        api.objects[f"{PROXIES}/proxy-{number}"] = pod("kube-system", f"proxy-{number}", f"worker-{number}")
+        api.objects[f"{PROXIES}/proxy-{number}"] = kube_proxy(number)
     result = runner.run("kube-proxy-kill", settings)
     assert result.proof.proven
     assert result.verdict == "fail"

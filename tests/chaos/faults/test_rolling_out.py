@@ -160,12 +160,12 @@ def test_a_new_revision_is_proven_by_its_replica_set() -> None:
     ("spec", "said"),
     [
         ({"paused": True}, "is paused"),
-        ({"strategy": {"type": "Recreate"}}, "stops every pod"),
+        ({"strategy": {"type": "Recreate"}}, ""),  # an outage, which needs consent
         ({"strategy": {"rollingUpdate": {"maxSurge": "x"}}}, "'x' is neither"),
         ({}, ""),
     ],
 )
-def test_an_update_that_would_be_an_outage_or_never_begin_is_refused(spec: dict[str, Any], said: str) -> None:
+def test_an_update_that_would_never_begin_is_refused(spec: dict[str, Any], said: str) -> None:
     deployment = msgspec.convert({"spec": {"replicas": 4, **spec}}, Deployment)
     scene = cast(Scene, SimpleNamespace(app="Deployment reference/web", deployment=lambda: deployment))
     refusals = RollingUpdate().blast(scene, victim("good"))

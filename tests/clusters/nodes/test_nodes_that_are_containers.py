@@ -82,4 +82,6 @@ def test_how_busy_the_machine_under_all_nodes_is_can_be_read(nodes: list[Node], 
         assert cluster.ways_into_nodes()[0] == "the container engine of this machine"
         before = pressure.waited_s()
         assert before is not None
-        assert (cluster.waited_s() or 0) >= before
+        usage = cluster.cpu_usage()
+        assert usage is not None
+        assert usage.waited_s >= before

@@ -46,7 +46,14 @@ def test_a_fault_is_proven_survived_and_undone(lab: Lab, profile: Path, tmp_path
     before = killing.steady(lab)
     name, _, target = fault.partition(":")
     command = ["chaos", "run", name, "--target", target, "--cluster=kubeconfig", "--context", context(lab)]
-    command += ["--app-url", lab.entrances().app or "", "--profile", str(profile), "--allow-disruption"]
+    command += [
+        "--app-url",
+        lab.entrances().app or "",
+        "--profile",
+        str(profile),
+        "--allow-disruption",
+        "--accept-outage",
+    ]
     done = subprocess.run(
         [sys.executable, "-m", "evenkeel", *command, "--run-dir", str(tmp_path), "--output=json"],
         env={**os.environ, "KUBECONFIG": str(lab.kubeconfig), "PATH": f"{profile.parent}:{os.environ['PATH']}"},

@@ -14,6 +14,7 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.scene import Scene
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal, survivors
 
 PAIR, ROLLING = "pair", "rolling"
@@ -52,7 +53,12 @@ class SeveralAtOnce(ZoneOutage):
         if victim.target == PAIR:
             return super().blast(scene, victim)
         scenery = scene.scenery()
-        return [r for n in victim.nodes for r in survivors(scenery, [n]) + workers.alone(scene, {n})]
+        return [r for n in victim.nodes for r in survivors(scenery, [n])]
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        if victim.target == PAIR:
+            return super().footprints(scene, victim)
+        return [Footprint(nodes=[node]) for node in victim.nodes]
 
     def inject(self, scene: Scene, victim: Victim) -> None:
         """In turn: returns when the last one is back. Raises `ClusterError` when one does not get well."""

@@ -21,7 +21,7 @@ from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.clusters.nodes.cut import chain, table
 from evenkeel.kube.rest import RestError
 from evenkeel.public import address
-from evenkeel.safety.preflight import APP, Permission, Refusal
+from evenkeel.safety.preflight import APP, Permission
 from evenkeel.safety.undo import Undo, undoes, way_back
 
 TABLE = "inet evenkeel_endpoint"
@@ -66,9 +66,6 @@ class EndpointFailure(Fault):
     def choose(self, scene: Scene, target: str) -> Victim:
         ready = app_pods.ready(scene)
         return Victim.of(ready[0], why=f"one of {len(ready)} Ready pods of {scene.app}", target=target)
-
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return app_pods.last(scene, scene.app_pods())
 
     def watches(self, scene: Scene) -> list[Watched]:
         def look() -> Mapping[str, Any]:

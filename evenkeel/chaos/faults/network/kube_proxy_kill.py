@@ -9,7 +9,6 @@ from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.prober.config import Target
-from evenkeel.safety.preflight import Refusal
 
 
 class KubeProxyKill(killed_pods.SystemPodsKill):
@@ -31,9 +30,6 @@ class KubeProxyKill(killed_pods.SystemPodsKill):
                 return Victim.of(pod, why=f"of {worker.name}, which {worker.why}")
         missing = f"no Ready pod of kube-proxy ({self.selector}) in kube-system on {worker.name}"
         raise NoVictimError(f"{missing}: something else serves Services here")
-
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return workers.alone(scene, victim.nodes)
 
     def probes(self, scene: Scene) -> list[Target]:
         """A pod on the worker that loses its proxy. None where it can't be asked; the rest is judged without it."""

@@ -10,7 +10,8 @@ from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.workers import NodesHit
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.safety.preflight import Permission, Refusal
+from evenkeel.safety.blast_radius import Footprint
+from evenkeel.safety.preflight import Permission, Refusal, budgets
 from evenkeel.safety.undo import Undo, way_back
 
 DRAINED_WITHIN_S = 180.0
@@ -42,6 +43,12 @@ class NodeDrain(NodesHit):
         lost = [p for p in pods if p.controller is None]
         refusals = super().blast(scene, victim) + app_pods.spent(scene, pods)
         return refusals + [Refusal(f"Pod {p.namespace}/{p.name}", "belongs to no controller", advice) for p in lost]
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        pods = evictable(scene.rest, victim.node)
+        namespaces = sorted({pod.namespace for pod in pods})
+        honoured = [budget for namespace in namespaces for budget in budgets(scene.rest, namespace)]
+        return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=honoured)]
 
     def way_back(self, scene: Scene, victim: Victim) -> Undo:
         return way_back(uncordon, f"let pods onto {victim.node} again", scene.cluster, {"node": victim.node})

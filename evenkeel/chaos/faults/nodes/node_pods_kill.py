@@ -30,4 +30,5 @@ class NodePodsKill(PodsKill):
     def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
         """A budget speaks of what is done on purpose, and this plays an accident: it may exceed one, as a node that
         dies would, but not when one is spent already."""
-        return app_pods.spent(scene, scene.app_pods()) + workers.alone(scene, victim.nodes)
+        pods = scene.app_pods()
+        return [] if app_pods.takes_all(victim, pods) else app_pods.spent(scene, pods)

@@ -23,7 +23,7 @@ from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import name
 from evenkeel.safety.ground import NAMESPACE
-from evenkeel.safety.preflight import Permission, Refusal
+from evenkeel.safety.preflight import Permission
 from evenkeel.safety.undo import Undo, undoes, way_back
 
 CPU, MEMORY, DISK, INODES = "cpu", "memory", "disk", "inodes"
@@ -69,9 +69,6 @@ class ResourceHog(Fault):
         worker = workers.busiest(scene)
         why, mark = f"{self.targets[target]}; {worker.why}", f"{HOG}-{target}-{secrets.token_hex(4)}"
         return msgspec.structs.replace(worker, why=why, target=target, mark=mark)
-
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return workers.alone(scene, victim.nodes)
 
     def watches(self, scene: Scene) -> list[Watched]:
         return [own_pods.watched(scene, HOG), neighbours.watched(scene)]

@@ -21,17 +21,16 @@ def ready(scene: Scene, order: Callable[[Pod], Any] = lambda pod: pod.name) -> l
 
 
 def needed(scene: Scene, chosen: Victim) -> list[Refusal]:
-    """What speaks against losing it: a disruption budget without room, or no other one that serves."""
+    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the chosen pod."""
     pods = scene.app_pods()
-    refusals = room(budgets(scene.rest, chosen.namespace), [p for p in pods if p.metadata.uid == chosen.uid])
-    return refusals + last(scene, pods)
-
-
-def last(scene: Scene, pods: Sequence[Pod]) -> list[Refusal]:
-    """Nobody else would serve."""
-    if sum(p.ready for p in pods) > 1:
+    if takes_all(chosen, pods):
         return []
-    return [Refusal(scene.app, "1 Ready pod", "losing it is an outage: run at least 2 replicas")]
+    return room(budgets(scene.rest, chosen.namespace), [p for p in pods if p.metadata.uid == chosen.uid])
+
+
+def takes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
+    """Return whether `victim` includes every Ready one of `pods`. That needs consent, which overrides a budget."""
+    return all(pod.metadata.uid in victim.uid.split(",") for pod in pods if pod.ready)
 
 
 def spent(scene: Scene, pods: Sequence[Pod]) -> list[Refusal]:

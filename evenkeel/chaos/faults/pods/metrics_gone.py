@@ -25,6 +25,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource
 from evenkeel.kube.selectors import matches
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission
 from evenkeel.safety.undo import Undo, UndoError, undoes, way_back
 from evenkeel.waiting import attempts
@@ -73,6 +74,14 @@ class MetricsGone(Fault):
         served = _serves(scene)
         why, mark = f"serves {API} with {served.spec.replicas} replica(s)", f"scaled-{secrets.token_hex(4)}"
         return Victim("Deployment", served.name, served.namespace, why=why, target=target, mark=mark)
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        if victim.target == PROMETHEUS:
+            return []
+        selector = _serves(scene).spec.selector
+        pods = scene.rest.items(resource("pods", victim.namespace), Pod)
+        uids = {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
+        return [Footprint(uids=uids, namespace=victim.namespace)]
 
     def watches(self, scene: Scene) -> list[Watched]:
         return [autoscaled.watched(scene)]

@@ -19,6 +19,7 @@ from evenkeel.chaos.result import Check
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.quantities import Malformed
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import APP, Permission, Refusal, allow
 from evenkeel.safety.undo import Undo, way_back
 from evenkeel.waiting import attempts
@@ -70,11 +71,20 @@ class RollingUpdate(Fault):
             wait = "nothing would be rolled out: `kubectl rollout resume` it first"
             return [Refusal(scene.app, "is paused", wait)]
         try:
-            wrong = revisions.bounds(deployment).wrong
+            bounds = revisions.bounds(deployment)
         except Malformed as error:
-            wrong = str(error)
-        advice = "mend its strategy: an update now would be an outage, or never end"
-        return [Refusal(scene.app, wrong, advice)] if wrong else []
+            return [Refusal(scene.app, str(error), "correct its update strategy")]
+        if bounds.wrong and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
+            return [Refusal(scene.app, bounds.wrong, "correct its update strategy: the rollout would never end")]
+        return []
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        try:
+            unavailable = revisions.bounds(scene.deployment()).unavailable
+        except Malformed as error:
+            raise ClusterError(f"{scene.app}: {error}") from error
+        uids = {pod.metadata.uid for pod in scene.app_pods()}
+        return [Footprint(uids=uids, namespace=victim.namespace, max_pods=unavailable)]
 
     def watches(self, scene: Scene) -> list[Watched]:
         return [revisions.watched(scene)]

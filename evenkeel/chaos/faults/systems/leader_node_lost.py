@@ -8,6 +8,7 @@ from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
 from evenkeel.chaos.faults.systems.leader_kill import LeaderKill, selector, system_and_place, takeover
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.scene import Scene
+from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Refusal, survivors
 from evenkeel.waiting import attempts
 
@@ -17,8 +18,10 @@ class LeaderNodeLost(LeaderKill):
     node is back."""
 
     def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        needed = survivors(scene.scenery(), victim.nodes) + workers.alone(scene, victim.nodes)
-        return super().blast(scene, victim) + needed
+        return super().blast(scene, victim) + survivors(scene.scenery(), victim.nodes)
+
+    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+        return [Footprint(nodes=victim.nodes)]
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """It led until the end, and its node is not as it was."""

@@ -85,6 +85,14 @@ def _inherit_cpuset(group: Path) -> None:
             file.write_text((group.parent / name).read_text())
 
 
+def cpu_s() -> float:
+    """Return the CPU seconds that all nodes and balancers have used. Raises `OSError` if they are not counted."""
+    if unified():
+        fields = (MOUNT / NAME / "cpu.stat").read_text().split()
+        return int(fields[fields.index("usage_usec") + 1]) / 1e6
+    return int((MOUNT / "cpuacct" / NAME / "cpuacct.usage").read_text()) / 1e9
+
+
 def members(node: str = "", *, thorough: bool = True) -> set[int]:
     """Pids of every process in the groups of one node, or of the whole lab.
 

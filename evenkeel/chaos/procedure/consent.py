@@ -1,0 +1,48 @@
+"""Refuses a fault that would take a service down, unless the user has accepted that outage."""
+
+from __future__ import annotations
+
+import msgspec
+
+from evenkeel.chaos.faults.fault import Fault, Victim
+from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.cluster import ClusterError
+from evenkeel.profile import Profile, among
+from evenkeel.safety.blast_radius import AffectedService, read_affected
+from evenkeel.safety.preflight import Refusal
+
+ADDONS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
+
+
+class BlastRadius(msgspec.Struct, frozen=True):
+    """The services that would lose their last Ready pod. If `error` is set, they could not be determined."""
+
+    services: list[AffectedService] = []
+    error: str = ""
+
+    def describe(self) -> list[str]:
+        """Return one line for each service, or one that says why they are unknown."""
+        if self.error:
+            return [f"unknown services: {self.error}"]
+        return [str(service) for service in self.services]
+
+
+def blast_radius(scene: Scene, fault: Fault, victim: Victim) -> BlastRadius:
+    """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
+    try:
+        return BlastRadius(read_affected(scene.rest, fault.footprints(scene, victim)))
+    except ClusterError as error:
+        return BlastRadius(error=str(error))
+
+
+def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, disposable: bool) -> list[Refusal]:
+    """Return a refusal for the part of `radius` that nobody has accepted. An unknown radius needs consent too."""
+    if settings.accept_outage:
+        return []
+    advice = "to run the fault anyway, add --accept-outage"
+    if radius.error:
+        return [Refusal("the blast radius is unknown", radius.error, advice)]
+    accepted = [*profile.disruption.accept_outage, *(ADDONS if disposable else ())]
+    services = [str(one) for one in radius.services if not among(f"{one.namespace}/{one.name}", accepted)]
+    return [Refusal(", ".join(services), "the fault would hit every Ready pod", advice)] if services else []

@@ -1,0 +1,51 @@
+"""Reports the phase that an experiment is in, to whoever shows progress."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+
+HEARTBEAT_S = 15.0
+
+_listener: ContextVar[Callable[[str], None] | None] = ContextVar("progress", default=None)
+
+
+def report(message: str) -> None:
+    """Announce what happens from now on. This does nothing outside of `shown`."""
+    if listener := _listener.get():
+        listener(message)
+
+
+@contextmanager
+def shown(write: Callable[[str], None]) -> Iterator[None]:
+    """Pass every message to `write` with the elapsed time, and repeat the latest after `HEARTBEAT_S` of silence."""
+    started = time.monotonic()
+    written = started
+    latest = ""
+    finished = threading.Event()
+
+    def show(message: str) -> None:
+        nonlocal latest, written
+        latest = message
+        written = time.monotonic()
+        minutes, seconds = divmod(int(written - started), 60)
+        try:
+            write(f"{minutes:3}:{seconds:02}  {message}")
+        except OSError:
+            finished.set()  # a closed terminal must not prevent the rollback
+
+    def repeat() -> None:
+        while not finished.wait(1.0):
+            if latest and time.monotonic() - written >= HEARTBEAT_S:
+                show(latest)
+
+    token = _listener.set(show)
+    threading.Thread(target=repeat, name="progress", daemon=True).start()
+    try:
+        yield
+    finally:
+        finished.set()
+        _listener.reset(token)

@@ -1,0 +1,91 @@
+"""Tells a slow cluster from a starved one, where the nodes share the runner's machine.
+
+A time limit that was missed while other work took the CPUs says nothing about the cluster. Such a result becomes
+`unknown`, never a pass. Failures that a lack of CPU does not explain stay failures.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+
+import msgspec
+from msgspec.structs import replace
+
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
+from evenkeel.clusters.pressure import CpuUsage
+
+MIN_OTHER_SHARE = 0.2  # on an idle machine, interrupts and the container engine account for less
+MIN_WAITING_SHARE = 0.3
+MIN_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
+MIN_SLOWDOWN = 2.0
+STALL_S = 2.0  # a probe's timeout and a failed health check, which any delay can add to a recovery
+
+
+class Contention(msgspec.Struct, frozen=True):
+    """The competition for a machine's CPUs during one interval. Both values are between 0 and 1."""
+
+    other_share: float  # of the CPU capacity, used by neither the cluster nor Evenkeel
+    waiting_share: float  # of the time, in which a runnable process had no CPU
+
+    @property
+    def starved(self) -> bool:
+        """Whether other work took CPU time that was needed. A cluster that overloads itself is not starved."""
+        return self.other_share >= MIN_OTHER_SHARE and self.waiting_share >= MIN_WAITING_SHARE
+
+    def explains(self, seconds: float, limit_s: float) -> bool:
+        """Return whether something that takes up to `limit_s` on an idle machine can have taken `seconds`."""
+        slowdown = max(MIN_SLOWDOWN, 1 / max(0.05, 1 - self.other_share))
+        return self.starved and seconds <= (limit_s + STALL_S) * slowdown
+
+    def __str__(self) -> str:
+        return (
+            f"other work used {self.other_share:.0%} of the CPUs that all nodes share, "
+            f"and processes waited for a CPU {self.waiting_share:.0%} of the time"
+        )
+
+
+def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
+    """Return the worst contention between two consecutive readings, or None if nothing was measured."""
+    intervals = [_between(before, after) for before, after in pairwise(filter(None, readings))]
+    return max(filter(None, intervals), key=lambda one: (one.starved, one.other_share), default=None)
+
+
+def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
+    elapsed_s = after.at - before.at
+    if elapsed_s < MIN_INTERVAL_S or after.waited_s < before.waited_s:
+        return None
+    own_s = 0.0
+    for name, used_s in after.own_s.items():
+        earlier_s = before.own_s.get(name, 0.0)
+        own_s += used_s - earlier_s if used_s >= earlier_s else used_s  # a restarted node counts from zero
+    other_s = max(0.0, after.busy_s - before.busy_s - own_s)
+    return Contention(
+        other_share=min(1.0, other_s / (elapsed_s * after.cpus)),
+        waiting_share=min(1.0, (after.waited_s - before.waited_s) / elapsed_s),
+    )
+
+
+def account_for(result: Result, measured: Contention) -> None:
+    """Record `measured` in `result`, and turn the missed time limits that it explains into `unknown`."""
+    verdict = UNKNOWN if measured.starved else PASS
+    result.checks.append(Check(name="shared-machine", verdict=verdict, message=str(measured), judged=False))
+    if measured.starved:
+        result.starvation = f"the machine was starved: {measured}"
+        result.targets = [_target(target, measured) for target in result.targets]
+        result.checks = [_check(check, measured) for check in result.checks]
+
+
+def _target(target: Target, measured: Contention) -> Target:
+    if target.verdict != FAIL or target.budget_s is None or target.cut_short:
+        return target
+    if not measured.explains(target.longest_outage_s, target.budget_s):
+        return target
+    reason = f"out for {target.longest_outage_s:.2f} s, limit {target.budget_s:g} s"
+    return replace(target, verdict=UNKNOWN, reason=reason)
+
+
+def _check(check: Check, measured: Contention) -> Check:
+    if check.verdict != FAIL or check.seconds is None or check.budget_s is None:
+        return check
+    return replace(check, verdict=UNKNOWN) if measured.explains(check.seconds, check.budget_s) else check

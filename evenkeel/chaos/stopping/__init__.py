@@ -1,0 +1,1 @@
+"""Stop conditions, which roll a fault back before its experiment is over."""

@@ -1,0 +1,222 @@
+"""Runs the experiments of `evenkeel prove`, prints their results, and writes the report."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import msgspec
+import typer
+from msgspec.structs import replace
+
+from evenkeel.audit.session import profile_header
+from evenkeel.chaos import interrupt, runner
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result
+from evenkeel.chaos.settings import Settings
+from evenkeel.cli.answers import FAILED, INTERRUPTED, NOTHING_JUDGED, refuse, refusing, wrapped
+from evenkeel.cli.chaos_text import plan_text
+from evenkeel.impact.matrix import of as estimate_matrix
+from evenkeel.report import formats, matrix, origin, runs
+from evenkeel.report.measured import Agreement, Measured, measured
+from evenkeel.result import model
+from evenkeel.result.matrix import Cell, Matrix, Row
+from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.version import own_version
+
+LINE = "{:<9} {:<16} {:<25} {}"
+VERDICTS = {Agreement.CONFIRMED: PASS, Agreement.REFUTED: FAIL, Agreement.INCONCLUSIVE: UNKNOWN}
+REACHABILITY = (
+    "These probes show that the service is reachable, not that it works. Define a real request under `probes` in the "
+    "profile."
+)
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """One cell with its experiment. `measurement` is None if the experiment shows nothing about the cell."""
+
+    cell: Cell
+    result: Result
+    measurement: Measured | None
+
+
+def plan(service: str, losses: Sequence[str], settings: Settings) -> int:
+    """Print what `prove` would do, without changing anything, and return the exit code."""
+    row = _find_row(service, estimate_matrix(settings.read_snapshot(), settings.load_profile()))
+    refused = []
+    for cell in select_cells(losses, row):
+        planned = runner.plan(cell.fault, aim(settings, row))
+        typer.echo(wrapped(f"{cell.loss}: estimated {matrix.cell(cell)}\n{plan_text(planned)}\n"))
+        if planned.refusals and (losses or not planned.not_applicable):
+            refused.append(cell.loss)
+    if refused:
+        typer.echo(wrapped(f"Exit code {NOTHING_JUDGED}: {', '.join(refused)} would be refused."))
+    return NOTHING_JUDGED if refused else 0
+
+
+def prove(service: str, losses: Sequence[str], settings: Settings) -> int:
+    """Test the cells of `service` for `losses`, or all of them if none is named, and return the exit code."""
+    snapshot = settings.read_snapshot()
+    estimates = estimate_matrix(snapshot, settings.load_profile())
+    row = _find_row(service, estimates)
+    cells = select_cells(losses, row)
+    settings = aim(settings, row)
+    run, directory = _start_run(snapshot, estimates, settings)
+    settings = replace(settings, run_directory=str(directory))
+    outcomes: list[Outcome] = []
+    try:
+        with interrupt.asked_to_end() as was_interrupted:
+            for cell in cells:
+                current = _estimate_again(row, cell, settings) if outcomes else cell
+                outcomes.append(compare(row, current, runner.run(current.fault, settings)))
+                run.experiments.append(outcomes[-1].result)
+                _save(run, directory)
+                if interrupted := was_interrupted():
+                    break
+    except KeyboardInterrupt:
+        interrupted = True
+    code, reason = exit_status(outcomes, named=bool(losses), interrupted=interrupted)
+    typer.echo(summary(outcomes))
+    run.state = model.State.INTERRUPTED if interrupted else model.State.FINISHED
+    run.finished = model.timestamp()
+    typer.echo(f"\nReport: {_save(run, directory, code)}")
+    if code:
+        typer.echo(wrapped(f"Exit code {code}: {reason}."))
+    return code
+
+
+def select_cells(losses: Sequence[str], row: Row) -> list[Cell]:
+    """Return the cells of `row` that a fault can test, limited to `losses` if any are named."""
+    testable = [cell for cell in row.cells if cell.fault]  # no single fault upgrades a cluster
+    known = [cell.loss.value for cell in testable]
+    for loss in losses:
+        if loss not in known:
+            refuse(f"--loss {loss}: choose from {', '.join(known)}")
+    return [cell for cell in testable if not losses or cell.loss.value in losses]
+
+
+def aim(settings: Settings, row: Row) -> Settings:
+    """Return `settings` with the service of `row` as the application that is hit and probed."""
+    workloads = [one for one in row.workloads if one.startswith(("Deployment ", "StatefulSet "))]
+    if len(workloads) != 1:
+        behind = ", ".join(row.workloads) or "no workload"
+        refuse(f"faults are aimed at one Deployment or StatefulSet; behind {row.name} is {behind}")
+    if not row.probed_as:
+        refuse(f"no Service leads to {row.name}, so it can't be probed; `evenkeel chaos run` tests its recovery")
+    return replace(settings, app=f"service/{row.name}")
+
+
+def compare(row: Row, cell: Cell, result: Result) -> Outcome:
+    """Compare `result` with the estimate, and add that as a check, so that the report agrees with the exit code."""
+    measurement = measured(row, cell, [result])
+    if result.injected is None:
+        return Outcome(cell, result, None)
+    verdict = UNKNOWN
+    message = f"{row.name} was not measured throughout the fault"
+    if measurement is not None:
+        verdict = VERDICTS[measurement.agreement]
+        conclusion = measurement.reason or measurement.agreement
+        message = f"estimated {matrix.cell(cell)}, measured {measurement.impact}: {conclusion}"
+    result.checks.append(Check(name="estimate", verdict=verdict, message=message))
+    if verdict != PASS:
+        result.reason = message if result.verdict == PASS else f"{message}; {result.reason}"
+        result.verdict = FAIL if result.verdict == FAIL else verdict
+    return Outcome(cell, result, measurement)
+
+
+def exit_status(outcomes: Sequence[Outcome], *, named: bool, interrupted: bool = False) -> tuple[int, str]:
+    """Return the exit code and its reason. A loss that this cluster cannot cause only counts if it was `named`."""
+    if interrupted:
+        return INTERRUPTED, "interrupted; the report has what was measured until then"
+    failures = [f"{one.cell.loss}: {_failure(one)}" for one in outcomes if one.result.verdict == FAIL]
+    if failures:
+        return FAILED, "; ".join(failures)
+    counted = [one for one in outcomes if named or one.result.verdict != NOT_APPLICABLE] or outcomes
+    if untested := [one.cell.loss for one in counted if one.result.verdict != PASS]:
+        return NOTHING_JUDGED, f"no verdict for {', '.join(untested)}, for the reason given above"
+    return 0, ""
+
+
+def summary(outcomes: Sequence[Outcome]) -> str:
+    """Return a table of estimates and measurements, with what was probed and every reason for not passing."""
+    lines = ["", LINE.format("loss", "estimated", "measured", "").rstrip()]
+    for outcome in outcomes:
+        measurement = outcome.measurement
+        estimate = matrix.cell(outcome.cell)
+        if measurement is None:
+            lines.append(LINE.format(outcome.cell.loss, estimate, "not measured", outcome.result.verdict))
+        else:
+            lines.append(LINE.format(outcome.cell.loss, estimate, str(measurement.impact), _agreement(measurement)))
+            lines.append(f"  hit: {outcome.result.target}")
+            lines.append(f"  probed: {', '.join(measurement.probes)}")
+        lines += [f"  accepted outage: {service}" for service in outcome.result.blast_radius]
+        if outcome.result.verdict != PASS:
+            lines.append(f"  {outcome.result.reason}")
+    if any(one.measurement and not one.measurement.functional for one in outcomes):
+        lines += ["", REACHABILITY]
+    return wrapped("\n".join(lines))
+
+
+def _agreement(measurement: Measured) -> str:
+    if measurement.agreement is Agreement.CONFIRMED and not measurement.functional:
+        return "reachability as estimated"
+    return measurement.agreement
+
+
+def _failure(outcome: Outcome) -> str:
+    result = outcome.result
+    if outcome.measurement and outcome.measurement.refuted:
+        return "the estimate was refuted"
+    if result.stopped:
+        return "a stop condition ended the fault"
+    if any(target.verdict == FAIL for target in result.targets):
+        return "an outage was longer than the profile allows"
+    checks = dict.fromkeys(check.name for check in result.checks if check.judged and check.verdict == FAIL)
+    return f"the check {', '.join(checks)} failed" if checks else "the cluster did not become healthy again"
+
+
+def _find_row(service: str, estimates: Matrix) -> Row:
+    rows = {row.name: row for row in estimates.rows if not row.shared}
+    if service not in rows:
+        choices = ", ".join(rows) or f"none ({estimates.reason})"
+        refuse(f"no service {service!r} in the failure matrix; choose from {choices}")
+    if rows[service].down:
+        refuse(f"service {service} is down already ({rows[service].down}); repair it first")
+    return rows[service]
+
+
+def _estimate_again(row: Row, cell: Cell, settings: Settings) -> Cell:
+    """Replace `cell` in `row` by a current estimate, because the previous fault has moved pods."""
+    rows = estimate_matrix(settings.read_snapshot(), settings.load_profile()).rows
+    current = next((one for new in rows if new.name == row.name for one in new.cells if one.loss is cell.loss), cell)
+    row.cells[row.cells.index(cell)] = current
+    return current
+
+
+def _start_run(snapshot: Snapshot, estimates: Matrix, settings: Settings) -> tuple[model.Run, Path]:
+    with refusing(OSError, hint="; name another place for the report with --run-dir"):
+        directory = Path(settings.run_directory).absolute() if settings.run_directory else runs.new_run_directory()
+        directory.mkdir(mode=runs.DIRECTORY, parents=True, exist_ok=True)
+    run = model.Run(
+        id=runs.id_of(directory),
+        started=model.timestamp(),
+        tool=model.Tool(version=own_version()),
+        origin=model.Origin(operator=origin.operator(), command=origin.command(sys.argv)),
+        cluster=msgspec.convert(snapshot.cluster, model.Cluster),
+        profile=msgspec.convert(profile_header(settings.load_profile()), model.Profile),
+        matrix=estimates,
+    )
+    _save(run, directory)
+    runs.point_latest(directory)
+    return run, directory
+
+
+def _save(run: model.Run, directory: Path, exit_code: int | None = None) -> Path:
+    """Write run.json and all reports, and return the path of the HTML page."""
+    run.summarize(exit_code)
+    with refusing(OSError, hint="; the report could not be written"):
+        digest = runs.digest(runs.write_run(run, directory))
+        paths = {name: write(run, directory, digest) for name, write in formats.FORMATS.items()}
+    return paths["html"]

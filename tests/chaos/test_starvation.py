@@ -1,0 +1,91 @@
+"""A limit that was missed on a starved machine is retried once, and is never a pass. The counters are simulated."""
+
+from __future__ import annotations
+
+import itertools
+
+import pytest
+
+from evenkeel.chaos import runner, starvation
+from evenkeel.chaos.result import FAIL, Check, Result, Target
+from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.nodes.verbs import NodeVerbs
+from evenkeel.clusters.pressure import CpuUsage
+from tests.chaos.fake_api import PODS, FakeApi
+
+STARVED = starvation.Contention(other_share=0.5, waiting_share=0.9)
+
+
+def reading(at: float, *, cluster: float, other: float, waiting: float = 0.9) -> CpuUsage:
+    """Return the counters of a machine with two CPUs, of which `cluster` and `other` were used since time 0."""
+    return CpuUsage(at=at, cpus=2, waited_s=at * waiting, busy_s=at * (cluster + other), own_s={"a": at * cluster})
+
+
+def share_machine(monkeypatch: pytest.MonkeyPatch, *, other: float) -> None:
+    clock = itertools.count(0, 10)
+    monkeypatch.setattr(NodeVerbs, "cpu_usage", lambda _: reading(next(clock), cluster=2 - other, other=other))
+
+
+def kills(api: FakeApi) -> int:
+    return sum(change.startswith(f"DELETE {PODS}/") for change in api.changed)
+
+
+@pytest.mark.parametrize(
+    ("cluster", "other", "waiting", "starved"), [(1, 1, 0.9, True), (1.9, 0.1, 0.9, False), (0.2, 1, 0.05, False)]
+)
+def test_a_machine_is_starved_only_when_other_work_took_cpu_time_that_was_needed(
+    cluster: float, other: float, waiting: float, starved: bool
+) -> None:
+    measured = starvation.contention([reading(at, cluster=cluster, other=other, waiting=waiting) for at in (10, 20)])
+    assert measured is not None
+    assert measured.starved == starved
+
+
+def test_a_counter_that_went_back_is_no_measurement() -> None:
+    readings = [reading(10, cluster=1, other=1), reading(20, cluster=1, other=1, waiting=0)]
+    assert starvation.contention(readings) is None
+
+
+def test_a_miss_on_a_starved_machine_is_retried_once_and_then_unknown(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share_machine(monkeypatch, other=1)
+    api.app_outage_s = 1.0
+    result = runner.run("pod-kill", settings)
+    assert (result.verdict, kills(api)) == ("unknown", 2)
+    assert "other work used 50% of the CPUs" in result.reason
+    assert "first-attempt" in [check.name for check in result.checks]
+
+
+def test_the_same_miss_fails_when_the_cluster_itself_uses_the_cpus(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share_machine(monkeypatch, other=0)
+    api.app_outage_s = 1.0
+    assert (runner.run("pod-kill", settings).verdict, kills(api)) == ("fail", 1)
+
+
+def test_a_cluster_that_never_recovers_fails_on_a_starved_machine(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share_machine(monkeypatch, other=1)
+    api.replaces_pods = False
+    assert (runner.run("pod-kill", settings).verdict, kills(api)) == ("fail", 1)
+
+
+def test_starvation_explains_only_moderate_delays() -> None:
+    result = Result(name="test", verdict=FAIL)
+    result.checks = [
+        Check(name="late", verdict=FAIL, seconds=7, budget_s=5),
+        Check(name="far-too-late", verdict=FAIL, seconds=50, budget_s=5),
+        Check(name="never", verdict=FAIL, budget_s=5),
+        Check(name="acknowledged-writes", verdict=FAIL),
+    ]
+    result.targets = [
+        Target(name="slow", verdict=FAIL, longest_outage_s=2, budget_s=1),
+        Target(name="down", verdict=FAIL, longest_outage_s=50, budget_s=1),
+        Target(name="until-rollback", verdict=FAIL, longest_outage_s=2, budget_s=1, cut_short=True),
+    ]
+    starvation.account_for(result, STARVED)
+    changed = {one.name: one.verdict for one in (*result.checks, *result.targets) if one.verdict != FAIL}
+    assert changed == {"late": "unknown", "slow": "unknown", "shared-machine": "unknown"}

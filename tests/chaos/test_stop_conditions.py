@@ -1,0 +1,149 @@
+"""A stop condition ends a fault at once, wherever the experiment is waiting."""
+
+from __future__ import annotations
+
+import json
+import math
+import threading
+import time
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.result import Result, unix
+from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.stopping import outages
+from evenkeel.chaos.stopping.monitor import Condition, Monitor
+from evenkeel.cli.chaos_text import result_text
+from evenkeel.prober.config import Target
+from evenkeel.prober.sample import Outcome, Recording, Sample
+from tests.chaos.fake_api import FakeApi
+from tests.prometheus.server import serving
+
+BUSIEST = "PATCH /api/v1/nodes/worker-2"
+
+
+def fail_while_cordoned(api: FakeApi) -> None:
+    def cordon() -> None:
+        api.app_back = math.inf
+        api.meanwhile[BUSIEST] = lambda: setattr(api, "app_back", 0.0)
+
+    api.meanwhile[BUSIEST] = cordon
+
+
+def fault_seconds(result: Result) -> float:
+    assert result.injected, result.reason
+    assert result.healed, result.reason
+    return unix(result.healed) - unix(result.injected)
+
+
+def test_a_long_outage_ends_a_drain_that_would_block_for_minutes(api: FakeApi, settings: Settings) -> None:
+    api.deaf = True
+    fail_while_cordoned(api)
+    result = runner.run("node-drain", replace(settings, stop_after_outage=1.5))
+    assert 1.5 <= fault_seconds(result) < 20
+    assert api.cordoned() == []
+    assert result.verdict == "fail"
+    assert "by a stop condition: outage over 1.5 s" in result.reason
+    assert "out at least" in result_text(result)
+
+
+def test_an_outage_that_the_rollback_ended_does_not_pass_a_longer_limit(
+    api: FakeApi, settings: Settings, tmp_path: Path
+) -> None:
+    profile = tmp_path / "tolerant.yaml"
+    profile.write_text("extends: lab\nbudgets: {F-08: {app: 600}}\n")
+    api.app_outage_s = math.inf
+    fail_while_cordoned(api)
+    result = runner.run("node-drain", replace(settings, profile=str(profile)))
+    assert result.verdict == "unknown", result.reason
+    assert "app: out for at least" in result.reason
+    assert "answers-again" not in [phase.event for phase in result.phases]
+
+
+def test_an_outage_below_the_limit_is_observed_to_its_end(api: FakeApi, settings: Settings) -> None:
+    api.app_outage_s = 0.5
+    result = runner.run("pod-kill", replace(settings, stop_after_outage=30))
+    assert result.proof.proven, result.reason
+    assert not result.stopped
+    assert not any(target.cut_short for target in result.targets)
+
+
+def test_losing_prometheus_stops_the_fault(api: FakeApi, settings: Settings) -> None:
+    api.deaf = True
+    with serving() as prometheus:
+        prometheus.answers["errors"] = [{"metric": {}, "value": [0, "0"]}]
+        api.meanwhile[BUSIEST] = lambda: setattr(prometheus, "status", 500)
+        result = runner.run("node-drain", replace(settings, prometheus_url=prometheus.url, stop_on_query=["errors"]))
+    assert fault_seconds(result) < 20
+    assert api.cordoned() == []
+    assert result.verdict == "unknown", result.reason
+    assert "query errors could not be evaluated" in result.stopped
+
+
+def test_a_condition_without_a_prometheus_refuses_the_fault(api: FakeApi, settings: Settings) -> None:
+    result = runner.run("pod-kill", replace(settings, stop_on_alert=["*"]))
+    assert "no Prometheus is known" in result.reason
+    assert api.changed == []
+
+
+def test_a_limit_on_the_outage_of_an_unprobed_application_refuses_the_fault(settings: Settings) -> None:
+    result = runner.run("pod-kill", replace(settings, app_url="", stop_after_outage=5))
+    assert "the application is not probed" in result.reason
+    assert result.injected is None
+
+
+def test_a_stop_ends_a_pause_of_chaos_toolkit_and_runs_its_rollbacks(
+    api: FakeApi, settings: Settings, tmp_path: Path
+) -> None:
+    cordon = {"type": "http", "method": "PATCH", "url": f"{api.url}/api/v1/nodes/worker-2"}
+    cordon_arguments = {"headers": {"Content-Type": "application/json"}, "arguments": {"spec": {}}}
+    action = {"type": "action", "name": "patch", "provider": cordon | cordon_arguments}
+    document = {
+        "title": "t",
+        "description": "d",
+        "method": [action | {"pauses": {"after": 120}}],
+        "rollbacks": [action],
+    }
+    file = tmp_path / "own.json"
+    file.write_text(json.dumps(document))
+    fail_while_cordoned(api)
+    result = runner.run(str(file), replace(settings, accept_outage=True, stop_after_outage=1.5))
+    assert fault_seconds(result) < 60
+    assert api.changed.count(BUSIEST) == 2
+    assert result.stopped
+    assert result.healthy
+
+
+def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
+    monitor = Monitor()
+    in_flight = threading.Event()
+    completed = []
+
+    def work() -> None:
+        for number in (1, 2):
+            with monitor.change():
+                in_flight.set()
+                while monitor.trigger is None:
+                    time.sleep(0.01)
+                time.sleep(0.3)
+                completed.append(number)
+
+    monitor.run([Condition("test", lambda: "met" if in_flight.wait() else "")], work)
+    assert completed == [1]
+
+
+def recording(good_s: int, failing_s: int) -> Recording:
+    outcomes = [Outcome.OK] * good_s * 10 + [Outcome.TIMEOUT] * failing_s * 10
+    samples = [Sample(n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
+    return Recording(targets=[Target(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
+
+
+def test_silent_probes_stop_the_fault_once_the_outage_may_be_over_the_limit() -> None:
+    silent_since_30 = recording(good_s=10, failing_s=20)
+    assert outages.exceeded([silent_since_30], 30, since=0, now=39) == ""
+    with pytest.raises(outages.NoProbesError):
+        outages.exceeded([silent_since_30], 30, since=0, now=41)
+    assert outages.exceeded([silent_since_30, recording(41, 0)], 30, since=0, now=41) == ""

@@ -1,0 +1,87 @@
+"""A measurement is compared with its estimate by state, share of failed requests and duration."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.report import html, junit, markdown, text
+from evenkeel.report.measured import measured
+from evenkeel.result.matrix import Cell, Effect, Loss, Row
+from evenkeel.result.model import Experiment, Hole, Proof, Run, Target, Verdict
+from tests.reports.measurements import CART, ONE_THIRD, buckets, experiment, target
+
+OK = Cell(loss=Loss.NODE, fault="F-04", effect=Effect.OK)
+OUT = replace(OK, effect=Effect.OUT, seconds=358, worst="Node a")
+HOLE = Hole(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
+PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8, 1)])
+
+
+@pytest.mark.parametrize(
+    ("cell", "probed", "impact", "agreement"),
+    [
+        (OK, target(0), "ok", "as estimated"),
+        (OK, target(0.5), "ok", "as estimated"),
+        (OK, target(6), "OUT 6 s", "refuted"),
+        (OK, target(50, 1 / 6), "17% fail 50 s", "refuted"),
+        (OK, target(30, holes=[HOLE]), "OUT 21 s", "refuted"),
+        (ONE_THIRD, target(47, 1 / 3), "33% fail 47 s", "as estimated"),
+        (ONE_THIRD, target(129), "OUT 129 s", "refuted"),
+        (ONE_THIRD, target(129, 1 / 3), "33% fail 129 s", "refuted"),
+        (ONE_THIRD, target(50, 2 / 3), "67% fail 50 s", "refuted"),
+        (ONE_THIRD, target(3, 1 / 3), "33% fail 3 s", "refuted"),
+        (ONE_THIRD, PARTIAL_THEN_TOTAL, "OUT 8 s", "refuted"),
+        (ONE_THIRD, target(20, cut_short=True), "OUT at least 20 s", "refuted"),
+        (ONE_THIRD, target(50, 1 / 3, cut_short=True), "33% fail at least 50 s", "inconclusive"),
+        (OUT, target(350), "OUT 350 s", "as estimated"),
+        (OUT, target(0), "ok", "refuted"),
+        (OUT, target(60, cut_short=True), "OUT at least 60 s", "inconclusive"),
+        (replace(OUT, seconds=4), target(60), "OUT 60 s", "refuted"),
+        (replace(OUT, possible=True), target(0), "ok", "inconclusive"),
+        (replace(OUT, worst="Node b"), target(0), "ok", "inconclusive"),
+        (replace(OK, effect=Effect.STUCK), target(60), "OUT 60 s", "refuted"),
+        (replace(OK, effect=Effect.UNKNOWN), target(0), "ok", "inconclusive"),
+    ],
+)
+def test_like_is_compared_with_like(cell: Cell, probed: Target, impact: str, agreement: str) -> None:
+    measurement = measured(CART, cell, [experiment(probed)])
+    assert measurement is not None
+    assert (str(measurement.impact), measurement.agreement) == (impact, agreement)
+
+
+def test_the_worst_probe_of_the_worst_experiment_counts() -> None:
+    measurement = measured(CART, OK, [experiment(target(2)), experiment(target(0), target(9))])
+    assert measurement is not None
+    assert (measurement.impact.seconds, measurement.number) == (9, 2)
+
+
+@pytest.mark.parametrize(
+    "result",
+    [
+        experiment(target(0), proof=Proof(proven=False)),
+        experiment(target(0), application="Deployment shop/web"),
+        experiment(target(0), stopped="an alert fired"),
+        experiment(target(0), target(0, verdict=Verdict.UNKNOWN)),
+        experiment(target(0, holes=[HOLE])),
+        experiment(target(0, kind="api-read")),
+    ],
+)
+def test_an_incomplete_experiment_does_not_confirm_ok(result: Experiment) -> None:
+    assert measured(CART, OK, [result]) is None
+
+
+def test_the_loss_of_a_leader_is_measured_at_its_own_system_only() -> None:
+    redis = Row(name="shop/redis", workloads=["StatefulSet shop/redis"])
+    killed = experiment(target(0), target(3, kind="redis", application="StatefulSet shop/redis"), fault="F-46")
+    measurement = measured(redis, OK, [killed])
+    assert measurement is not None
+    assert measurement.refuted
+    assert measured(CART, OK, [killed]) is None
+    assert measured(Row(name="API", shared=True, probed_as="app"), OK, [killed]) is None
+
+
+def test_every_report_gives_an_outage_that_the_rollback_ended_as_a_lower_bound(run: Run) -> None:
+    dns = target(133, longest_outage_s=133.1, budget_s=5, cut_short=True, verdict=Verdict.FAIL)
+    run.experiments = [experiment(dns, verdict=Verdict.FAIL)]
+    for render in (html.render, markdown.render, text.render, junit.render):
+        assert "at least 2 min 13 s" in render(run)

@@ -1,0 +1,90 @@
+"""The blast radius lists every service whose Ready pods are all hit."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from evenkeel.kube.objects.access import EndpointSlice
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.safety.blast_radius import Footprint, affected
+
+NODE_A = Footprint(nodes=["a"])
+
+
+def pod(name: str, node: str, *, owner: str = "ReplicaSet", ready: bool = True) -> Pod:
+    app, revision, _ = name.split("-")
+    metadata = {
+        "name": name,
+        "namespace": "shop",
+        "uid": name,
+        "labels": {"app": app, "pod-template-hash": revision},
+        "ownerReferences": [{"kind": owner, "name": f"{app}-{revision}", "controller": True}] if owner else [],
+    }
+    status = {"podIP": f"ip-{name}", "conditions": [{"type": "Ready", "status": str(ready)}]}
+    return msgspec.convert({"metadata": metadata, "spec": {"nodeName": node}, "status": status}, Pod)
+
+
+def service(name: str, *pods: Pod) -> EndpointSlice:
+    metadata = {"namespace": "shop", "labels": {"kubernetes.io/service-name": name}}
+    endpoints = [{"addresses": [one.status.pod_ip]} for one in pods]
+    return msgspec.convert({"metadata": metadata, "endpoints": endpoints}, EndpointSlice)
+
+
+def names(pods: list[Pod], *slices: EndpointSlice, footprints: tuple[Footprint, ...] = (NODE_A,)) -> list[str]:
+    return [f"{one.kind} {one.name}" for one in affected(footprints, pods, slices)]
+
+
+@pytest.mark.parametrize(
+    ("second", "expected"),
+    [
+        (pod("db-1-y", "b"), []),
+        (pod("db-1-y", "a"), ["Service db"]),
+        (pod("db-1-y", "b", ready=False), ["Service db"]),
+    ],
+)
+def test_only_a_ready_pod_elsewhere_keeps_a_service_up(second: Pod, expected: list[str]) -> None:
+    first = pod("db-1-x", "a")
+    assert names([first, second], service("db", first), service("db", second)) == expected
+
+
+def test_a_service_that_is_down_already_is_not_listed() -> None:
+    broken = pod("db-1-x", "a", ready=False)
+    assert names([broken], service("db", broken)) == []
+
+
+def test_the_service_of_a_primary_is_listed_although_its_workload_survives() -> None:
+    pods = [pod("db-1-x", "a"), pod("db-1-y", "b")]
+    assert names(pods, service("db", *pods), service("db-rw", pods[0])) == ["Service db-rw"]
+
+
+def test_a_shared_metrics_service_does_not_hide_a_workload() -> None:
+    pods = [pod("consumer-1-x", "a"), pod("web-1-y", "b")]
+    assert names(pods, service("metrics", *pods)) == ["Deployment consumer"]
+
+
+def test_two_revisions_of_a_deployment_are_one_workload() -> None:
+    assert names([pod("consumer-1-x", "a"), pod("consumer-2-y", "b")]) == []
+
+
+def test_a_bare_pod_is_listed_and_node_agents_and_jobs_are_not() -> None:
+    pods = [pod("x-1-x", "a", owner=""), pod("y-1-y", "a", owner="DaemonSet"), pod("z-1-z", "a", owner="Job")]
+    assert names(pods) == ["Pod x-1-x"]
+
+
+def test_nodes_that_fail_in_turn_do_not_add_up() -> None:
+    pods = [pod("web-1-x", "a"), pod("web-1-y", "b")]
+    assert names(pods, footprints=(NODE_A, Footprint(nodes=["b"]))) == []
+    assert names(pods, footprints=(Footprint(nodes=["a", "b"]),)) == ["Deployment web"]
+
+
+@pytest.mark.parametrize(("allowed", "expected"), [(1, []), (2, ["Deployment web"])])
+def test_a_drain_takes_only_what_the_pdb_allows(allowed: int, expected: list[str]) -> None:
+    manifest = {
+        "metadata": {"namespace": "shop"},
+        "spec": {"selector": {"matchLabels": {"app": "web"}}},
+        "status": {"disruptionsAllowed": allowed},
+    }
+    drain = Footprint(nodes=["a"], budgets=[msgspec.convert(manifest, PodDisruptionBudget)])
+    assert names([pod("web-1-x", "a"), pod("web-1-y", "a")], footprints=(drain,)) == expected
