@@ -8,9 +8,7 @@ The proof is any difference in the cluster.
 from __future__ import annotations
 
 import logging
-import os
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +26,7 @@ from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube import official
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
@@ -147,7 +146,7 @@ class Custom(Fault):
         from chaoslib.experiment import run_experiment
 
         logging.getLogger("chaostoolkit").setLevel(logging.CRITICAL + 1)  # what it would say is in its journal
-        with _pointed_at(scene.cluster):
+        with official.pointed_at(scene.cluster):
             self._journal = run_experiment(
                 dict(self._document), settings={"runtime": {"rollbacks": {"strategy": "always"}}}
             )
@@ -165,24 +164,6 @@ class Custom(Fault):
             said = "; ".join(failed) or "its steady-state hypothesis does not hold"
             return [checked("chaos-toolkit", False, said)]
         return [checked("chaos-toolkit", True, f"ended as {self._journal.get('status')}")]
-
-
-@contextmanager
-def _pointed_at(cluster: Cluster) -> Iterator[None]:
-    """chaostoolkit-kubernetes finds the cluster by these variables."""
-    from kubernetes.config import kube_config  # it has read the variable when it was imported, and keeps that
-
-    ours = {"KUBECONFIG": str(cluster.kubeconfig), "KUBERNETES_CONTEXT": cluster.context or ""}
-    before = dict(os.environ)
-    os.environ.update({variable: value for variable, value in ours.items() if value})
-    read, kube_config.KUBE_CONFIG_DEFAULT_LOCATION = kube_config.KUBE_CONFIG_DEFAULT_LOCATION, ours["KUBECONFIG"]
-    try:
-        yield
-    finally:
-        kube_config.KUBE_CONFIG_DEFAULT_LOCATION = read
-        for variable in ours.keys() - before.keys():
-            os.environ.pop(variable, None)
-        os.environ.update(before)
 
 
 def _cordoned(scene: Scene) -> list[str]:

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from evenkeel.chaos import access
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Hole, Latency, Target, Verdict, Window
 from evenkeel.chaos.trial import Trial
 from evenkeel.prober import config
 from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
 from evenkeel.prober.latency import latency, timeline
-from evenkeel.prober.outage import GOOD_RUN, RESOLUTION_S, Outage, doubtful, outage, stalls
+from evenkeel.prober.outage import GOOD_RUN, NO_ACCESS, RESOLUTION_S, Outage, doubtful, outage, stalls
 from evenkeel.prober.sample import Recording, Sample
 
 ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
@@ -59,6 +60,9 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
     if cut_short and verdict == PASS and budget is not None:
         verdict = UNKNOWN
         reason = f"out for at least {found.longest:.1f} s, and not seen to recover by itself"
+    denied = [hole for hole in found.holes if hole.why in NO_ACCESS and hole.length > access.NOTICED_S]
+    if denied and verdict != FAIL:
+        verdict, reason = UNKNOWN, f"not measured: {denied[0].why} for {denied[0].length:.1f} s"
     at = trial.clock.text
     return Target(
         name=target.name,

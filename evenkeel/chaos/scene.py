@@ -54,10 +54,7 @@ class Scene(msgspec.Struct):
 
         No other target gets the cluster's TLS settings or credentials.
         """
-        client = self.rest.client
-        tls = msgspec.structs.replace(client.tls, curve=self.cluster.curve)
-        target = Target(url=f"{self.rest.host}{path}", tls=tls, **fields)
-        return msgspec.structs.replace(target, headers=target.headers | client.credentials())
+        return Target(url=f"{self.rest.host}{path}", api=True, **fields)
 
     def workload(self) -> Workload:
         """The application that faults hit. Raises `RestError`, also when there is none."""

@@ -14,9 +14,10 @@ import socket
 import time
 
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.connection.credentials import CredentialsError
 from evenkeel.kube.rest import Rest
 from evenkeel.safety import ground, lease
-from evenkeel.safety.guard import Guard
+from evenkeel.safety.guard import Guard, GuardError
 from evenkeel.safety.heal import Healed, heal
 from evenkeel.safety.journal import RUNNER, Journal
 from evenkeel.safety.lease import RunLease
@@ -36,7 +37,13 @@ class Watch:
         """Raises `GuardError`, `JournalError` or `StateError`: then nothing may be changed."""
         run = f"run-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}-{secrets.token_hex(3)}"
         holder = f"{run} on {socket.gethostname()}"
-        self.lease = RunLease(Rest.of(cluster), holder)
+        rest = Rest.of(cluster)
+        try:
+            rest.client.check_unattended()
+        except CredentialsError as error:
+            advice = "use credentials that need no prompt"
+            raise GuardError(f"the watchdog has no terminal and could not roll back: {error}; {advice}") from error
+        self.lease = RunLease(rest, holder)
         self.journal = Journal(journal_path(run))
         self.journal.open(RUNNER, cluster.reference())
         self.guard = Guard(self.journal)

@@ -40,10 +40,10 @@ def select(name: str, kubeconfig: object, context: object, *, fallback: str = BY
     Raises:
         ValueError: The provider is unknown, or the options name two different clusters.
     """
-    from evenkeel.kube.kubeconfig import default_file  # `--help` must not pay for this import
+    from evenkeel.kube.kubeconfig import default_file, files  # `--help` must not pay for this import
 
     if not name:
-        return BY_KUBECONFIG if kubeconfig or context or default_file().is_file() else fallback
+        return BY_KUBECONFIG if kubeconfig or context or files(default_file()) else fallback
     if (kubeconfig or context) and not provider(name).kubeconfig:
         raise ValueError(f"--cluster {name} takes no --kubeconfig or --context: leave out one or the other")
     return name
@@ -60,6 +60,11 @@ def reopen(reference: Mapping[str, str]) -> Cluster:
     """The same cluster in another process, from `Cluster.reference()`. Raises what `open_cluster` does, `ClusterError`
     when the way there leads to another cluster by now, and `ClusterGoneError` when the lab was taken down."""
     cluster = open_cluster(reference["provider"], reference.get("kubeconfig"), reference.get("context"))
+    if reference.get("as", cluster.acts_as) != cluster.acts_as:
+        raise ClusterError(
+            f"the change was made with the impersonation {reference['as']}, which context {cluster.name!r} no longer "
+            "has: restore it in the kubeconfig"
+        )
     cluster.remember(reference)
     known = reference.get("identity")  # journals of earlier versions have none
     if not known or not cluster.identity or known == cluster.identity:

@@ -112,7 +112,8 @@ class Cluster(ABC):
 
     provider: str  # "lab", "kind", "kubeconfig"
     name: str
-    kubeconfig: Path
+    kubeconfig: Path  # one file, or several joined as in $KUBECONFIG
+    acts_as: str = ""  # whom the context impersonates
     context: str | None = None
     identity: str = ""  # tells it from a later cluster of the same name; empty: not known
     disposable: bool = False  # may be broken without the context being named by hand: made for it
@@ -173,6 +174,7 @@ class Cluster(ABC):
             "kubeconfig": str(self.kubeconfig),
             "context": self.context or "",
             "identity": self.identity,
+            **({"as": self.acts_as} if self.acts_as else {}),
         }
 
     def open_nodes(self, nodes: Sequence[str]) -> None:  # noqa: B027 most ways into nodes are always open

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 from base64 import b64decode
 from collections.abc import Mapping
 from contextlib import suppress
@@ -20,7 +21,7 @@ class KubeconfigCluster(NodeVerbs):
 
     def __init__(self, kubeconfig: Path, context: str, server: Mapping[str, Any]) -> None:
         super().__init__()
-        self.kubeconfig = kubeconfig.absolute()  # others, in other directories, must find it too
+        self.kubeconfig = file.absolute(kubeconfig)  # others, in other directories, must find it too
         self.context = self.name = context
         self.identity = _identity(server)
 
@@ -30,8 +31,16 @@ class KubeconfigCluster(NodeVerbs):
         naming the file and what is wrong with it.
         """
         kubeconfig = kubeconfig or file.default_file()
-        name, server, _ = file.entries(kubeconfig, context)
-        return cls(kubeconfig, name, server)
+        name, server, user = file.entries(kubeconfig, context)
+        cluster = cls(kubeconfig, name, server)
+        cluster.acts_as = impersonation(user)
+        return cluster
+
+
+def impersonation(user: Mapping[str, Any]) -> str:
+    """Return whom a kubeconfig's user impersonates, as text to compare and to show; empty for nobody."""
+    fields = {field: user[field] for field in ("as", "as-uid", "as-groups", "as-user-extra") if user.get(field)}
+    return json.dumps(fields, sort_keys=True, default=str) if fields else ""
 
 
 def _identity(server: Mapping[str, Any]) -> str:

@@ -14,6 +14,7 @@ from evenkeel import public
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.kube import raw
 from evenkeel.kube.client import Client
+from evenkeel.kube.connection.pool import NotSentError
 from evenkeel.kube.objects.base import Items
 from evenkeel.kube.objects.cluster import Node
 
@@ -33,6 +34,8 @@ def facts(cluster: Cluster, client: Client) -> dict[str, Any]:
     try:
         version = raw.get(client, "/version", timeout_s=(TIMEOUT_S, TIMEOUT_S))
         nodes = list(raw.pages(client, "/api/v1/nodes", timeout_s=(TIMEOUT_S, 4 * TIMEOUT_S)))
+    except NotSentError as error:
+        raise ClusterError(f"{where}: {error}") from error
     except HTTPError as error:
         reason = getattr(error, "reason", None) or error
         raise ClusterError(f"{where} does not answer: {reason}; check the address and the certificate") from error

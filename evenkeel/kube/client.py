@@ -1,42 +1,29 @@
-"""The way to a cluster's API with the credentials of a kubeconfig: requests, and bytes as they come.
-
-Certificates and tokens need no more than an HTTP client. Whatever else a cloud's kubeconfig asks for (a program to run,
-a proxy, an identity provider) is left to the official client, and so are streams: importing it takes longer than
-reading a small cluster.
-"""
+"""Requests to a cluster's API as the identity of a kubeconfig context. See docs/decisions/0019."""
 
 from __future__ import annotations
 
 import os
-import time
+import sys
 import zlib
-from base64 import b64decode
 from collections.abc import Mapping
-from contextlib import suppress
-from functools import cached_property
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from functools import cache
+from typing import Any
+from urllib.parse import unquote, urlsplit
 
 import msgspec
 import urllib3
 
-from evenkeel.kube import key_files, kubeconfig, official
+from evenkeel.kube import kubeconfig
 from evenkeel.kube.access import Access, ClusterError
+from evenkeel.kube.connection import exec_plugin, fields, proxy
+from evenkeel.kube.connection.credentials import Credentials, CredentialsError
+from evenkeel.kube.connection.endpoint import Endpoint, is_forwarded
+from evenkeel.kube.connection.login import login
+from evenkeel.kube.connection.pool import NotSentError, Pool
 from evenkeel.kube.tls import Tls
 from evenkeel.limits import ANSWER_MIB, MIB, LimitError
 
-if TYPE_CHECKING:
-    from kubernetes.client import ApiClient
-
-CONNECTIONS = 32
-TOKEN_S = 60.0
-_OF_CLUSTER = frozenset(
-    {"server", "certificate-authority", "certificate-authority-data", "insecure-skip-tls-verify", "extensions"}
-)
-_OF_USER = frozenset(
-    {"client-certificate", "client-certificate-data", "client-key", "client-key-data", "token", "tokenFile"}
-)
-_PROXIES = ("HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY")
+UNAUTHORIZED = 401
 
 
 class Answer(msgspec.Struct, frozen=True):
@@ -60,52 +47,67 @@ class _Status(msgspec.Struct):
 
 
 class Client:
-    """An authenticated way to a cluster's API, by certificate or token. `server` and `user` are the entries of its
-    kubeconfig; `cluster` is only needed for `official`.
+    """A connection to a cluster's API. `server` and `user` are the entries of its kubeconfig.
+
+    Raises:
+        ValueError: A field can't be honoured.
+        OSError: A certificate can't be used.
+        CredentialsError: There are no credentials to be had.
     """
 
-    proxied: bool = False  # then something between here and there may add credentials of its own
     trouble_since: float | None = None  # by the monotonic clock, while no answer is a good one
     silent: bool = False  # for so long that it gets little time (both by `kube.raw.get`)
 
-    def __init__(self, server: Mapping[str, Any], user: Mapping[str, Any], cluster: Access | None = None) -> None:
-        self.host = str(server["server"]).rstrip("/")  # https://host:port, perhaps with a path
-        self._cluster = cluster
-        self._token = str(user.get("token") or "")
-        self._token_file = "" if self._token else str(user.get("tokenFile") or "")
-        if self._token_file:
-            self._read_token()
-        authority = server.get("certificate-authority-data")
-        pair = [user.get(f"client-{part}-data") for part in ("certificate", "key")]
-        kept = key_files.kept(b"\n".join(b64decode(part or "") for part in pair)) if all(pair) else None
-        self.tls = Tls(  # for another process too; its files last as long as this one
-            ca_file=None if authority else server.get("certificate-authority"),
-            ca_data=b64decode(authority).decode() if authority else None,
-            cert_file=kept or user.get("client-certificate"),
-            key_file=None if kept else user.get("client-key"),
-            verify=not server.get("insecure-skip-tls-verify"),
+    def __init__(self, server: Mapping[str, Any], user: Mapping[str, Any]) -> None:
+        cluster, account = fields.parse(server, user)
+        self.host, account = _address(cluster, account)  # https://host:port, perhaps with a path
+        authority = fields.pem(cluster.certificate_authority, cluster.certificate_authority_data)
+        tls = Tls(
+            ca_data=authority.decode("ascii", "ignore") or None,
+            server_name=cluster.tls_server_name or None,
+            verify=not cluster.insecure_skip_tls_verify,
         )
-        context = self.tls.context() if self.host.startswith("https:") else None
-        self._pool = urllib3.PoolManager(maxsize=CONNECTIONS, ssl_context=context)
+        self.anonymous = Endpoint(url=self.host, tls=tls, proxy=proxy.choose(self.host, cluster.proxy_url))
+        self.proxied = bool(self.anonymous.proxy)
+        self._server, self._plugin = cluster, account.plugin
+        self.login = login(cluster, account)
+        self._impersonation = account.impersonation
+        self._uncompressed = cluster.disable_compression
+        self._pool = Pool(self.endpoint())
+        if self.endpoint().context() and not tls.verify:
+            _warn_unverified(self.host)
 
-    @cached_property
-    def official(self) -> ApiClient:
-        """The official client with the same credentials, for streams. Loaded when it is first asked for."""
-        assert self._cluster is not None
-        return official.client(self._cluster)
+    def endpoint(self, credentials: Credentials | None = None) -> Endpoint:
+        """Return the endpoint with these credentials, by default the latest. Its files last as long as this process."""
+        credentials = credentials or self.login.latest
+        authorization = [("Authorization", credentials.authorization)] if credentials.authorization else []
+        tls = msgspec.structs.replace(self.anonymous.tls, cert_file=credentials.certificate_file)
+        return msgspec.structs.replace(self.anonymous, tls=tls, headers=(*authorization, *self._impersonation))
+
+    @property
+    def tls(self) -> Tls:
+        """The TLS settings, with the latest client certificate."""
+        return self.endpoint().tls
 
     def credentials(self) -> dict[str, str]:
-        """The headers that authenticate, beside a client certificate. Secret: never into a file or a log. A token in a
-        file is read again now and then: in a pod it is replaced before it expires.
-        """
-        if self._token_file and time.monotonic() - self._token_read > TOKEN_S:
-            with suppress(OSError):  # the one that we have may still be good
-                self._read_token()
-        return {"Authorization": f"Bearer {self._token}"} if self._token else {}
+        """Return the headers that authenticate and impersonate. They are secret, and they expire: prefer `send`.
 
-    def _read_token(self) -> None:
-        self._token = Path(self._token_file).read_text().strip()
-        self._token_read = time.monotonic()
+        Raises:
+            ClusterError: There are no valid credentials, or a header repeats.
+        """
+        headers = self.endpoint(self.login.current()).headers
+        if len(dict(headers)) < len(headers):
+            raise ClusterError("this request can't impersonate several groups or extra values; use another context")
+        return dict(headers)
+
+    def check_unattended(self) -> None:
+        """Check that a process without this one's terminal could log in too.
+
+        Raises:
+            CredentialsError: The exec plugin needs the terminal.
+        """
+        if self._plugin is not None and os.isatty(0):
+            exec_plugin.run(self._plugin, self._server, first=False, detached=True)
 
     def send(
         self,
@@ -115,18 +117,53 @@ class Client:
         timeout_s: tuple[float, float],
         data: bytes | None = None,
     ) -> urllib3.BaseHTTPResponse:
-        """The response to one request, of which only the head has been read. `timeout_s` is that of connecting, and of
-        waiting for something to come. Raises urllib3's HTTPError when there is no answer.
+        """Send a request and return the response with its body unread. After a 401 it is resent with new credentials.
+
+        `timeout_s` holds the seconds to connect, and the seconds to wait for each part of the response.
+
+        Raises:
+            urllib3.exceptions.HTTPError: There is no response; `NotSentError` if the reason is on our side.
         """
-        return self._pool.request(
-            method,
-            self.host + path,
-            body=data,
-            headers={**self.credentials(), **headers},
-            timeout=urllib3.Timeout(connect=timeout_s[0], read=timeout_s[1]),
-            retries=False,  # whoever asks tries again, and knows how often
-            preload_content=False,
-        )
+        timeout = urllib3.Timeout(connect=timeout_s[0], read=timeout_s[1])
+        try:
+            credentials = self.login.current()
+            endpoint = self.endpoint(credentials)
+            response = self._send(endpoint, method, path, headers, timeout, data)
+            if response.status == UNAUTHORIZED:
+                if is_forwarded(path):  # it may be the application's 401: let the API server itself decide
+                    self.ask("GET", "/api", {}, timeout_s)
+                else:
+                    self.login.replace(credentials)
+                if self.endpoint() != endpoint:
+                    response.close()
+                    response = self._send(self.endpoint(), method, path, headers, timeout, data)
+        except CredentialsError as error:
+            raise NotSentError(str(error)) from error
+        except NotSentError as error:
+            self.login.rejected(str(error))
+            raise
+        if response.status != UNAUTHORIZED:
+            self.login.accepted()
+        elif not is_forwarded(path):
+            self.login.rejected()
+        return response
+
+    def _send(
+        self,
+        endpoint: Endpoint,
+        method: str,
+        path: str,
+        headers: Mapping[str, str],
+        timeout: urllib3.Timeout,
+        data: bytes | None,
+    ) -> urllib3.BaseHTTPResponse:
+        pool = self._pool
+        if pool.tls != endpoint.tls:  # open connections keep the certificate that they began with
+            pool = self._pool = Pool(endpoint)
+        # No caller can change the identity.
+        reserved = ("authorization", "impersonate-", *(["accept-encoding"] if self._uncompressed else []))
+        allowed = [(name, value) for name, value in headers.items() if not name.lower().startswith(reserved)]
+        return pool.send(method, path, [*endpoint.headers, *allowed], timeout, data)
 
     def ask(
         self,
@@ -176,38 +213,37 @@ def _sent(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
     return b"".join(parts)
 
 
-class Official(Client):
-    """By whatever the official client makes of the kubeconfig."""
+def _address(server: fields.Server, user: fields.User) -> tuple[str, fields.User]:
+    """Return the server's URL without a login, and the user. A login in the URL replaces a token, as in kubectl."""
+    try:
+        url = urlsplit(server.server if "://" in server.server else f"http://{server.server}")
+        valid = url.scheme in ("http", "https") and url.hostname and url.port != 0
+    except ValueError:  # its message may quote a password
+        valid = False
+    if not valid:
+        raise ValueError("`server` must be a valid https:// or http:// URL")
+    authenticates = user.has_header or user.has_certificate or user.exec or user.auth_provider
+    if url.scheme == "http" and authenticates and not proxy.is_loopback(url.hostname or ""):
+        raise ValueError("credentials are not sent unencrypted; use an https:// server, or remove them")
+    if url.username:
+        name, password = unquote(url.username), unquote(url.password or "")
+        user = msgspec.structs.replace(user, username=name, password=password, token="", token_file="")
+    return f"{url.scheme}://{url.netloc.rpartition('@')[2]}{url.path.rstrip('/')}", user
 
-    def __init__(self, client: ApiClient) -> None:
-        configuration: Any = client.configuration
-        self.official = client
-        self.host = str(configuration.host).rstrip("/")
-        self.proxied = bool(configuration.proxy)
-        self.tls = Tls(
-            ca_file=configuration.ssl_ca_cert or None,
-            ca_data=getattr(configuration, "ca_cert_data", None),
-            cert_file=configuration.cert_file,
-            key_file=configuration.key_file,
-            server_name=configuration.tls_server_name,
-            verify=bool(configuration.verify_ssl),
-        )
-        self._pool = client.rest_client.pool_manager
 
-    def credentials(self) -> dict[str, str]:
-        settings = self.official.configuration.auth_settings().values()
-        return {str(s["key"]): str(s["value"]) for s in settings if s.get("in") == "header" and s.get("value")}
+@cache
+def _warn_unverified(host: str) -> None:
+    sys.stderr.write(f"warning: insecure-skip-tls-verify: {host} is not verified\n")
 
 
 def connect(cluster: Access) -> Client:
-    """A way to the API of a cluster. Raises ClusterError when its kubeconfig can't be used."""
+    """Return a client for the cluster's context. This may run its exec plugin, but does not contact the cluster.
+
+    Raises:
+        ClusterError: The kubeconfig can't be used; the message names it, the context and the field.
+    """
     name, server, user = kubeconfig.entries(cluster.kubeconfig, cluster.context)
-    # A certificate in the file and its key beside it, or the like: the official client knows what to do.
-    half = bool(user.get("client-certificate-data")) != bool(user.get("client-key-data"))
-    proxied = any(os.environ.get(variable) or os.environ.get(variable.lower()) for variable in _PROXIES)
-    if half or proxied or not (server.keys() <= _OF_CLUSTER and user.keys() <= _OF_USER):
-        return Official(official.client(cluster))
     try:
-        return Client(server, user, cluster)
-    except (OSError, ValueError, TypeError) as error:
-        raise ClusterError(f"kubeconfig {cluster.kubeconfig}, context {name!r}: {error}") from error
+        return Client(server, user)
+    except (OSError, ValueError, CredentialsError) as error:
+        raise ClusterError(f"kubeconfig {cluster.kubeconfig}, context {name!r}: {error}") from None

@@ -1,58 +1,148 @@
-"""What a kubeconfig says of its contexts, and of the cluster and the user that one of them names."""
+"""Finds and merges kubeconfig files as kubectl does.
+
+A *location* is the path of one file, or several paths joined as in `$KUBECONFIG`. Of several files, the first that sets
+the current context or defines a name wins, and missing ones are skipped.
+
+Source: Kubernetes documentation, "Organizing Cluster Access Using kubeconfig Files".
+"""
 
 from __future__ import annotations
 
 import os
+from base64 import b64encode
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import yaml
 
 from evenkeel import bounded_yaml
 from evenkeel.kube.access import ClusterError
 
-_FILES = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+"""The location that stands for a pod's own service account."""
+
+Entry = dict[str, Any]
+_PEM_FILES = ("certificate-authority", "client-certificate", "client-key")
+_CONTEXT_FIELDS = frozenset({"cluster", "user", "namespace", "extensions"})
+
+
+class _Merged(msgspec.Struct):
+    current: str = ""
+    contexts: dict[str, Entry] = {}
+    clusters: dict[str, Entry] = {}
+    users: dict[str, Entry] = {}
 
 
 def default_file() -> Path:
-    """Where kubectl looks for a kubeconfig when none is named."""
-    return Path(os.environ.get("KUBECONFIG", "").split(":")[0] or "~/.kube/config").expanduser()
+    """Return the location to use when none is named: `$KUBECONFIG`, ~/.kube/config, or the pod's service account."""
+    if listed := os.environ.get("KUBECONFIG"):
+        return Path(listed)
+    home = Path("~/.kube/config").expanduser()
+    in_pod = "KUBERNETES_SERVICE_HOST" in os.environ and _exists(SERVICE_ACCOUNT / "token")
+    return SERVICE_ACCOUNT if in_pod and not _exists(home) else home
 
 
-def contexts(file: Path) -> tuple[str, list[str]]:
-    """The current context, and all that there are. Raises ClusterError."""
-    config = _read(file)
-    return str(config.get("current-context") or ""), list(_named(config, "context"))
+def files(location: Path) -> list[Path]:
+    """Return the absolute paths of the files of a location that exist, in order."""
+    if _exists(location):  # a file that is named after an ARN has colons too
+        return [location.absolute()]
+    listed = (Path(part).expanduser().absolute() for part in str(location).split(os.pathsep) if part)
+    return [file for file in dict.fromkeys(listed) if _exists(file)]
 
 
-def default_namespace(file: Path, context: str | None) -> str:
-    """Return the namespace that a context (by default the current one) names, or an empty string."""
-    config = _read(file)
-    return str(_named(config, "context").get(context or str(config.get("current-context")), {}).get("namespace") or "")
+def absolute(location: Path) -> Path:
+    """Return a location that names the same files from any working directory."""
+    return Path(os.pathsep.join(map(str, files(location) or [location.absolute()])))
 
 
-def entries(file: Path, context: str | None) -> tuple[str, dict[str, Any], dict[str, Any]]:
-    """The name of a context, the current one unless it is named, and what is said of its cluster and its user. Raises
-    ClusterError naming the file and what is wrong with it.
+def contexts(location: Path) -> tuple[str, list[str]]:
+    """Return the name of the current context and the names of all contexts.
+
+    Raises:
+        ClusterError: There is no file, or one is not a kubeconfig.
     """
-    config = _read(file)
-    known = _named(config, "context")
-    name = str(context or config.get("current-context"))
-    if name not in known:
-        choice = ", ".join(known) or "none"
-        raise ClusterError(f"kubeconfig {file} has no context {name!r}; choose from {choice}")
-    cluster = _named(config, "cluster").get(str(known[name].get("cluster")), {})
+    config = _merge(location)
+    return config.current, list(config.contexts)
+
+
+def default_namespace(location: Path, context: str | None) -> str:
+    """Return the namespace that a context (by default the current one) names, or an empty string."""
+    config = _merge(location)
+    return str(config.contexts.get(context or config.current, {}).get("namespace") or "")
+
+
+def entries(location: Path, context: str | None) -> tuple[str, Entry, Entry]:
+    """Return the name of a context (by default the current one), its cluster and its user, with absolute paths.
+
+    Raises:
+        ClusterError: The kubeconfig can't be read, or lacks the context or something that it refers to.
+    """
+    config = _merge(location)
+    name = context or config.current
+    if name not in config.contexts:
+        missing = f"context {name!r}" if name else "current context"
+        raise ClusterError(
+            f"kubeconfig {location} has no {missing}; choose from {', '.join(config.contexts) or 'none'}"
+        )
+    selected = config.contexts[name]
+    if unknown := sorted(selected.keys() - _CONTEXT_FIELDS):
+        raise ClusterError(f"kubeconfig {location}: context {name!r} has the unknown field `{unknown[0]}`; remove it")
+    cluster = config.clusters.get(str(selected.get("cluster")), {})
     if not cluster.get("server"):
-        raise ClusterError(f"kubeconfig {file}: context {name!r} names no cluster with a server")
-    user, users = known[name].get("user"), _named(config, "user")
-    if user and str(user) not in users:
-        raise ClusterError(f"kubeconfig {file} has no user {user!r}, whom context {name!r} names")
-    return name, _resolved(cluster, file), _resolved(users.get(str(user), {}), file)
+        raise ClusterError(f"kubeconfig {location}: context {name!r} names no cluster with a server")
+    user = str(selected.get("user", ""))
+    if user and user not in config.users:
+        raise ClusterError(f"kubeconfig {location} has no user {user!r}, whom context {name!r} names")
+    return name, cluster, config.users.get(user, {})
 
 
-def _read(file: Path) -> dict[str, Any]:
+def flatten(location: Path, context: str | None) -> bytes:
+    """Return a kubeconfig that has only this context, with its certificates, key and token embedded. It is secret.
+
+    Raises:
+        ClusterError: As for `entries`.
+        OSError: A file that the context refers to can't be read.
+    """
+    name, cluster, user = entries(location, context)
+    for entry in (cluster, user):
+        for field in entry.keys() & _PEM_FILES:
+            entry[f"{field}-data"] = b64encode(Path(entry.pop(field)).read_bytes()).decode()
+    if "tokenFile" in user:  # the file still wins for as long as it exists
+        user["token"] = Path(user["tokenFile"]).read_text().strip()
+    return msgspec.json.encode(document(name, cluster, user, default_namespace(location, name)))
+
+
+def document(name: str, cluster: Entry, user: Entry, namespace: str = "") -> Entry:
+    """Return the content of a kubeconfig with one context."""
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "current-context": name,
+        "contexts": [{"name": name, "context": {"cluster": name, "user": name, "namespace": namespace}}],
+        "clusters": [{"name": name, "cluster": cluster}],
+        "users": [{"name": name, "user": user}],
+    }
+
+
+def _exists(path: Path) -> bool:
+    return os.access(path, os.F_OK)  # Path.exists raises for a long list of paths
+
+
+def _merge(location: Path) -> _Merged:
+    merged = _Merged()
+    for file in files(location) or [location]:
+        config = _read(file)
+        merged.current = merged.current or str(config.get("current-context") or "")
+        for kind, known in (("context", merged.contexts), ("cluster", merged.clusters), ("user", merged.users)):
+            for name, entry in _named(config, kind, file).items():
+                known.setdefault(name, entry)
+    return merged
+
+
+def _read(file: Path) -> Entry:
     try:
-        config = bounded_yaml.load_file(file)
+        config = _in_cluster() if file == SERVICE_ACCOUNT else bounded_yaml.load_file(file)
     except OSError as e:
         raise ClusterError(f"kubeconfig {file}: {e.strerror}; name one with --kubeconfig") from e
     except bounded_yaml.TooMuchError as e:
@@ -60,19 +150,49 @@ def _read(file: Path) -> dict[str, Any]:
     except yaml.YAMLError as e:
         # the error's own text may show the line, and a token in it
         raise ClusterError(f"kubeconfig {file} is not YAML: {getattr(e, 'problem', None) or e}") from None
-    if not isinstance(config, dict):
+    if not isinstance(config, dict | None):
         raise ClusterError(f"{file} is not a kubeconfig")
-    return config
+    return config or {}
 
 
-def _named(config: dict[str, Any], what: str) -> dict[str, dict[str, Any]]:
-    """The contexts, clusters or users by their names, as far as they are some."""
-    listed = config.get(f"{what}s")
-    found = [each for each in listed if isinstance(each, dict)] if isinstance(listed, list) else []
-    return {str(each.get("name")): each[what] for each in found if isinstance(each.get(what), dict)}
+def _in_cluster() -> Entry:
+    host, port = os.environ.get("KUBERNETES_SERVICE_HOST", ""), os.environ.get("KUBERNETES_SERVICE_PORT", "443")
+    server = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
+    cluster = {"server": server, "certificate-authority": str(SERVICE_ACCOUNT / "ca.crt")}
+    namespace = (SERVICE_ACCOUNT / "namespace").read_text().strip()
+    return document("in-cluster", cluster, {"tokenFile": str(SERVICE_ACCOUNT / "token")}, namespace)
 
 
-def _resolved(entry: dict[str, Any], file: Path) -> dict[str, Any]:
-    """With the paths of files, which are relative to the kubeconfig, as this process sees them."""
-    folder = file.absolute().parent
-    return {key: str(folder / value) if key in _FILES and value else value for key, value in entry.items()}
+def _named(config: Entry, kind: str, file: Path) -> dict[str, Entry]:
+    """Return the contexts, clusters or users of one file by name."""
+    listed = config.get(f"{kind}s")
+    named: dict[str, Entry] = {}
+    for item in listed if isinstance(listed, list) else ():
+        if not isinstance(item, dict):
+            continue
+        name = str(item.get("name"))
+        if name in named:
+            raise ClusterError(f"kubeconfig {file} defines {kind} {name!r} twice; remove one")
+        named[name] = _resolve(_set_fields(item.get(kind)), file, name)
+        # A field that is indented too little, such as `as` beside `user`, is reported as unknown if the entry is used.
+        named[name] |= {f"../{key}": True for key in item.keys() - {"name", kind}}
+    return named
+
+
+def _set_fields(entry: object) -> Entry:
+    """Drop null and empty fields, which kubectl writes and treats as absent."""
+    fields = entry if isinstance(entry, dict) else {}
+    return {str(key): value for key, value in fields.items() if value not in (None, "")}
+
+
+def _resolve(entry: Entry, file: Path, name: str) -> Entry:
+    """Make paths absolute: they are relative to the file that defines the entry."""
+    for field in entry.keys() & {*_PEM_FILES, "tokenFile"}:
+        entry[field] = str(file.parent / str(entry[field]))
+    if "exec" in entry:
+        plugin = entry["exec"] = _set_fields(entry["exec"])
+        if os.sep in str(plugin.get("command")):
+            plugin["command"] = str(file.parent / str(plugin["command"]))
+    if "auth-provider" in entry:
+        entry["auth-provider"] = {"origin": [str(file), name], **_set_fields(entry["auth-provider"])}
+    return entry

@@ -1,45 +1,116 @@
-"""The official client, pointed at one of our clusters. Imported late: its models take a second to load.
+"""Makes the official client use our connections. It is imported late: its models take a second to load.
 
-Two of its functions are replaced, because no setting changes what they do. One writes certificates and keys, also those
-that an exec plugin returns, into the temporary folder, where a killed process leaves them. The other only logs why an
-exec plugin failed, and that may hold a token.
+On its own it drops impersonation, and its streams know neither SOCKS nor our TLS settings. It has no setting for that,
+so the two places where it opens connections are replaced.
 """
 
 from __future__ import annotations
 
-import logging
-from types import SimpleNamespace
-from typing import TYPE_CHECKING
+import os
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from functools import cache
+from typing import TYPE_CHECKING, Any
 
-from evenkeel import public
-from evenkeel.kube import key_files
-from evenkeel.kube.access import Access, ClusterError
+import msgspec
+import urllib3
+
+from evenkeel.kube import key_files, kubeconfig
+from evenkeel.kube.access import Access
+from evenkeel.kube.client import UNAUTHORIZED, Client, connect
+from evenkeel.kube.connection.endpoint import Endpoint
 
 if TYPE_CHECKING:
-    from kubernetes.client import ApiClient
+    from websocket import WebSocket
 
-logger = logging.getLogger("evenkeel.kubeconfig")
+CONNECT_S = 30.0
+READ_S = 3600.0  # the official client waits without a limit, and its watches may be silent for long
+_PROTOCOLS = "v5.channel.k8s.io,v4.channel.k8s.io"
+
+_routed: dict[str, Client] = {}  # by the server's URL, inside `pointed_at`
 
 
-def client(cluster: Access) -> ApiClient:
-    """An API client with the cluster's credentials. Raises ClusterError when the kubeconfig can't be used."""
-    from kubernetes import config
+@cache
+def streams() -> Any:
+    """Return the module `kubernetes.stream.ws_client`, whose calls now accept a `Client` as their configuration."""
+    from kubernetes.stream import ws_client
+
+    original = ws_client.create_websocket
+
+    def create_websocket(configuration: Any, url: str, headers: Mapping[str, str] | None = None) -> Any:
+        client = configuration if isinstance(configuration, Client) else _routed.get(configuration.host)
+        return _websocket(client, url) if client else original(configuration, url, headers)
+
+    ws_client.create_websocket = create_websocket
+    return ws_client
+
+
+@contextmanager
+def pointed_at(cluster: Access) -> Iterator[None]:
+    """Make the official client in this process, and programs such as kubectl that it starts, use the cluster's context.
+
+    Raises:
+        ClusterError: The kubeconfig can't be used.
+    """
+    from unittest.mock import patch
+
+    from kubernetes.client.rest import RESTClientObject
     from kubernetes.config import kube_config
 
-    said: list[str] = []
-    kube_config._create_temp_file_with_content = _in_memory
-    kube_config.logging = SimpleNamespace(error=said.append)
+    streams()
+    client, original = connect(cluster), RESTClientObject.__init__
+    name, _, _ = kubeconfig.entries(cluster.kubeconfig, cluster.context)
+
+    def initialise(self: Any, configuration: Any) -> None:
+        if configuration.host == client.host:
+            self.configuration, self.pool_manager = configuration, _PoolManager(client)
+        else:
+            original(self, configuration)
+
+    # The loader gets no credentials: a request that bypassed our connections would be anonymous, never more powerful.
+    anonymous = key_files.kept(msgspec.json.encode(kubeconfig.document(name, {"server": client.host}, {})))
+    complete = key_files.kept(kubeconfig.flatten(cluster.kubeconfig, name))
+    with (
+        patch.dict(os.environ, KUBECONFIG=complete, KUBERNETES_CONTEXT=name),
+        patch.dict(_routed, {client.host: client}),
+        patch.object(kube_config, "KUBE_CONFIG_DEFAULT_LOCATION", anonymous),
+        patch.object(RESTClientObject, "__init__", initialise),
+    ):
+        yield
+
+
+class _PoolManager(urllib3.PoolManager):
+    def __init__(self, client: Client) -> None:
+        super().__init__()
+        self._client = client
+
+    def urlopen(self, method: str, url: str, **options: Any) -> urllib3.BaseHTTPResponse:  # type: ignore[override]
+        timeout, body = options.get("timeout"), options.get("body")
+        read_s = (timeout.total or timeout.read_timeout) if timeout else None
+        data = body.encode() if isinstance(body, str) else body
+        path = url.removeprefix(self._client.host)
+        return self._client.send(method, path, options.get("headers") or {}, (CONNECT_S, read_s or READ_S), data)
+
+
+def _websocket(client: Client, url: str) -> WebSocket:
+    from websocket import WebSocketBadStatusException
+
+    credentials = client.login.current()
     try:
-        found = config.new_client_from_config(str(cluster.kubeconfig), context=cluster.context)
-    except (config.ConfigException, OSError, ValueError) as error:
-        said.append(str(error))
-    finally:  # it asks for a new token now and then
-        kube_config.logging = SimpleNamespace(error=lambda text: logger.error("%s", public.message(text)))
-    if said:
-        why = "; ".join(map(public.message, said))
-        raise ClusterError(f"kubeconfig {cluster.kubeconfig}, context {cluster.context!r}: {why}")
-    return found
+        return _handshake(client.endpoint(credentials), url)
+    except WebSocketBadStatusException as error:
+        if error.status_code != UNAUTHORIZED:
+            raise
+    return _handshake(client.endpoint(client.login.replace(credentials)), url)
 
 
-def _in_memory(content: str | bytes, temp_file_path: str | None = None, force_recreate: bool = False) -> str:
-    return key_files.kept(content.encode() if isinstance(content, str) else content)
+def _handshake(endpoint: Endpoint, url: str) -> WebSocket:
+    from websocket import WebSocket
+
+    headers = [f"{name}: {value}" for name, value in (*endpoint.headers, ("Sec-WebSocket-Protocol", _PROTOCOLS))]
+    stream = endpoint.secure(endpoint.dial(CONNECT_S))
+    websocket = WebSocket()
+    # A redirect would take the credentials to another server.
+    websocket.connect(url, header=headers, socket=stream, redirect_limit=0)  # type: ignore[no-untyped-call]
+    websocket.settimeout(None)
+    return websocket

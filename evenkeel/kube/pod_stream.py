@@ -8,16 +8,13 @@ one.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from urllib3.exceptions import HTTPError
 
-from evenkeel.kube import raw
-from evenkeel.kube.client import Answer
+from evenkeel.kube import official, raw
+from evenkeel.kube.client import Answer, Client
 from evenkeel.kube.rest import name
-
-if TYPE_CHECKING:
-    from kubernetes.client import ApiClient
 
 FORBIDDEN = 403
 
@@ -31,7 +28,7 @@ class StreamError(Exception):
 
 
 def run(
-    client: ApiClient,
+    client: Client,
     namespace: str,
     pod: str,
     container: str,
@@ -61,18 +58,16 @@ def run(
         channel.close()
 
 
-def opened(client: ApiClient, namespace: str, pod: str, kind: str, query: Sequence[tuple[str, Any]]) -> Any:
+def opened(client: Client, namespace: str, pod: str, kind: str, query: Sequence[tuple[str, Any]]) -> Any:
     """What the official client makes of a pod's subresource `exec` or `portforward`. Raises `StreamError`."""
     from kubernetes.client.exceptions import ApiException
-    from kubernetes.stream import ws_client
     from websocket import WebSocketException
 
+    ws_client = official.streams()
     call = ws_client.portforward_call if kind == "portforward" else ws_client.websocket_call
-    headers: dict[str, str] = {}
-    client.update_params_for_auth(headers, [], ["BearerToken"], "", "GET", None)
-    url = f"{client.configuration.host}/api/v1/namespaces/{name(namespace)}/pods/{name(pod)}/{kind}"
+    url = f"{client.host}/api/v1/namespaces/{name(namespace)}/pods/{name(pod)}/{kind}"
     try:
-        return call(client.configuration, "GET", url, headers=headers, query_params=query, _preload_content=False)
+        return call(client, "GET", url, query_params=query, _preload_content=False)
     except ApiException as error:
         # The client gives no status for these. It puts the whole answer, with its headers, into the reason; websocket's
         # own error has what the API server said.

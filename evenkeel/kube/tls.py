@@ -21,6 +21,10 @@ class Tls(msgspec.Struct, frozen=True, kw_only=True):
     def context(self) -> ssl.SSLContext:
         """A client's. Raises `OSError` or `ssl.SSLError` when a file can't be used."""
         context = ssl.create_default_context(cafile=self.ca_file, cadata=self.ca_data)
+        # Verify as Go does, on every Python: older clusters' certificates have no key identifiers, which Python 3.13
+        # began to require, and the trusted authority may be an intermediate one.
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if not self.verify:
             context.check_hostname = False
             context.verify_mode = ssl.CERT_NONE

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel import private
-from evenkeel.chaos import starvation, watch
+from evenkeel.chaos import access, starvation, watch
 from evenkeel.chaos.procedure.preparation import not_permitted
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, timestamp
 from evenkeel.chaos.settings import Settings
@@ -102,8 +102,10 @@ def _attempt(id_: str, settings: Settings, variant: str) -> tuple[Result, bool]:
     try:
         with _staged(cluster, settings, profile, variant) as stage:
             made.target = settings.app if variant == OWN else f"{stage.namespace}/{SUBJECT}"
+            began = time.monotonic()
             try:
                 play.run(stage)
+                made.reason = access.lapse(stage.rest, began)
             finally:
                 cpu_usage.append(cluster.cpu_usage())
                 recording = stage.stop()

@@ -4,7 +4,7 @@ The configuration is the first line of standard input, the line `stop` its last 
 writes the end mark of its samples file and ends with exit code 0. It also ends, with exit code 3 and the reason on
 standard error, when standard input does (so it never outlives whoever started it), on SIGTERM or SIGINT, and after its
 longest duration. When the first probe is scheduled it prints one line, `probing` and when its samples file began.
-Exit code 4: a configuration it can't use.
+Exit code 4: a configuration it can't use. Each line between the first and the last is a new `Config.api`.
 """
 
 from __future__ import annotations
@@ -22,6 +22,8 @@ from pathlib import Path
 import msgspec
 import uvloop
 
+from evenkeel.kube.connection.endpoint import Endpoint
+from evenkeel.prober import api
 from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Writer
 from evenkeel.prober.schedule import Knocker, prepare
@@ -44,11 +46,13 @@ async def probe(config: Config) -> str:
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, end, f"ended by {number.name}")
     os.set_blocking(0, False)
-    loop.add_reader(0, _listen, end)
     loop.call_later(config.max_duration_s, end, f"its maximum duration of {config.max_duration_s:g} s was over")
 
     with contextlib.closing(Writer(Path(config.samples), config.targets)) as writer:
         knockers = [Knocker(number, target, writer.add) for number, target in enumerate(config.targets)]
+        for knocker in knockers:
+            knocker.use(config.api)
+        loop.add_reader(0, _listen, bytearray(), knockers, end)
         gc.collect()
         gc.freeze()
         first = time.monotonic() + LEAD_S
@@ -71,12 +75,19 @@ async def probe(config: Config) -> str:
     return ended.result()
 
 
-def _listen(end: Callable[[str], None]) -> None:
+def _listen(pending: bytearray, knockers: list[Knocker], end: Callable[[str], None]) -> None:
+    """Act on the complete lines of standard input; `pending` keeps the rest."""
     with contextlib.suppress(BlockingIOError):  # the loop may call without anything to read
-        said = os.read(0, 4096)
-        if said.endswith(STOP):
-            end("")
-        elif not said:
+        data = os.read(0, 1 << 16)
+        *lines, pending[:] = (pending + data).split(b"\n")
+        for line in lines:
+            if line == STOP.strip():
+                end("")
+                return
+            endpoint = msgspec.json.decode(line, type=Endpoint)
+            for knocker in knockers:
+                knocker.use(endpoint)
+        if not data:
             end("the process that had started it was gone")
 
 
@@ -92,7 +103,7 @@ def main() -> int:
     try:
         config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
         for target in config.targets:
-            prepare(target)
+            prepare(api.with_endpoint(target, config.api))
     except (msgspec.MsgspecError, ValueError) as error:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
         return BAD_CONFIG

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.tls import Tls
 from evenkeel.public import address
 
@@ -25,6 +26,8 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     method: str = "GET"
     headers: dict[str, str] = {}
     tls: Tls = Tls()  # by default the machine's trust store, and no client certificate
+    api: bool = False  # it is on the API server, and is reached as `Config.api` says
+    identity: tuple[tuple[str, str], ...] = ()  # headers that may repeat; the prober takes them from `Config.api`
     body: str = ""
     numbered: bool = True  # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
     reuse: bool = False  # False: a new connection for every probe
@@ -38,7 +41,9 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def public(self) -> Target:
         """What may be written to disk: without headers, bodies, and a URL's user, password and query, any of which may
         be a secret."""
-        return msgspec.structs.replace(self, url=address(self.url), headers={}, tls=Tls(), body="", expect="")
+        return msgspec.structs.replace(
+            self, url=address(self.url), headers={}, identity=(), tls=Tls(), body="", expect=""
+        )
 
 
 class Config(msgspec.Struct, frozen=True, kw_only=True):
@@ -46,4 +51,5 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
 
     targets: list[Target]
     samples: str  # path of the file that samples are written to
+    api: Endpoint | None = None  # every further line of standard input replaces it
     max_duration_s: float = 3600.0  # the prober ends by itself after this, whatever happens to its parent

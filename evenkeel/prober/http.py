@@ -53,14 +53,17 @@ def head(target: Target, address: Address, length: int) -> h11.Request:
     }
     if length or target.method in ("POST", "PUT", "PATCH"):
         headers["Content-Length"] = str(length)
-    return _validated(target.method, address.path, (*headers.items(), *own_headers(target).items()))
+    return _validated(target.method, address.path, (*headers.items(), *own_headers(target).items()), target.identity)
 
 
 @lru_cache(maxsize=256)
-def _validated(method: str, path: str, headers: tuple[tuple[str, str], ...]) -> h11.Request:
+def _validated(
+    method: str, path: str, headers: tuple[tuple[str, str], ...], identity: tuple[tuple[str, str], ...]
+) -> h11.Request:
     unique = {name.lower(): (name.encode(), value.encode()) for name, value in headers}
+    repeatable = [(name.encode(), value.encode()) for name, value in identity]
     try:
-        return h11.Request(method=method, target=path, headers=list(unique.values()))
+        return h11.Request(method=method, target=path, headers=[*unique.values(), *repeatable])
     except h11.LocalProtocolError:  # whose text holds the value
         raise ValueError("the method or a header has a character that HTTP does not allow there") from None
 

@@ -28,11 +28,14 @@ RESOLUTION_S = 0.25  # nothing shorter is looked at: busy machines hold up the p
 NOT_SENT = "no probe was sent"
 WHY = {
     Outcome.SKIPPED: NOT_SENT,
+    Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
+    Outcome.NO_PROXY: "the proxy could not be used",
     Outcome.CACHED: "answers came from a cache",
     Outcome.UNSEEN: "the prober did not run",
     Outcome.TIMEOUT: "the prober did not run",  # only one that is excused
     Outcome.ABANDONED: "the prober was stopped before the answers came",
 }
+NO_ACCESS = (WHY[Outcome.UNAUTHORIZED], WHY[Outcome.NO_PROXY])
 REFERENCE_FAILED = "the reference target failed too"
 
 

@@ -8,12 +8,14 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 from types import TracebackType
 
 import msgspec
 
 from evenkeel import private
+from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Recording, SamplesError, read
 
@@ -37,6 +39,8 @@ class Prober:
 
     def __init__(self, config: Config) -> None:
         self._config = config
+        self._endpoint = config.api
+        self._stdin_lock = threading.Lock()
         self.path = Path(config.samples)
         self._process: subprocess.Popen[bytes] | None = None
         self._said = tempfile.TemporaryFile()  # noqa: SIM115 lives as long as this object
@@ -91,11 +95,26 @@ class Prober:
             )
         self._began = float(began)
 
+    def update(self, endpoint: Endpoint) -> None:
+        """Send new credentials for the API targets. It does nothing if they are unchanged or the prober has ended."""
+        stdin = None if self._process is None else self._process.stdin
+        with self._stdin_lock, contextlib.suppress(BrokenPipeError):
+            if stdin is not None and self._endpoint not in (None, endpoint):
+                self._endpoint = endpoint
+                stdin.write(msgspec.json.encode(endpoint) + b"\n")
+                stdin.flush()
+
     def stop(self) -> None:
         """Ends the prober after its last probes were answered or timed out; harmless when it has ended already."""
         if self._process is None:
             return
         patience = max((t.timeout_s for t in self._config.targets), default=1.0) + STOP_WITHIN_S
+        if not self._stdin_lock.acquire(timeout=patience):
+            self._killed = f"it did not read its input for {patience:g} s and was killed"
+            self._process.kill()
+            self._stdin_lock.acquire()
+        self._endpoint = None  # no update may follow
+        self._stdin_lock.release()
         try:
             self._process.communicate(STOP if self.alive else None, timeout=patience)
         except subprocess.TimeoutExpired:

@@ -11,7 +11,8 @@ import itertools
 import time
 from collections.abc import Callable
 
-from evenkeel.prober import grpc, http, transport
+from evenkeel.kube.connection.endpoint import Endpoint
+from evenkeel.prober import api, grpc, http, transport
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Sample
 
@@ -49,6 +50,16 @@ class Knocker:
         self._expected = target.expect.encode()
         self._idle: list[transport.Connection] = []
         self._flying: set[asyncio.Task[None]] = set()
+        self._endpoint: Endpoint | None = None
+
+    def use(self, endpoint: Endpoint | None) -> None:
+        """Send further probes with the endpoint's credentials, if the target is on the API server."""
+        if not self._target.api:
+            return
+        tls = self._target.tls
+        self._target, self._endpoint = api.with_endpoint(self._target, endpoint), endpoint
+        while self._idle and self._target.tls != tls:  # a connection keeps the certificate that it began with
+            self._idle.pop().drop()
 
     async def knock(self, first: float) -> None:
         """Until this is cancelled; the first probe is due at `first` on the monotonic clock."""
@@ -75,7 +86,7 @@ class Knocker:
 
     async def _probe(self, seq: int, due: float) -> None:
         started = time.monotonic()
-        connection, status = None, 0
+        connection, status, tls = None, 0, self._target.tls
         try:
             async with asyncio.timeout(self._target.timeout_s):
                 connection = await self._connection()
@@ -87,7 +98,7 @@ class Knocker:
             outcome = transport.outcome_of(error)
         self._record(Sample(seq, due, started, time.monotonic(), outcome, status, self._number))
         if connection is not None:
-            if self._target.reuse and connection.usable:
+            if self._target.reuse and connection.usable and self._target.tls == tls:
                 self._idle.append(connection)
             else:
                 connection.drop()
@@ -98,7 +109,10 @@ class Knocker:
             if kept.usable:
                 return kept
             kept.drop()
-        reader, writer = await transport.connect(self._target, self._address)
+        if self._endpoint is not None and self._endpoint.proxy:
+            reader, writer = await api.connect_by_proxy(self._endpoint, self._target, self._address)
+        else:
+            reader, writer = await transport.connect(self._target, self._address)
         return CONNECTIONS[self._address.protocol](reader, writer)
 
     def _body(self, seq: int) -> bytes:
@@ -107,6 +121,8 @@ class Knocker:
 
     def _judged(self, answer: transport.Response, started: float) -> Outcome:
         low, high = self._target.good_status
+        if api.rejects_credentials(self._target, answer):
+            return Outcome.UNAUTHORIZED
         if answer.cached:
             return Outcome.CACHED
         if not low <= answer.status <= high:

@@ -13,6 +13,7 @@ from urllib.parse import quote, urlsplit
 import msgspec
 
 from evenkeel import public
+from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome
@@ -162,6 +163,7 @@ class TcpConnection(Connection):
 
 
 _OUTCOMES: dict[type[Exception], Outcome] = {
+    ProxyError: Outcome.NO_PROXY,
     TimeoutError: Outcome.TIMEOUT,
     ConnectionRefusedError: Outcome.REFUSED,
     ssl.SSLError: Outcome.TLS,

@@ -11,6 +11,7 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from types import TracebackType
 
+from evenkeel.kube.connection import exec_plugin
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.watchdog import ALIVE, BEGIN, BYE, MAY, now
 
@@ -63,6 +64,7 @@ class Guard:
                 stdout=subprocess.PIPE,
                 stderr=log,
                 cwd=Path(__file__).resolve().parents[2],
+                env={**os.environ, exec_plugin.DIRECTORY: str(Path.cwd())},
                 start_new_session=True,
             )
         threading.Thread(target=self._listen, args=[self._process], name="watchdog-answers", daemon=True).start()

@@ -1,51 +1,42 @@
-"""The way to a cluster, kept in memory: a kubeconfig may be moved or deleted before everything in it is undone."""
+"""Keeps access to a cluster in memory: a kubeconfig may be moved, edited or deleted before the rollback."""
 
 from __future__ import annotations
 
-from base64 import b64encode
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
-import msgspec
-
-from evenkeel import bounded_yaml
 from evenkeel.clusters import provider, reopen
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.kube import key_files
-
-_FILES = ("certificate-authority", "client-certificate", "client-key")
+from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.clusters.kubeconfig import impersonation
+from evenkeel.kube import key_files, kubeconfig
 
 
 class KeptKubeconfigs:
-    """Opens clusters as `reopen` does. While a kubeconfig is there it is read anew each time, for its credentials may
-    have been renewed; once it is gone, what it held when it was last read is used, without writing it to a disk
-    (`key_files`)."""
+    """Opens clusters as `reopen` does, and falls back to a copy of their context in memory (`key_files`).
+
+    The kubeconfig is read each time, because its credentials may have been renewed. The copy is used once one of its
+    files is gone, the context can't be read, or it impersonates someone else.
+    """
 
     def __init__(self) -> None:
-        self._held: dict[str, bytes] = {}
+        self._copies: dict[tuple[Path, str | None], bytes] = {}
 
     def __call__(self, reference: Mapping[str, str]) -> Cluster:
-        file = reference.get("kubeconfig", "")
         if not provider(reference["provider"]).kubeconfig:
             return reopen(reference)
-        try:
-            self._held[file] = _whole(Path(file))
-        except FileNotFoundError:
-            if file in self._held:
-                return reopen({**reference, "kubeconfig": key_files.kept(self._held[file])})
+        key = Path(reference.get("kubeconfig", "")), reference.get("context")
+        if copy := _copy(*key, reference.get("as", "")):
+            self._copies[key] = copy
+        elif key in self._copies:
+            return reopen({**reference, "kubeconfig": key_files.kept(self._copies[key])})
         return reopen(reference)
 
 
-def _whole(file: Path) -> bytes:
-    """A kubeconfig with the files that it names put in. Raises `FileNotFoundError` when it, or one of them, is gone."""
-    config: Any = bounded_yaml.load_file(file)
-    parts = [entry.get("cluster") or {} for entry in config.get("clusters") or []]
-    parts += [entry.get("user") or {} for entry in config.get("users") or []]
-    for part in parts:
-        for name in _FILES:
-            if name in part and f"{name}-data" not in part:
-                part[f"{name}-data"] = b64encode((file.parent / part.pop(name)).read_bytes()).decode()
-        if "tokenFile" in part:
-            part["token"] = (file.parent / part.pop("tokenFile")).read_text().strip()
-    return msgspec.json.encode(config)
+def _copy(location: Path, context: str | None, acts_as: str) -> bytes | None:
+    if kubeconfig.absolute(location) != location:  # without one of its files, a name may stand for another user
+        return None
+    try:
+        _, _, user = kubeconfig.entries(location, context)
+        return kubeconfig.flatten(location, context) if impersonation(user) == acts_as else None
+    except (ClusterError, OSError):
+        return None

@@ -57,6 +57,8 @@ class FakeApi:
         self.asked: set[tuple[str, str]] = set()  # every method and path
         self.version = 1000
         self.forbidden: set[str] = set()  # "delete pods"
+        self.revoked: set[str] = set()  # Authorization headers that get a 401
+        self.callers: set[tuple[str, str]] = set()  # every User-Agent and Authorization
         self.down = False  # answers nothing but 503
         self.meanwhile: dict[str, Callable[[], None]] = {}  # done once, while "GET /path" waits for its answer
         self.deaf = False  # accepts the deletion of a pod and does nothing
@@ -272,7 +274,11 @@ def _handler(api: FakeApi) -> type[BaseHTTPRequestHandler]:
             parts = urlsplit(self.path)
             length = int(self.headers.get("Content-Length") or 0)
             body = json.loads(self.rfile.read(length)) if length else None
-            status, said = api.answer(self.command, parts.path, parse_qs(parts.query), body)
+            api.callers.add((self.headers["User-Agent"], self.headers["Authorization"]))
+            if self.headers["Authorization"] in api.revoked:
+                status, said = 401, {"kind": "Status", "reason": "Unauthorized", "message": "Unauthorized"}
+            else:
+                status, said = api.answer(self.command, parts.path, parse_qs(parts.query), body)
             data = said.encode() if isinstance(said, str) else json.dumps(said).encode()
             self.send_response(status)
             self.send_header("Content-Type", "application/json")

@@ -64,6 +64,7 @@ def test_what_the_api_shows_is_believed_once_all_have_told_it(
     failed: dict[str, float], healthy: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     trial = Healing(late=(105.0, 108.0), failed=failed)
+    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda scene: False)
     monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=trial.clock.now, sleep=trial.sleep))
     recovery.wait_healthy(cast("Trial", trial))
     assert trial.healthy == pytest.approx(healthy, abs=2 * recovery.LOOK_S)

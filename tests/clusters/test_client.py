@@ -1,4 +1,4 @@
-"""Reading an API with the credentials of a kubeconfig, of which most need no official client."""
+"""Reading an API with the credentials of a kubeconfig."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from urllib3.exceptions import SSLError
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.kube.client import Client, Official, connect
+from evenkeel.kube.client import Client, connect
 from evenkeel.kube.rest import Rest, RestError
 
 
@@ -56,7 +56,6 @@ def opened(directory: Path, server: dict[str, Any], user: dict[str, Any]) -> Cli
 def test_a_token_is_sent(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
     address, asked = api
     found = opened(tmp_path, {"server": address}, {"token": "t0ken"})
-    assert not isinstance(found, Official)
     assert found.ask("GET", "/version", {"Accept": "application/json"}, (1, 1)).body == b"{}"
     assert (asked[0]["authorization"], asked[0]["accept"]) == ("Bearer t0ken", "application/json")
 
@@ -72,7 +71,8 @@ def test_a_token_file_that_is_replaced_is_read_again(
     api: tuple[str, list[dict[str, str]]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As the kubelet replaces that of a pod, long before it expires; for a moment there may be none."""
-    monkeypatch.setattr("evenkeel.kube.client.TOKEN_S", 0.0)
+    monkeypatch.setattr("evenkeel.kube.connection.login.REREAD_S", 0.0)
+    monkeypatch.setattr("evenkeel.kube.connection.credentials.RETRY_S", (0.0,))
     address, asked = api
     (tmp_path / "token").write_text("first")
     client = opened(tmp_path, {"server": address}, {"tokenFile": "token"})
@@ -87,24 +87,6 @@ def test_no_credentials_are_none(api: tuple[str, list[dict[str, str]]], tmp_path
     address, asked = api
     opened(tmp_path, {"server": address}, {}).ask("GET", "/", {}, (1, 1))
     assert "authorization" not in asked[0]
-
-
-@pytest.mark.parametrize("user", [{"username": "admin", "password": "x"}, {"token": "t", "as": "someone"}])
-def test_what_needs_more_is_the_official_clients(user: dict[str, Any], tmp_path: Path) -> None:
-    assert isinstance(opened(tmp_path, {"server": "http://127.0.0.1:1"}, user), Official)
-
-
-def test_a_proxy_is_the_official_clients(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("https_proxy", "http://127.0.0.1:1")
-    assert isinstance(opened(tmp_path, {"server": "https://127.0.0.1:1"}, {}), Official)
-
-
-def test_the_official_client_reads_the_same(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
-    address, asked = api
-    found = Official(opened(tmp_path, {"server": address}, {"token": "t0ken"}).official)
-    answer = found.ask("GET", "/version?a=b", {"Accept": "application/json"}, (1, 1))
-    assert (answer.status, answer.body) == (200, b"{}")
-    assert (asked[0]["authorization"], asked[0]["accept"]) == ("Bearer t0ken", "application/json")
 
 
 def test_a_certificate_that_is_none_is_refused_by_the_name_of_the_kubeconfig(tmp_path: Path) -> None:

@@ -104,7 +104,7 @@ def test_a_sentinel_that_is_too_patient_is_found(lab: Lab, tmp_path: Path, contr
         start = place.rest.get(scripts, dict)["data"]["start-member"]
         place.rest.merge(scripts, {"data": {"start-member": start.replace("set -eu", "sleep 30")}})
         for pod in place.pods("redis"):
-            pod_stream.run(place.rest.client.official, pod.namespace, pod.name, "sentinel", patient, 5.0)
+            pod_stream.run(place.rest.client, pod.namespace, pod.name, "sentinel", patient, 5.0)
         outcome, _ = broken(lab, "redis", tmp_path, control)
     assert outcome.verdict == "fail"
     assert re.search(found, reasons(outcome))

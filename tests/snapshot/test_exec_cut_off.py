@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import msgspec
 import pytest
-from kubernetes.client import ApiClient, Configuration
 from websocket import WebSocketConnectionClosedException
 
+from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.evidence import api, etcd
 from evenkeel.snapshot.snapshot import Unreadable
@@ -28,15 +26,11 @@ class CutOff:
         self.closed = True
 
 
-class Client:
-    official = ApiClient(Configuration(host="https://127.0.0.1:1"))
-
-
 def test_etcd_is_unreadable_when_the_connection_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
     channel = CutOff()
     monkeypatch.setattr(api, "ready", lambda client, component: [POD])
     monkeypatch.setattr("kubernetes.stream.ws_client.websocket_call", lambda *_, **__: channel)
-    client: Any = Client()
+    client = Client({"server": "https://127.0.0.1:1"}, {})
     with pytest.raises(Unreadable, match="cut off"):
         etcd.ask(client)
     assert channel.closed

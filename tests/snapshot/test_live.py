@@ -10,7 +10,6 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
-from kubernetes.client import ApiClient, Configuration
 
 from evenkeel.kube import pod_stream
 from evenkeel.kube.client import Client
@@ -181,17 +180,9 @@ def test_a_file_that_is_no_snapshot_is_refused(tmp_path: Any, content: bytes) ->
         saved.load(file)
 
 
-@pytest.fixture
-def streaming(server: tuple[Client, Answers, list[str]]) -> tuple[Client, Answers, list[str]]:
-    """The same server, for a client that can open streams."""
-    client, *rest = server
-    vars(client)["official"] = ApiClient(Configuration(host=client.host))
-    return client, *rest
-
-
-def test_a_refused_stream_says_which_right_the_account_lacks(streaming: tuple[Client, Answers, list[str]]) -> None:
+def test_a_refused_stream_says_which_right_the_account_lacks(server: tuple[Client, Answers, list[str]]) -> None:
     """Once for all members of etcd, and without the answer's headers."""
-    client, answers, asked = streaming
+    client, answers, asked = server
     members = [{"name": f"etcd-{n}", "namespace": "kube-system", "labels": {"component": "etcd"}} for n in "abc"]
     ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
     spec = {"containers": [{"name": "etcd", "command": ["etcd", "--listen-metrics-urls=http://127.0.0.1:2381"]}]}
@@ -213,18 +204,18 @@ def test_a_refused_stream_says_which_right_the_account_lacks(streaming: tuple[Cl
 
 
 def test_what_else_keeps_a_stream_from_opening_is_said_in_the_servers_words(
-    streaming: tuple[Client, Answers, list[str]],
+    server: tuple[Client, Answers, list[str]],
 ) -> None:
-    client, answers, _ = streaming
+    client, answers, _ = server
     answers["/api/v1/namespaces/shop/pods/gone/exec"] = lambda q, a: (404, {"message": 'pods "gone" not found'})
     with pytest.raises(StreamError) as refused:
-        pod_stream.run(client.official, "shop", "gone", "web", ["true"], 5.0)
+        pod_stream.run(client, "shop", "gone", "web", ["true"], 5.0)
     assert (str(refused.value), refused.value.status) == ('pods/exec refused (404): pods "gone" not found', 404)
 
 
-def test_a_refused_stream_repeats_no_token(streaming: tuple[Client, Answers, list[str]]) -> None:
-    client, answers, _ = streaming
+def test_a_refused_stream_repeats_no_token(server: tuple[Client, Answers, list[str]]) -> None:
+    client, answers, _ = server
     answers["/api/v1/namespaces/shop/pods/web/exec"] = lambda q, a: (401, {"message": "unknown token: Ab3-canary-9f27"})
     with pytest.raises(StreamError, match=r"refused \(401\)") as refused:
-        pod_stream.run(client.official, "shop", "web", "web", ["true"], 5.0)
+        pod_stream.run(client, "shop", "web", "web", ["true"], 5.0)
     assert "canary" not in str(refused.value)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos import starvation
+from evenkeel.chaos import access, starvation
 from evenkeel.chaos.conclusion import inside, leaders, observed
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.corroboration.corroborate import corroborate
@@ -84,6 +84,9 @@ def _record_stop(trial: Trial, result: Result) -> None:
 
 def _measured(trial: Trial, result: Result) -> None:
     """Add the phases, checks, targets and leaders to the result."""
+    if lapse := access.lapse(trial.scene.rest, trial.injected):
+        trial.troubles.insert(0, lapse)
+        trial.cut_short = True  # a step that was not seen may have happened meanwhile
     result.checks += [*observed.checks(trial), *inside.remark(trial)]
     try:
         recording = trial.probing.recording()
@@ -107,6 +110,8 @@ def _answering_again(trial: Trial, result: Result) -> list[Phase]:
     for target in result.targets:
         if not target.cut_short and target.windows:
             end = max(target.windows, key=lambda window: window.duration_s).end
+            if any(hole.end == end for hole in target.holes) and access.lapse(trial.scene.rest, trial.injected):
+                continue  # nobody saw when, or whether, it recovered
             found.append(
                 Phase(
                     kind="recovered",
@@ -132,7 +137,7 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
         return UNKNOWN, "; ".join(["the fault is not proven to have happened", *trial.troubles])
     failed = [explain(t) for t in result.targets if t.verdict == FAIL]
     failed += [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == FAIL]
-    if trial.healthy == NEVER:
+    if trial.healthy == NEVER and not access.lapse(trial.scene.rest, trial.injected):
         failed += trial.troubles or ["not healthy again"]
     if failed:
         return FAIL, "; ".join(failed)

@@ -8,6 +8,7 @@ import time
 
 import msgspec
 
+from evenkeel.chaos import access
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import baseline, clients
@@ -35,8 +36,13 @@ def start(trial: Trial) -> None:
         if fault.watches_leaders:
             trial.raft = (etcd.known(scene), None)
         probed = [*targets(trial), *fault.probes(scene)]
-        trial.prober = Prober(Config(targets=probed, samples=str(trial.samples_path), max_duration_s=LONGEST_S))
+        trial.prober = Prober(
+            Config(
+                targets=probed, samples=str(trial.samples_path), api=access.endpoint(scene), max_duration_s=LONGEST_S
+            )
+        )
         trial.prober.start()
+        access.keep_fresh(scene, trial.prober)
         trial.observer.start(scene.workload().spec.selector, fault.watches(scene))
         clients.start(trial, LONGEST_S)
         if data := trial.settings.data or fault.writes_to(scene):

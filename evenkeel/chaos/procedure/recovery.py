@@ -6,7 +6,7 @@ import logging
 import time
 from collections.abc import Collection
 
-from evenkeel.chaos import progress
+from evenkeel.chaos import access, progress
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.procedure.injection import look_again
@@ -36,7 +36,7 @@ def observe(trial: Trial) -> None:
     while (elapsed := trial.clock.now() - trial.in_place) < longest_s:
         trial.guarded.guard.check()
         trial.monitor.check()
-        if trial.probing.ended_early:
+        if trial.probing.ended_early or access.is_lost(trial.scene):
             trial.cut_short = True  # what is waited for now would prove nothing
             break
         if elapsed >= least_s and trial.fault.over(trial.observed) and _answering(trial, trial.fault.stops):
@@ -75,6 +75,8 @@ def wait_healthy(trial: Trial) -> None:
     troubles: list[str] = ["not checked yet"]
     for _ in attempts(experiment.healthy_within_s, LOOK_S):
         troubles = trial.scene.troubles()
+        if access.is_lost(trial.scene):
+            return  # the verdict says so
         since = NEVER if troubles else min(since, trial.clock.now())
         settled = trial.clock.now() - since >= experiment.settle_s and _answering(trial)
         if settled and trial.clock.now() - _api_failed(trial) >= experiment.reports_s:

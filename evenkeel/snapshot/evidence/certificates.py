@@ -5,7 +5,6 @@ from __future__ import annotations
 import ssl
 from datetime import datetime
 from typing import Any
-from urllib.parse import urlsplit
 
 from evenkeel import public
 from evenkeel.kube.client import Client
@@ -22,11 +21,9 @@ def ask(client: Client) -> dict[str, Any]:
     """`{certificates: [{owner, what, not_after}], unseen: [reason]}`; times are ISO 8601 in UTC."""
     found: list[dict[str, str]] = []
     unseen: list[str] = []
-    url = urlsplit(client.host)
-    if url.scheme == "https":
+    if client.host.startswith("https:"):
         try:
-            pem = ssl.get_server_certificate((url.hostname or "", url.port or 443), timeout=10)
-            found.append(_entry("API endpoint", public.address(client.host), ssl.PEM_cert_to_DER_cert(pem)))
+            found.append(_entry("API endpoint", public.address(client.host), _served(client)))
         except (OSError, ValueError) as error:
             unseen.append(f"the API endpoint's: {error}")
     for component, port in PORTS.items():
@@ -40,6 +37,14 @@ def ask(client: Client) -> dict[str, Any]:
             unseen.append(str(error))
     kubelets = _kubelets(client, unseen)
     return {"certificates": found, "unseen": list(dict.fromkeys(unseen)), "kubelets": kubelets}
+
+
+def _served(client: Client) -> bytes:
+    """Return the certificate (DER) that the client's own requests are shown."""
+    endpoint = client.endpoint()
+    with endpoint.secure(endpoint.dial(10)) as stream:
+        assert isinstance(stream, ssl.SSLSocket)
+        return stream.getpeercert(binary_form=True) or b""
 
 
 def _entry(owner: str, what: str, der: bytes) -> dict[str, str]:

@@ -72,7 +72,7 @@ def _through(client: Client, pod: Pod) -> dict[str, Any]:
 
 def _run(client: Client, pod: Pod, command: list[str]) -> tuple[Any, list[str]]:
     """The command's JSON (None if it printed none) and the lines of its standard error."""
-    _, out, said = pod_stream.run(client.official, NAMESPACE, pod.name, "etcd", command, timeout_s=4 * TIMEOUT_S)
+    _, out, said = pod_stream.run(client, NAMESPACE, pod.name, "etcd", command, timeout_s=4 * TIMEOUT_S)
     complaints = [line for line in said.splitlines() if line.strip()]
     try:
         return msgspec.json.decode(out), complaints

@@ -22,7 +22,7 @@ TIMEOUT_S = 10.0
 def connected(client: Client, pod: Pod, port: int) -> Iterator[Any]:
     """A socket to the port. Raises `Unreadable` when forwarding is refused."""
     try:
-        forwarded = pod_stream.opened(client.official, pod.namespace, pod.name, "portforward", [("ports", str(port))])
+        forwarded = pod_stream.opened(client, pod.namespace, pod.name, "portforward", [("ports", str(port))])
     except StreamError as error:
         raise Unreadable(f"{error}; {ALLOWED_BY}" if error.status == FORBIDDEN else f"{pod.name}: {error}") from error
     stream = forwarded.socket(port)

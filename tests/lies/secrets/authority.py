@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import ssl
 from base64 import b64encode
 from collections.abc import Iterator
@@ -28,14 +29,16 @@ class Authority:
         self._name = _named("authority")
         self.certificate = self._signed(self._name, self._key, authority=True)
 
-    def pair(self, name: str) -> tuple[bytes, bytes]:
+    def pair(self, name: str, valid_s: float = 3600) -> tuple[bytes, bytes]:
         """A certificate for this name, good at 127.0.0.1, and its private key, both PEM."""
         key = ec.generate_private_key(ec.SECP256R1())
         plain = serialization.NoEncryption()
         secret = key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, plain)
-        return self._signed(_named(name), key), secret
+        return self._signed(_named(name), key, valid_s), secret
 
-    def _signed(self, subject: x509.Name, key: ec.EllipticCurvePrivateKey, *, authority: bool = False) -> bytes:
+    def _signed(
+        self, subject: x509.Name, key: ec.EllipticCurvePrivateKey, valid_s: float = 3600, *, authority: bool = False
+    ) -> bytes:
         now = datetime.now(UTC)
         made = (
             x509.CertificateBuilder()
@@ -44,7 +47,7 @@ class Authority:
             .public_key(key.public_key())
             .serial_number(x509.random_serial_number())
             .not_valid_before(now - timedelta(hours=1))
-            .not_valid_after(now + timedelta(hours=1))
+            .not_valid_after(now + timedelta(seconds=valid_s))
             .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
             .add_extension(x509.SubjectAlternativeName([x509.IPAddress(IPv4Address("127.0.0.1"))]), critical=False)
         )
@@ -56,8 +59,10 @@ def _named(name: str) -> x509.Name:
 
 
 @contextmanager
-def serving(authority: Authority, folder: Path) -> Iterator[tuple[str, list[str]]]:
-    """The server's address, and the names of the clients that it has answered."""
+def serving(
+    authority: Authority, folder: Path, public: dict[str, str] | None = None
+) -> Iterator[tuple[str, list[str]]]:
+    """The server's address, and the names of the clients that it has answered. It serves `public` to anyone."""
     seen: list[str] = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -65,12 +70,16 @@ def serving(authority: Authority, folder: Path) -> Iterator[tuple[str, list[str]
 
         def do_GET(self) -> None:
             certificate: Any = self.connection.getpeercert()  # type: ignore[attr-defined]
-            seen.append(certificate["subject"][0][0][1])
+            seen.append(certificate["subject"][0][0][1] if certificate else "")
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            body = json.dumps(public or {}).encode()
             self.send_response(200)
             self.send_header("Content-Type", "application/json")
-            self.send_header("Content-Length", "2")
+            self.send_header("Content-Length", str(len(body)))
             self.end_headers()
-            self.wfile.write(b"{}")
+            self.wfile.write(body)
+
+        do_POST = do_GET  # noqa: N815
 
         def log_message(self, *_: Any) -> None:
             pass
@@ -80,7 +89,7 @@ def serving(authority: Authority, folder: Path) -> Iterator[tuple[str, list[str]
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(folder / "server.pem")
     context.load_verify_locations(cadata=authority.certificate.decode())
-    context.verify_mode = ssl.CERT_REQUIRED
+    context.verify_mode = ssl.CERT_NONE if public else ssl.CERT_REQUIRED
     (folder / "server.pem").unlink()
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     server.socket = context.wrap_socket(server.socket, server_side=True)

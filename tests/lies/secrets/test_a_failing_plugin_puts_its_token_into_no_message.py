@@ -13,7 +13,7 @@ import pytest
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.kube import official
+from evenkeel.kube.client import connect
 from tests.lies.secrets.authority import Authority, kubeconfig
 
 TOKEN = "kJ8s2Lq0pZ7v"
@@ -26,5 +26,5 @@ def test_a_failing_plugin_puts_its_token_into_no_message(tmp_path: Path, caplog:
     file = kubeconfig(tmp_path / "kubeconfig", "https://127.0.0.1:1", Authority(), user)
     caplog.set_level(logging.DEBUG)
     with pytest.raises(ClusterError, match="login failed") as refused:
-        official.client(KubeconfigCluster.open(file, None))
+        connect(KubeconfigCluster.open(file, None))
     assert TOKEN not in f"{refused.value}{caplog.text}"

@@ -20,12 +20,10 @@ RUN = """
 import sys, time
 from pathlib import Path
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.kube.client import Official, connect
+from evenkeel.kube.client import connect
 
 cluster = KubeconfigCluster.open(Path(sys.argv[1]), None)
-found = connect(cluster)
-for way in (found, Official(found.official)):
-    assert way.ask("GET", "/version", {}, (5, 5)).status == 200
+assert connect(cluster).ask("GET", "/version", {}, (5, 5)).status == 200
 print("answered", flush=True)
 time.sleep(60)
 """
@@ -67,6 +65,6 @@ def test_a_killed_run_leaves_no_private_key(user: Any, tmp_path: Path) -> None:
         finally:
             run.kill()
             run.wait()
-    assert seen == ["auditor", "auditor"], "the certificate was shown, by both clients"
+    assert seen == ["auditor"], "the certificate was shown"
     left = [found for found in temporary.rglob("*") if found.is_file() and b"PRIVATE KEY" in found.read_bytes()]
     assert left == []

@@ -145,7 +145,7 @@ def follows_another(before: Evidence, after: Evidence, nodes: Collection[str]) -
 def _ask(scene: Scene, pod: Pod, *command: str) -> Any:
     try:
         _, out, said = pod_stream.run(
-            scene.rest.client.official, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=ANSWER_S
+            scene.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=ANSWER_S
         )
     except StreamError as error:
         raise EtcdSilentError(f"{pod.name}: {error}") from error

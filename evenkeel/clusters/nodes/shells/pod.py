@@ -47,7 +47,7 @@ class PodShell(Shell):
 
     def run(self, node: Node, script: str, timeout_s: float = 30.0) -> Completed:
         self.open(node)
-        client, pod = self._rest.client.official, _pod(node)
+        client, pod = self._rest.client, _pod(node)
         try:
             code, out, said = pod_stream.run(client, NAMESPACE, pod, "shell", ENTER, timeout_s, complete(script))
             if code is None:

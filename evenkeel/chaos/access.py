@@ -1,0 +1,54 @@
+"""Keeps an experiment's access to the API alive, and tells its loss from an outage of the cluster."""
+
+from __future__ import annotations
+
+import math
+import threading
+import time
+
+import msgspec
+
+from evenkeel.chaos.scene import Scene
+from evenkeel.kube.connection.endpoint import Endpoint
+from evenkeel.kube.rest import Rest
+from evenkeel.prober.prober import Prober
+
+POLL_S = 0.02
+NOTICED_S = 1.0  # a shorter lapse is only a hole in the samples, which the error bar accounts for
+GIVE_UP_S = 10.0  # a fault that nobody can observe is rolled back
+
+
+def endpoint(scene: Scene) -> Endpoint:
+    """Return the API endpoint for the prober, with the latest credentials."""
+    latest = scene.rest.client.endpoint()
+    return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=scene.cluster.curve))
+
+
+def keep_fresh(scene: Scene, prober: Prober) -> None:
+    """Send new credentials to a started prober until it ends.
+
+    They are refreshed before they expire. After a 401, the observer's own requests refresh them.
+    """
+
+    def feed() -> None:
+        while prober.alive:
+            prober.update(endpoint(scene))
+            scene.rest.client.login.refresh_ahead()
+            time.sleep(POLL_S)
+
+    threading.Thread(target=feed, name="prober-credentials", daemon=True).start()
+
+
+def is_lost(scene: Scene) -> bool:
+    """Return whether there has been no access for so long that waiting would prove nothing."""
+    lapses = scene.rest.client.login.lapses
+    return bool(lapses) and lapses[-1].end == math.inf and time.monotonic() - lapses[-1].start > GIVE_UP_S
+
+
+def lapse(rest: Rest, since: float) -> str:
+    """Return why there was no access at some time after `since` (monotonic clock), or an empty string."""
+    for one in rest.client.login.lapses:
+        if one.end - max(one.start, since) > NOTICED_S:
+            seconds = min(one.end, time.monotonic()) - one.start
+            return f"not measured for {seconds:.1f} s: {one.reason}; restore access and run the experiment again"
+    return ""

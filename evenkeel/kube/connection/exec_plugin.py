@@ -1,0 +1,112 @@
+"""Runs a kubeconfig's exec plugin.
+
+Source: Kubernetes documentation, "Authenticating", section "client-go credential plugins".
+"""
+
+from __future__ import annotations
+
+import math
+import os
+import subprocess
+from base64 import b64encode
+from datetime import datetime
+from pathlib import Path
+from typing import Any, Literal
+
+import msgspec
+
+from evenkeel import public
+from evenkeel.kube import key_files
+from evenkeel.kube.connection.credentials import Credentials, CredentialsError
+from evenkeel.kube.connection.fields import Exec, Server, pem
+from evenkeel.kube.tls import Tls
+
+TIMEOUT_S = 30.0  # a rollback may be waiting for a refresh
+LOGIN_TIMEOUT_S = 300.0  # the first run may wait for a person and a browser
+DIRECTORY = "EVENKEEL_PLUGIN_DIRECTORY"
+"""The variable that tells the watchdog the user's working directory, to which a plugin's arguments may be relative."""
+
+
+class _Status(msgspec.Struct, rename="camel"):
+    token: str | None = None
+    client_certificate_data: str | None = None
+    client_key_data: str | None = None
+    expiration_timestamp: datetime | None = None
+
+
+class _Output(msgspec.Struct, rename="camel"):
+    api_version: str
+    status: _Status
+    kind: Literal["ExecCredential"] = "ExecCredential"
+
+
+def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) -> Credentials:
+    """Run the plugin and return its token, its client certificate, or both. `detached` hides the terminal.
+
+    Raises:
+        CredentialsError: It is missing, fails, times out, or prints something else. The message holds no secret.
+    """
+    name = f"exec plugin {plugin.command!r}"
+    interactive = plugin.interactive_mode != "Never" and os.isatty(0) and not detached
+    if plugin.interactive_mode == "Always" and not interactive:
+        raise CredentialsError(f"{name} has `interactiveMode: Always`, but there is no terminal")
+    attended = os.isatty(2) and not detached  # plugins print login instructions there
+    timeout_s = LOGIN_TIMEOUT_S if first and attended else TIMEOUT_S
+    directory = Path(os.environ.get(DIRECTORY, "."))
+    environment = _environment(plugin, server, interactive)
+    try:
+        done = subprocess.run(
+            [plugin.command, *plugin.args],
+            env=environment,
+            cwd=directory if directory.is_dir() else None,
+            stdin=None if interactive else subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=None if attended else subprocess.PIPE,
+            timeout=timeout_s,
+            start_new_session=detached,
+        )
+    except FileNotFoundError:
+        hint = "".join(filter(str.isprintable, " ".join(plugin.install_hint.split())))
+        raise CredentialsError(f"{name} was not found. {hint or 'Install it, or add it to PATH'}") from None
+    except OSError as error:
+        raise CredentialsError(f"{name} can't be started: {error.strerror}") from None
+    except subprocess.TimeoutExpired:
+        raise CredentialsError(f"{name} timed out after {timeout_s:g} s; log in with kubectl first") from None
+    if done.returncode:
+        message = public.message((done.stderr or b"").decode(errors="replace").strip())
+        raise CredentialsError(f"{name} failed with exit code {done.returncode}: {message or 'log in again'}")
+    try:
+        return _parse(done.stdout, plugin)
+    except (msgspec.MsgspecError, ValueError, OSError) as error:
+        raise CredentialsError(f"{name} printed no valid ExecCredential: {error}") from None
+
+
+def _environment(plugin: Exec, server: Server, interactive: bool) -> dict[str, str]:
+    spec: dict[str, Any] = {"interactive": interactive}
+    if plugin.provide_cluster_info:
+        cluster = msgspec.to_builtins(server)
+        authority = pem(cluster.pop("certificate-authority"), server.certificate_authority_data)
+        cluster["certificate-authority-data"] = b64encode(authority).decode()
+        extensions = {one.get("name"): one.get("extension") for one in cluster.pop("extensions")}
+        spec["cluster"] = {field: value for field, value in cluster.items() if value}
+        spec["cluster"]["config"] = extensions.get("client.authentication.k8s.io/exec")
+    info = msgspec.json.encode({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec})
+    return {**os.environ, **{one.name: one.value or "" for one in plugin.env}, "KUBERNETES_EXEC_INFO": info.decode()}
+
+
+def _parse(stdout: bytes, plugin: Exec) -> Credentials:
+    output = msgspec.json.decode(stdout, type=_Output)
+    status = output.status
+    if output.api_version != plugin.api_version:
+        raise ValueError(f"its apiVersion is {output.api_version}, the kubeconfig's {plugin.api_version}")
+    file = None
+    if status.client_certificate_data or status.client_key_data:
+        file = key_files.kept(f"{status.client_certificate_data}\n{status.client_key_data}".encode())
+        Tls(cert_file=file, verify=False).context()  # a broken pair must not look like a failed handshake later
+    elif not status.token:
+        raise ValueError("it has neither a token nor a client certificate")
+    return Credentials(
+        authorization=f"Bearer {status.token.strip()}" if status.token else "",
+        certificate_file=file,
+        expires=status.expiration_timestamp.timestamp() if status.expiration_timestamp else math.inf,
+    )

@@ -1,0 +1,113 @@
+"""Credentials that expire during an experiment are refreshed. If they can't be, that is not the cluster's outage."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import msgspec
+import pytest
+
+from evenkeel.chaos import access, runner
+from evenkeel.chaos.procedure import ending, recovery
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube import kubeconfig
+from tests.access.site import Plugin
+from tests.chaos.fake_api import FakeApi
+from tests.chaos.running import KILLED, Run
+
+
+def use(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
+    Path(settings.kubeconfig).write_text(json.dumps(kubeconfig.document("fake", {"server": api.url}, {"exec": plugin})))
+
+
+@pytest.fixture
+def plugin(api: FakeApi, settings: Settings, tmp_path: Path) -> Plugin:
+    plugin = Plugin(tmp_path)
+    plugin.issue("first")
+    use(api, settings, plugin.config)
+    return plugin
+
+
+def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, settings: Settings, plugin: Plugin) -> None:
+    def revoke() -> None:
+        plugin.issue("second")
+        api.revoked.add("Bearer first")
+
+    api.meanwhile[KILLED] = revoke
+    result = runner.run("pod-kill", settings)
+    assert result.verdict != "fail", result.reason  # the refresh leaves a gap, which a busy machine widens
+    assert result.healthy
+    assert all(target.failed == 0 and "not measured" not in target.reason for target in result.targets)
+    assert len(plugin.runs) <= 4
+
+
+def test_a_token_is_refreshed_before_it_expires(
+    api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    plugin.issue("first", expires=time.time() + 3600)
+
+    def nearly_expire() -> None:
+        plugin.issue("second")
+        clock = SimpleNamespace(time=lambda: time.time() + 3545, monotonic=time.monotonic)
+        monkeypatch.setattr("evenkeel.kube.connection.credentials.time", clock)
+
+    api.meanwhile[KILLED] = nearly_expire
+    result = runner.run("pod-kill", settings)
+    assert result.verdict == "pass", result.reason
+    assert ("evenkeel-prober", "Bearer second") in api.callers
+
+
+@pytest.mark.parametrize("plugin_fails", [False, True])
+def test_a_token_that_stays_expired_is_not_an_outage(
+    plugin_fails: bool, api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def expire(trial: Any) -> None:
+        api.revoked.add("Bearer first")
+        if plugin_fails:
+            plugin.output.unlink()
+        observe(trial)
+
+    def log_in_and_tidy(trial: Any) -> None:
+        api.revoked.clear()
+        tidy(trial)
+
+    observe, tidy = recovery.observe, ending.tidy
+    api.replaces_pods = False  # nobody can see whether it does
+    monkeypatch.setattr(access, "GIVE_UP_S", 2.0)
+    monkeypatch.setattr(recovery, "observe", expire)
+    monkeypatch.setattr(ending, "tidy", log_in_and_tidy)
+    result = runner.run("pod-kill", settings)
+    assert result.verdict == "unknown", result.reason
+    assert result.reason.startswith("not measured for")
+    assert ("exec plugin" if plugin_fails else "401") in result.reason
+    assert {(one.verdict, one.failed) for one in result.targets if one.kind.startswith("api")} == {("unknown", 0)}
+    assert "fail" not in {check.verdict for check in result.checks}
+    assert b"answers again" not in msgspec.json.encode(result)
+
+
+def test_a_plugin_that_the_watchdog_could_not_run_refuses_the_fault(
+    api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    use(api, settings, {**plugin.config, "interactiveMode": "Always"})
+    monkeypatch.setattr(os, "isatty", lambda descriptor: descriptor == 0)
+    assert "the watchdog has no terminal" in runner.run("pod-kill", settings).reason
+    assert not api.changed
+
+
+def test_the_watchdog_rolls_back_with_merged_files_and_a_plugin_with_relative_arguments(
+    api: FakeApi, settings: Settings, plugin: Plugin, quick: Path, tmp_path: Path
+) -> None:
+    use(api, settings, {**plugin.config, "command": "cat", "args": [plugin.output.name]})
+    (tmp_path / "empty").touch()
+    run = Run(api, quick, tmp_path, kubeconfig="empty:kubeconfig", directory=tmp_path)
+    try:
+        run.until_broken()
+        run.process.kill()
+        assert run.undone(), run.left()
+    finally:
+        run.close()
