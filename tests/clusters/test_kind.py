@@ -9,6 +9,7 @@ import yaml
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.kind.kind import during, find, samples
+from evenkeel.kube.kubeconfig import document
 from evenkeel.profile import load
 
 
@@ -37,9 +38,8 @@ def test_an_api_that_leaders_would_give_up_is_out_for_too_long() -> None:
 def test_only_the_cluster_that_was_made_for_it_may_be_broken_unasked(
     tmp_path: Path, context: str, made_for_it: bool
 ) -> None:
-    one = {"name": context, "cluster": {"server": "https://127.0.0.1:1"}, "context": {"cluster": context}}
     file = tmp_path / "config"
-    file.write_text(yaml.safe_dump({"current-context": context, "clusters": [one], "contexts": [one]}))
+    file.write_text(yaml.safe_dump(document(context, {"server": "https://127.0.0.1:1"}, {})))
     assert find(file, None).disposable is made_for_it
 
 
