@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import secrets
+import socket
 import subprocess
 import time
 from base64 import b64encode
@@ -21,7 +22,9 @@ from evenkeel.clusters import open_cluster, reopen
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube import kubeconfig, official, pod_stream
 from evenkeel.kube.client import Client, connect
+from evenkeel.kube.connection.proxy import tunnel
 from evenkeel.kube.rest import Rest
+from evenkeel.kube.tls import Tls
 from evenkeel.prober.sample import Outcome
 from evenkeel.safety.kept import KeptKubeconfigs
 from evenkeel.snapshot.evidence import anonymous, certificates
@@ -237,3 +240,13 @@ def test_kept_connections_change_to_a_new_certificate(path: str, then: Outcome, 
         assert whoami(client)["username"] == "ann"
         running.update(client.endpoint())
         assert wait_for(running, then) == {Outcome.UNAUTHORIZED, then}
+
+
+def test_the_end_of_a_stream_can_be_acknowledged_through_an_https_proxy(site: Site) -> None:
+    """A websocket replies to the server's last frame. If that write fails, an exec loses its output."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        url = f"https://bob:hunter2@{site.proxies['TLS']}"
+        with tunnel(url, server.getsockname(), Tls(verify=False), 30) as stream:
+            server.accept()[0].close()
+            assert stream.recv(1) == b""
+            stream.sendall(b"goodbye")

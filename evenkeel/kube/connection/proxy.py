@@ -173,7 +173,17 @@ def _request_tunnel(stream: socket.socket, proxy: str, destination: tuple[str, i
 
 
 def _relay(secured: ssl.SSLSocket, plain: socket.socket) -> None:
-    with secured, plain, selectors.DefaultSelector() as selector, suppress(OSError):
+    with plain, suppress(OSError):
+        _copy_until_closed(secured, plain)
+        # As over TCP, the caller may still write after the other end has closed: a websocket acknowledges its end.
+        plain.setblocking(True)
+        plain.shutdown(socket.SHUT_WR)
+        while plain.recv(_CHUNK):
+            pass
+
+
+def _copy_until_closed(secured: ssl.SSLSocket, plain: socket.socket) -> None:
+    with secured, selectors.DefaultSelector() as selector, suppress(OSError):
         selector.register(secured, selectors.EVENT_READ, (secured, plain))
         selector.register(plain, selectors.EVENT_READ, (plain, secured))
         while True:
