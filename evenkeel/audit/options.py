@@ -61,6 +61,8 @@ OPTIONS = {
         "reference/web",  # which the lab has
     ),
     "app_url": Option("URL to probe the application at from outside too; the lab has one.", "URL"),
+    "app_header": Option("Header for that URL, or @FILE with headers, for secrets; may be repeated.", "NAME:VALUE", []),
+    "app_ca": Option("CA certificate for that URL; default: this machine's trust store.", "FILE"),
     "app_expect": Option("Text that a good answer contains; default: any answer.", "TEXT"),
     "app_rate": Option("Requests a second to that URL on new connections, and as many on open ones.", "N", 20.0),
     "prometheus_url": Option("Prometheus to compare each fault with; the lab has its own.", "URL"),

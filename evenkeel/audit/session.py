@@ -220,6 +220,8 @@ def profile_header(profile: Profile) -> dict[str, Any]:
         del values[apart]
     values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
     values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
+    probes = {service: [probe.redacted() for probe in each] for service, each in profile.probes.items()}
+    values["probes"] = msgspec.to_builtins(probes)
     return {"name": profile.name, "values": values}
 
 

@@ -9,6 +9,7 @@ from evenkeel.chaos.checks import audits, coupled_restarts
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.result.probed import probed
 
 OF_THE_WHOLE_RUN = (audits.NAME, coupled_restarts.NAME)
 """Checks that have controls of their own, over all experiments."""
@@ -20,6 +21,8 @@ def judge(result: Result, expect: Expect) -> None:
     if result.verdict == UNKNOWN:
         expect.uncertain(f"Experiment {result.name}", result.reason)
         return
+    if sentences := probed(result):
+        expect.note(sentences)
     for target in result.targets:
         if target.budget_s is not None:
             said = f"not measured: {explain(target)}" if target.verdict == UNKNOWN else explain(target)
@@ -29,6 +32,13 @@ def judge(result: Result, expect: Expect) -> None:
             _judge_check(result, check, expect)
     if result.verdict == FAIL and result.healthy is None:
         expect(f"Experiment {result.name}", False, result.reason)
+
+
+def judge_application(result: Result, expect: Expect) -> None:
+    """Like `judge`, for a control that makes a claim about the application: that is uncertain if it was not probed."""
+    judge(result, expect)
+    for name in result.unprobed:
+        expect.uncertain(name, f"was not probed during {result.name}: give it a Service, or pass --app-url")
 
 
 def throughout(experiments: Sequence[Result], name: str, expect: Expect) -> None:

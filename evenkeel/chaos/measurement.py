@@ -11,7 +11,7 @@ from evenkeel.chaos.trial import Trial
 from evenkeel.prober import config
 from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
 from evenkeel.prober.latency import latency, timeline
-from evenkeel.prober.outage import GOOD_RUN, NO_ACCESS, RESOLUTION_S, Outage, doubtful, outage, stalls
+from evenkeel.prober.outage import GOOD_RUN, NO_ACCESS, RESOLUTION_S, Interval, Outage, doubtful, outage, stalls
 from evenkeel.prober.sample import Recording, Sample
 
 ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
@@ -35,15 +35,21 @@ def targets(trial: Trial, recording: Recording, file: Path) -> list[Target]:
     since, until = trial.steady_since, min(trial.probed_until, trial.clock.now())
     samples = {name: [s for s in one if s.scheduled > since] for name, one in recording.samples.items()}
     own = stalls(samples.values())
-    reference = [
-        interval
-        for target in recording.targets
-        if target.kind == REFERENCE
-        for interval in doubtful(samples[target.name], outage(samples[target.name], target.interval_s, own=own).windows)
-    ]
+
+    def during_outages_of(*kinds: str) -> list[Interval]:
+        return [
+            interval
+            for one in recording.targets
+            if one.kind in kinds
+            for interval in doubtful(samples[one.name], outage(samples[one.name], one.interval_s, own=own).windows)
+        ]
+
+    reference = during_outages_of(REFERENCE)
     found = []
     for target in recording.targets:
         excuses = [] if target.kind == REFERENCE else reference
+        if target.service_proxy:  # while the API is out, nothing is known of the service behind it
+            excuses = [*excuses, *during_outages_of("api-read", "api-write")]
         seen = outage(samples[target.name], target.interval_s, own=own, reference=excuses, since=since, until=until)
         found.append(_target(trial, file, target, samples[target.name], seen))
     return found
@@ -68,6 +74,8 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
         name=target.name,
         kind=kind,
         application=target.application,
+        probe=target.probe or target.request,
+        functional=target.functional,
         budget_s=budget,
         verdict=verdict,
         reason=reason,

@@ -37,6 +37,8 @@ def _settings(cluster: Cluster, config: pytest.Config) -> Settings:
         confirmed=bool(given("context")),
         allow_disruption=True,
         run_directory=str(Path(given("run_dir")).absolute()) if given("run_dir") else "",
+        app_header=given("app_header"),
+        app_ca=given("app_ca"),
         **{name: given(name) for name in (*same, *safety)},
     )
 

@@ -20,6 +20,7 @@ from evenkeel.chaos.run import run as run_one
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.result.probed import with_probes
 from evenkeel.safety import lease
 from evenkeel.safety.journal import JournalError
 
@@ -79,7 +80,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
         check = audits.after()
         result.checks.append(check)
         if check.verdict == FAIL and result.verdict == PASS:
-            result.verdict, result.reason = FAIL, f"{check.name}: {check.message}"
+            result.verdict, result.reason = FAIL, with_probes(f"{check.name}: {check.message}", result)
     return result
 
 

@@ -46,6 +46,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     load_base: float = 20.0  # before and after the peak
     load_path: str = "/"  # what is asked for
     app_url: str = ""  # EVENKEEL_APP_URL: where it is reached; empty: what the provider says
+    app_header: list[str] = []  # EVENKEEL_APP_HEADER: for app_url, "Name: value" or "@FILE"
+    app_ca: str = ""  # EVENKEEL_APP_CA: file with the CA of app_url; empty: the machine's trust store
     app_expect: str = ""  # EVENKEEL_APP_EXPECT: text that a good answer of it contains; empty: any will do
     app_rate: float = 20.0  # EVENKEEL_APP_RATE: requests a second on new connections, and on kept ones
     prometheus_url: str = ""  # EVENKEEL_PROMETHEUS_URL: asked what it saw; empty: the provider's, if it has one
@@ -111,6 +113,7 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
     given: dict[str, Any] = {field: environment[name] for field, name in variables.items() if name in environment}
     # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
     given["cluster"] = clusters.select(given.get("cluster", ""), None, given.get("context"))
+    given["app_header"] = given.get("app_header", "").splitlines()
     given["confirmed"] = bool(given.get("context"))
     for switch in ("allow_disruption", "accept_outage"):
         given[switch] = given.get(switch, "").lower() in YES

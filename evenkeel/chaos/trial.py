@@ -10,6 +10,7 @@ import msgspec
 
 from evenkeel.chaos.checks.seen_meanwhile import Known
 from evenkeel.chaos.clients.client import Client
+from evenkeel.chaos.clients.defined import Defined
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Victim
@@ -87,6 +88,7 @@ class Trial(msgspec.Struct):
     checks: list[Check] = []
 
     watch: Watch | None = None
+    defined: Defined = msgspec.field(default_factory=Defined)  # the profile's probes
     prober: Prober | None = None
     clients: list[Client] = []  # that probe from inside the cluster
     unprobed: list[str] = []  # what is not measured from inside, and why

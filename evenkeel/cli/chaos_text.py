@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import textwrap
+
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.result import Result, outage_text
 from evenkeel.chaos.runner import Plan
+from evenkeel.result.probed import bare_reason, probed
 from evenkeel.wording import printable
 
 
 def result_text(result: Result) -> str:
     """One experiment in a dozen lines."""
-    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}: {result.target}", f"  {result.reason}"]
+    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}: {result.target}", f"  {bare_reason(result)}"]
+    lines += textwrap.wrap(probed(result), 80, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False)
     lines += [f"  accepted outage: {service}" for service in result.blast_radius]
     if result.proof.what:
         lines.append(f"  {'proven' if result.proof.proven else 'NOT proven'}:")
@@ -26,6 +30,8 @@ def result_text(result: Result) -> str:
             f"  {target.verdict:8} {target.name:16} out {outage_text(target)}"
             f" ({budget}), {target.failed}/{target.requests} failed{slowest}"
         )
+        if target.kind == "app" and target.probe:
+            lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.judged]
     lines += [f"  {'not judged':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.judged]
     lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.statements]

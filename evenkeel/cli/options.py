@@ -114,7 +114,9 @@ JUDGING: Group = {
 }
 """By what the suites judge, and what the report says of that."""
 WATCHING: Group = {
-    **group("app_url", "app_expect"),
+    **group("app_url"),
+    "app_header": (Annotated[list[str], described("app_header")], []),
+    **group("app_ca", "app_expect"),
     **group("app_rate", min=2, max=100),
     **group("prometheus_url", "grafana_url"),
     **group("data", envvar="EVENKEEL_DATA"),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
 import msgspec
 
 from evenkeel.kube.connection.endpoint import Endpoint
@@ -9,6 +11,7 @@ from evenkeel.kube.tls import Tls
 from evenkeel.public import address
 
 STOP = b"stop\n"  # the last line of a prober's standard input
+TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
 REFERENCE = "reference"  # the kind of a target that no fault touches: what it fails in, the measuring machine did
 ONLY_WATCHED = (REFERENCE, "prometheus")  # kinds of targets that no fault has a budget for
 
@@ -32,17 +35,44 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     numbered: bool = True  # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
     reuse: bool = False  # False: a new connection for every probe
     interval_s: float = 0.05
-    timeout_s: float = 1.0  # an answer later than this is a failure: Kubernetes' own objective for mutating calls
+    timeout_s: float = TIMEOUT_S  # a later response is a failure
     good_status: tuple[int, int] = (200, 299)
     expect: str = ""  # a good answer's body contains this text
     application: str = ""  # whose answers these are, such as StatefulSet shop/db; empty: those of the fault's own
+    probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
+    functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
+    from_profile: bool = False  # it must be sent, and its request may hold secrets
+    service_proxy: bool = False  # it passes through the API server, so it also fails when that does
+
+    @property
+    def protocol(self) -> str:
+        """The URL's scheme without TLS: http, grpc, tcp or dns."""
+        scheme = urlsplit(self.url).scheme
+        return {"https": "http", "grpcs": "grpc"}.get(scheme, scheme)
+
+    @property
+    def path(self) -> str:
+        """The URL's path, without the query."""
+        return urlsplit(self.url).path or "/"
+
+    @property
+    def request(self) -> str:
+        """What is sent, in a few words and without query, headers or body."""
+        match self.protocol:
+            case "tcp":
+                return "TCP request" if self.body else "TCP connect"
+            case "grpc":
+                return "gRPC health check" if self.path == "/" else f"gRPC health check of {self.path[1:]}"
+            case "dns":
+                return "DNS lookup"
+        return f"{self.method} {self.path}"
 
     @property
     def public(self) -> Target:
         """What may be written to disk: without headers, bodies, and a URL's user, password and query, any of which may
         be a secret."""
         return msgspec.structs.replace(
-            self, url=address(self.url), headers={}, identity=(), tls=Tls(), body="", expect=""
+            self, probe=self.probe or self.request, url=address(self.url), headers={}, identity=(), tls=Tls(), body="", expect=""
         )
 
 

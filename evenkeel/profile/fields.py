@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
 from functools import cache, cached_property
@@ -22,6 +23,7 @@ Positive = Annotated[float, Meta(gt=0)]
 Policy = Literal["authentication", "rate-limit", "timeout", "retry", "circuit-breaking"]
 Alert = Literal["node", "etcd-leader", "errors", "autoscaler-at-max"]
 Component = Literal["apiserver", "etcd", "controller-manager", "scheduler", "kubelet"]
+ServiceName = Annotated[str, Meta(pattern=r"^[a-z0-9-]+/[a-z0-9-]+$")]
 Inside = Literal["service", "headless", "node-port", "dns"]
 
 
@@ -141,8 +143,8 @@ class Secret(Section, frozen=True):
         return value.strip()
 
 
-class MonitoringServer(Section, frozen=True):
-    """How to connect to Prometheus or Grafana."""
+class Server(Section, frozen=True):
+    """How to connect to a server that has its own TLS settings and credentials."""
 
     url: str = ""
     """A URL, or a path on the API server: /api/v1/namespaces/NAMESPACE/services/NAME:PORT/proxy."""
@@ -154,8 +156,6 @@ class MonitoringServer(Section, frozen=True):
     """Its key, unless that is in `cert_file`."""
     insecure_skip_verify: bool = False
     headers: Mapping[Annotated[str, Meta(pattern=r"^[A-Za-z0-9_.-]+$")], str | Secret] = {}
-    tenant: str = ""
-    """Sent as X-Scope-OrgID."""
     bearer_token: Secret | None = None
     username: str = ""
     """For basic authentication."""
@@ -178,6 +178,86 @@ class MonitoringServer(Section, frozen=True):
     def redacted(self) -> Self:
         """Return the settings as a report may show them: without header values and the URL's credentials."""
         return replace(self, url=public.address(self.url), headers=dict.fromkeys(self.headers, public.HIDDEN))
+
+
+class Probe(Server, frozen=True):
+    """A request that is sent to a Service throughout a fault: from inside the cluster, unless `url` or `service_proxy`
+    is given."""
+
+    type: Literal["http", "grpc", "tcp"] | None = None
+    """By default that of `url`, else http."""
+    port: int | str | None = None
+    """Number or name of the Service's port; required if it has several."""
+    service_proxy: Literal["http", "https"] | None = None
+    """Send it through the API server, which speaks this to the pods."""
+    server_name: str = ""
+    """The name in the server's certificate, if that is not the host of `url`."""
+    method: Annotated[str, Meta(pattern=r"^[A-Z]*$")] = ""
+    """By default GET."""
+    path: Annotated[str, Meta(pattern=r"^(/[^#\s]*)?$")] = ""
+    """With the query; by default /."""
+    body: str | Secret = ""
+    grpc_service: str = ""
+    """The service whose health is checked; by default the whole server."""
+    expect_status: int | str | None = None
+    """A status, or a range such as 200-399; by default 200-299."""
+    expect_text: str = ""
+    """The response's body must contain it."""
+    timeout_s: Annotated[float, Meta(ge=0.01, le=10)] = 1.0
+    rate: Annotated[float, Meta(ge=2, le=10)] = 10.0
+    """Requests a second from each client."""
+
+    def __post_init__(self) -> None:
+        """Refuse every key that would have no effect."""
+        super().__post_init__()
+        if self.type not in (None, self.protocol):
+            raise ValueError(f"type {self.type} does not match the scheme of url")
+        if self.url:
+            self._refuse("port path grpc_service service_proxy", "beside url, which is the whole address")
+        else:
+            self._refuse("ca_file cert_file server_name insecure_skip_verify", "without url: there is no TLS inside")
+        foreign = {
+            "http": "grpc_service",
+            "grpc": "method path expect_status service_proxy body expect_text",
+            "tcp": "method path expect_status service_proxy grpc_service headers bearer_token username",
+        }
+        self._refuse(foreign[self.protocol], f"with type {self.protocol}")
+        if sum(map(bool, (self.bearer_token, self.username, "authorization" in map(str.lower, self.headers)))) > 1:
+            raise ValueError("give only one of bearer_token, username and an Authorization header")
+        low, high = self.statuses
+        if not 200 <= low <= high <= 599:
+            raise ValueError("expect_status must be a status from 200 to 599, or a range such as 200-399")
+
+    def _refuse(self, keys: str, where: str) -> None:
+        if given := [key for key in keys.split() if getattr(self, key)]:
+            raise ValueError(f"{', '.join(given)} can't be used {where}")
+
+    @property
+    def protocol(self) -> str:
+        """One of http, grpc and tcp."""
+        if not self.url:
+            return self.type or "http"
+        return next((name for name in ("grpc", "tcp") if self.url.lower().startswith(name)), "http")
+
+    @property
+    def statuses(self) -> tuple[int, int]:
+        """The lowest and the highest status of a good response."""
+        if self.expect_status is None:
+            return 200, 299
+        bounds = re.fullmatch(r"(\d+)(?:-(\d+))?", str(self.expect_status))
+        return (int(bounds[1]), int(bounds[2] or bounds[1])) if bounds else (0, 0)
+
+    def redacted(self) -> Self:
+        """Return the probe as a report may show it: also without query, body and expected text."""
+        hidden = {key: public.HIDDEN for key in ("body", "expect_text") if getattr(self, key)}
+        return replace(super().redacted(), path=self.path.partition("?")[0], **hidden)
+
+
+class MonitoringServer(Server, frozen=True):
+    """How to connect to Prometheus or Grafana."""
+
+    tenant: str = ""
+    """Sent as X-Scope-OrgID."""
 
 
 class PrometheusServer(MonitoringServer, frozen=True):
@@ -388,6 +468,8 @@ class Profile(Section, frozen=True):
     stop: Stop = Stop()
     inside: tuple[Inside, ...] = get_args(Inside)
     """What pods of Evenkeel probe inside the cluster during a fault. Empty: there are no such pods."""
+    probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
+    """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
     nodes: Nodes = Nodes()
     prometheus: PrometheusServer = PrometheusServer()
     grafana: MonitoringServer = MonitoringServer()

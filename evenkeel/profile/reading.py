@@ -10,7 +10,7 @@ import msgspec
 import yaml
 
 from evenkeel import bounded_yaml, content
-from evenkeel.profile.fields import Profile, Section
+from evenkeel.profile.fields import Probe, Profile, Section
 from evenkeel.wording import near
 
 HERE = content.folder("fixtures") / "profiles"
@@ -92,9 +92,22 @@ def _mistakes(section: type[Section], raw: Mapping[Any, Any], within: str = "") 
         try:
             msgspec.convert(value, kind, strict=False)
         except msgspec.ValidationError as error:
+            if name == "probes":
+                yield from list(_probe_mistakes(value)) or ["probes: expected a list for each NAMESPACE/SERVICE"]
+                continue
             inside = isinstance(value, dict) and isinstance(kind, type) and issubclass(kind, Section)
             found = list(_mistakes(kind, value, f"{name}.")) if inside else []
             yield from found or [f"{name}: {_plain(error)}, got {value!r}"]
+
+
+def _probe_mistakes(raw: object) -> Iterator[str]:
+    """Name each invalid probe without repeating its values, which may be secrets."""
+    for service, probes in raw.items() if isinstance(raw, dict) else ():
+        for number, probe in enumerate(probes if isinstance(probes, list) else (), 1):
+            try:
+                msgspec.convert(probe, Probe, strict=False)
+            except msgspec.ValidationError as error:
+                yield f"probe {number} of {service}: {_plain(error)}"
 
 
 def _plain(error: msgspec.ValidationError) -> str:

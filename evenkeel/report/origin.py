@@ -5,6 +5,7 @@ from __future__ import annotations
 import getpass
 import os
 import platform
+import re
 import shlex
 import subprocess
 import sys
@@ -56,6 +57,8 @@ def command(arguments: Sequence[str]) -> str:
     said = [program.parent.name if program.name == "__main__.py" else program.name]
     for before, each in pairwise(arguments):
         name = before if before.startswith("-") and "=" not in before else ""
+        if name.endswith("app-header") or each.partition("=")[0].endswith("app-header"):
+            each = re.sub(r":.*", f":{public.HIDDEN}", each, flags=re.DOTALL)
         said.append(public.message(f"{name}={each}").partition("=")[2])
     return shlex.join(said)
 

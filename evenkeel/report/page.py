@@ -12,6 +12,7 @@ from markupsafe import Markup, escape
 
 from evenkeel import content
 from evenkeel.report import axis, matrix, wording
+from evenkeel.result.probed import probed
 
 TEMPLATES = content.folder("reports") / "templates"
 WORDS = (
@@ -39,6 +40,7 @@ def environment() -> jinja2.Environment:
     made.filters |= {
         "longest_outage": wording.longest_outage,
         "losses": matrix.headline,
+        "probed": probed,
         "prose": prose,
         "sign": matrix.SIGNS.__getitem__,
         "title": matrix.TITLES.__getitem__,

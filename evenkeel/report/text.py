@@ -16,6 +16,7 @@ from evenkeel.report import matrix, wording
 from evenkeel.report.wording import one_line, word
 from evenkeel.result.matrix import Cell, Effect, Matrix
 from evenkeel.result.model import NOT_REACHED, Control, Finding, Run, Tally, Verdict
+from evenkeel.result.probed import probed
 
 STYLES = {
     Verdict.PASS: "green",
@@ -198,5 +199,7 @@ def _faults(paper: Paper, run: Run) -> None:
         lines.add_row(Text(word(e.verdict), STYLES[e.verdict]), Text(one_line(e.fault), "bold"), f"{title}: {said}")
         if e.target:
             lines.add_row("", "", Text.assemble((one_line(e.target), "dim")))
+        if sentences := probed(e):
+            lines.add_row("", "", Text.assemble((one_line(sentences), "dim")))
     if run.experiments:
         paper.print("", lines, sep="\n")

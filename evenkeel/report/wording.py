@@ -21,6 +21,7 @@ from evenkeel.result.model import (
     moment,
     throughout,
 )
+from evenkeel.result.probed import bare_reason
 from evenkeel.wording import CODE as CODE
 from evenkeel.wording import one_line as one_line
 from evenkeel.wording import printable as printable
@@ -240,7 +241,7 @@ def decisive(experiment: Experiment) -> str:
         return experiment.reason
     judged = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
     other = experiment.verdict is Verdict.FAIL and all(t.verdict is not Verdict.FAIL for t in experiment.targets)
-    return experiment.reason if experiment.reason and (other or not judged) else against_budget(experiment)
+    return bare_reason(experiment) if experiment.reason and (other or not judged) else against_budget(experiment)
 
 
 def allowance(target: Target) -> str:

@@ -335,6 +335,7 @@ class Experiment(Struct, kw_only=True):
     finished: Annotated[Timestamp | None, Meta(description="the experiment ended")] = None
     phases: list[Phase] = []
     targets: list[Target] = []
+    unprobed: Annotated[list[str], Meta(description="applications under test that no probe was sent to")] = []
     checks: list[Check] = []
     leaders: list[Leadership] = []
     corroboration: Corroboration = Corroboration()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.nouns import Expect, control
-from evenkeel.chaos.judging import judge, outage, targets
+from evenkeel.chaos.judging import judge_application, outage, targets
 from evenkeel.chaos.plugin import Run
 from evenkeel.chaos.result import UNKNOWN, explain
 from evenkeel.clusters.cluster import Cluster
@@ -21,7 +21,7 @@ from evenkeel.clusters.cluster import Cluster
 def test_a_killed_pod_is_not_missed(run: Run, expect: Expect) -> None:
     """One Ready pod of the watched application is killed without grace. Every target's longest outage must stay within
     the profile's budget for F-01, and a replacement must be Ready in time."""
-    judge(run("pod-kill", target="kill"), expect)
+    judge_application(run("pod-kill", target="kill"), expect)
 
 
 @control(
@@ -36,7 +36,7 @@ def test_a_killed_container_is_not_missed(run: Run, expect: Expect) -> None:
     """Every process of one container of the watched application gets SIGKILL. Every target's longest outage must stay
     within the profile's budget for F-02, and the container must be restarted and its pod Ready in time.
     """
-    judge(run("container-kill"), expect)
+    judge_application(run("container-kill"), expect)
 
 
 @control(
@@ -52,7 +52,7 @@ def test_the_pods_of_one_node_may_die_together(run: Run, expect: Expect) -> None
     """On the worker with the most pods of the watched application, all of them are killed at once. Every target's
     longest outage must stay within the profile's budget for F-03, and as many pods as before must be Ready in time.
     """
-    judge(run("node-pods-kill"), expect)
+    judge_application(run("node-pods-kill"), expect)
 
 
 @control(
@@ -74,7 +74,7 @@ def test_an_update_under_load_loses_no_request(run: Run, expect: Expect) -> None
     """
     for target in ("good", "bad", "rollback"):
         result = run("rolling-update", target=target)
-        judge(result, expect)
+        judge_application(result, expect)
         for app in result.targets if result.verdict != UNKNOWN else ():
             if app.kind != "app" or app.budget_s is None:
                 continue
@@ -98,8 +98,8 @@ def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None
     Ready. Applying the manifest again (as a server-side dry run) must not change generation and spec. Then a pod is
     deleted (F-01), and must be replaced. All this must happen within the profile's budgets for F-43 and F-01.
     """
-    judge(run("surplus-pod"), expect)
-    judge(run("pod-kill", target="delete"), expect)
+    judge_application(run("surplus-pod"), expect)
+    judge_application(run("pod-kill", target="delete"), expect)
 
 
 @control(
@@ -117,8 +117,8 @@ def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
     Connections are opened through the Service all the time: none may reach a pod that stopped being an endpoint 1.5 s
     ago or longer.
     """
-    judge(run("endpoint-loss", target="deleted"), expect)
-    judge(run("endpoint-loss", target="unready"), expect)
+    judge_application(run("endpoint-loss", target="deleted"), expect)
+    judge_application(run("endpoint-loss", target="unready"), expect)
 
 
 @control(
@@ -137,7 +137,7 @@ def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
     default none. No write may be acknowledged during this time, and reads and writes must work again within budget once
     the API servers may start.
     """
-    judge(run("control-plane-down"), expect)
+    judge_application(run("control-plane-down"), expect)
 
 
 @control(
@@ -158,4 +158,4 @@ def test_a_hog_harms_nobody_else(run: Run, cluster: Cluster, expect: Expect) -> 
     profile's budgets for F-21.
     """
     for target in targets("F-21", cluster, expect):
-        judge(run("resource-hog", target=target), expect)
+        judge_application(run("resource-hog", target=target), expect)

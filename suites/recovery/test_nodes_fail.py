@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.nouns import Expect, control
-from evenkeel.chaos.judging import judge
+from evenkeel.chaos.judging import judge_application
 from evenkeel.chaos.plugin import Run
 
 
@@ -20,7 +20,7 @@ def test_a_worker_that_loses_power_is_bridged(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the watched application loses power. Every target's longest outage must stay
     within the profile's budgets for F-04, and as many replicas as before must be Ready in time on other nodes.
     """
-    judge(run("node-power-cut"), expect)
+    judge_application(run("node-power-cut"), expect)
 
 
 @control(
@@ -36,7 +36,7 @@ def test_a_rebooted_worker_comes_back(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the watched application loses power and gets it back at once. Outages must stay
     within the profile's budgets for F-05, and as many replicas as before must be Ready in time, on any node.
     """
-    judge(run("node-reboot"), expect)
+    judge_application(run("node-reboot"), expect)
 
 
 @control(
@@ -54,8 +54,8 @@ def test_a_stopped_kubelet_or_runtime_is_not_noticed(run: Run, expect: Expect) -
     the container runtime. No target's outage may be longer than the profile's budgets for F-06, also while they start
     again.
     """
-    judge(run("kubelet-stop", target="kubelet"), expect)
-    judge(run("kubelet-stop", target="runtime"), expect)
+    judge_application(run("kubelet-stop", target="kubelet"), expect)
+    judge_application(run("kubelet-stop", target="runtime"), expect)
 
 
 @control(
@@ -72,7 +72,7 @@ def test_a_worker_can_be_drained_unnoticed(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the watched application is cordoned and drained through the Eviction API, which
     honours disruption budgets. No target's outage may be longer than the profile's budgets for F-08.
     """
-    judge(run("node-drain"), expect)
+    judge_application(run("node-drain"), expect)
 
 
 @control(
@@ -91,4 +91,4 @@ def test_the_loss_of_a_zone_is_survived(run: Run, expect: Expect) -> None:
     lost, there may never be two leaders at once, and as many replicas as before must become Ready in the remaining
     zones.
     """
-    judge(run("zone-outage", target="leader"), expect)
+    judge_application(run("zone-outage", target="leader"), expect)

@@ -150,6 +150,7 @@ class FakeApi:
             "nodes",
             "leases",
             "configmaps",
+            "secrets",
             "endpointslices",
             "namespaces",
             "services",

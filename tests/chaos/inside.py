@@ -19,7 +19,7 @@ from types import TracebackType
 from typing import Any
 from urllib.parse import urlsplit
 
-from evenkeel.prober.inside import RESOLVER
+from evenkeel.prober.inside import REQUESTS, RESOLVER
 from tests.chaos.fake_api import TEMPLATE, FakeApi
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), "")
@@ -104,7 +104,12 @@ class Pods:
         words = [
             word.replace("$(KUBERNETES_SERVICE_HOST)", API) for word in pod["spec"]["containers"][0]["command"][1:]
         ]
-        words = [str(self._resolver) if word == RESOLVER else word for word in words]
+        in_secret = "secret" in pod["spec"]["volumes"][1]
+        secret = f"/api/v1/namespaces/evenkeel/secrets/{name}"
+        files = self._objects[secret]["data"] if in_secret else config["binaryData"]
+        requests = self._folder / f"{name}.requests"
+        requests.write_bytes(b64decode(files["requests"]))
+        words = [str({RESOLVER: self._resolver, REQUESTS: requests}.get(word, word)) for word in words]
         with (self._folder / name).open("wb") as log:
             self.processes[name] = subprocess.Popen([program, *words], stdout=log, stderr=log)
         pod["status"] = {"phase": "Running"}

@@ -81,8 +81,13 @@ def run(
     target: Target, resolver: Path, meanwhile: Callable[[int], None] = lambda pid: None, lasts_s: int = 1
 ) -> tuple[str, list[Sample]]:
     """Probe one target; returns the log and the samples."""
+    requests = resolver.with_name("requests")
+    requests.write_bytes(inside.entry(target))
     process = subprocess.Popen(
-        [inside.HERE / f"prober.{ARCHITECTURE}", *inside.arguments(KEY, lasts_s, [target], str(resolver))],
+        [
+            inside.HERE / f"prober.{ARCHITECTURE}",
+            *inside.arguments(KEY, lasts_s, [target], str(resolver), str(requests)),
+        ],
         stdout=subprocess.PIPE,
         text=True,
     )
@@ -182,7 +187,7 @@ def test_the_shipped_programs_are_those_of_the_source(architecture: str) -> None
 def test_probes_are_as_far_apart_as_the_reader_believes() -> None:
     source = (inside.HERE / "prober.c").read_text()
     assert f"INTERVAL = {round(inside.INTERVAL_S * 1e6)}," in source
-    assert f"LIMIT = {round(inside.TIMEOUT_S * 1e6)}" in source
+    assert f"TEXT = {inside.MAX_TEXT}," in source
     assert f"TARGETS = {inside.MOST}," in source
 
 

@@ -1,1 +1,1 @@
-"""Clients in the cluster: pods of ours that knock at Services, names and node ports as other programs there do."""
+"""The clients of an application: which requests they send, and the pods that send them from inside the cluster."""

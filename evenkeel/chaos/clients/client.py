@@ -40,6 +40,8 @@ PERMISSIONS = (
     *allow("get", "pods/log", "", NAMESPACE),
 )
 """Beside those for ConfigMaps, which every experiment has."""
+SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
+"""Only for the profile's probes, whose requests reach the pod in a Secret."""
 
 ACCOUNT_WITHIN_S = 10.0  # a namespace just made has no service account yet
 REMEDY = (
@@ -73,17 +75,25 @@ class Client:
         place = self._place
         address = f"[{place.address}]" if ":" in place.address else place.address
         here = [msgspec.structs.replace(one, url=one.url.replace(ways.NODE, address)) for one in self.targets]
+        files = {"prober": b64encode(inside.program(place.status.node_info.architecture)).decode()}
+        requests = {"requests": b64encode(b"".join(map(inside.entry, here))).decode()}
+        confidential = any(one.from_profile for one in here)
+        source = {"secret": {"secretName": self.pod}} if confidential else {"configMap": {"name": self.pod}}
         program, pod = own_pods.objects(
             Path(__file__).with_suffix(".yaml"),
             name=self.pod,
             labels={LABEL: self._run, "app.kubernetes.io/managed-by": "evenkeel"},
-            program=b64encode(inside.program(place.status.node_info.architecture)).decode(),
+            files=files if confidential else files | requests,
+            requests_volume={"name": "requests", **source},
             node=self.node,
             longest_s=round(lasts_s) + 60,
             image=place.image,
             command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, here)],
         )
         self._rest.post(CONFIG_MAPS, program)
+        if confidential:
+            secret = {"apiVersion": "v1", "kind": "Secret", "metadata": program["metadata"], "data": requests}
+            self._rest.post(resource("secrets", NAMESPACE), secret)
         for _ in attempts(ACCOUNT_WITHIN_S, every_s=0.2):
             try:
                 self._rest.post(own_pods.PATH, pod)
@@ -178,3 +188,9 @@ def remove(cluster: Cluster, run: str) -> None:
     rest, ours = Rest.of(cluster), {"labelSelector": f"{LABEL}={run}"}
     rest.delete(own_pods.PATH, ours, {"gracePeriodSeconds": 0}, timeout_s=30.0)
     rest.delete(CONFIG_MAPS, ours, timeout_s=30.0)
+
+
+@undoes
+def remove_requests(cluster: Cluster, run: str) -> None:
+    """Delete the Secrets with the requests of a run's clients, if there are any."""
+    Rest.of(cluster).delete(resource("secrets", NAMESPACE), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0)

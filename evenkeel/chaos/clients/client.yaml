@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: $name, labels: $labels}
-binaryData: {prober: $program}
+binaryData: $files
 ---
 # It may do nothing but run, so that the strictest Pod Security lets it in.
 apiVersion: v1
@@ -20,10 +20,13 @@ spec:
     - name: main
       image: $image
       command: $command
-      volumeMounts: [{name: program, mountPath: /evenkeel, readOnly: true}]
+      volumeMounts:
+        - {name: program, mountPath: /evenkeel, readOnly: true}
+        - {name: requests, mountPath: /evenkeel-requests, readOnly: true}
       # No limit of its processor time: what holds it up would look like an outage.
       resources: {requests: {cpu: 20m, memory: 16Mi}, limits: {memory: 32Mi}}
       securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
   volumes:
     - name: program
       configMap: {name: $name, defaultMode: 0555}
+    - $requests_volume

@@ -23,6 +23,7 @@ from evenkeel.chaos.result import (
 )
 from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.sample import SamplesError
+from evenkeel.result.probed import with_probes
 
 ORDER = ("detected", "acted", "recovered")
 
@@ -60,6 +61,7 @@ def conclude(trial: Trial) -> Result:
     if result.starvation and result.verdict == UNKNOWN:
         result.reason = f"{result.starvation}; {result.reason}"
     _record_stop(trial, result)
+    result.reason = with_probes(result.reason, result)
     grafana_config = trial.profile.grafana.at(trial.settings.grafana_url)
     if grafana_config.url:
         written = grafana.annotate(grafana_config, result, trial.scene.cluster)
@@ -92,6 +94,7 @@ def _measured(trial: Trial, result: Result) -> None:
         recording = trial.probing.recording()
         result.targets = [*targets(trial, recording, trial.samples_path), *inside.targets(trial)]
         trial.troubles += doubts(trial, recording)
+        _coverage(trial, result)
     except (OSError, SamplesError) as error:
         trial.troubles.append(f"not measured: {error}")
     # What one look showed together is in the order it must have happened in.
@@ -102,6 +105,18 @@ def _measured(trial: Trial, result: Result) -> None:
     if trial.fault.watches_leaders:
         result.leaders = leaders.of_leases(trial.observer.elections, trial.injected, trial.clock.wall)
         result.leaders += leaders.of_etcd(*trial.raft, result.corroboration.statements)
+
+
+def _coverage(trial: Trial, result: Result) -> None:
+    """Record which applications were not probed, and which of the profile's probes have no result."""
+    reached = {target.application for target in result.targets if target.requests}
+    result.unprobed = [str(one) for one in trial.scene.applications if str(one) not in reached]
+    measured = {target.name for target in result.targets}
+    if missing := [target.name for target in trial.defined.inside if target.name not in measured]:
+        trial.troubles.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
+    if trial.defined.unsent:
+        message = f"not sent to {', '.join(trial.defined.unsent)}: --app names no workload behind it"
+        result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, judged=False))
 
 
 def _answering_again(trial: Trial, result: Result) -> list[Phase]:

@@ -55,7 +55,9 @@ def _now(trial: Trial) -> Interval | None:
     if len(whole) < len(stretches) or not whole:
         return None
     since, until = max(one.start for one in whole), min(one.end for one in whole)
-    return Interval(since, until) if trial.clock.now() - until <= NEWEST_S else None
+    # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
+    newest_s = max([NEWEST_S, *(one.timeout_s for one in (*trial.defined.inside, *trial.defined.outside))])
+    return Interval(since, until) if trial.clock.now() - until <= newest_s else None
 
 
 def _missed(trial: Trial) -> str:

@@ -6,12 +6,14 @@ import logging
 
 from evenkeel.chaos.clients import client, places, ways
 from evenkeel.chaos.clients.client import LOOK_S, Client
+from evenkeel.chaos.clients.defined import ProbeError
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.fault import Fault, Victim
 from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
 from evenkeel.prober import inside
+from evenkeel.prober.config import TIMEOUT_S, Target
 from evenkeel.prober.sample import Recording, keep
 from evenkeel.safety.undo import way_back
 from evenkeel.waiting import attempts
@@ -21,6 +23,37 @@ logger = logging.getLogger("evenkeel.experiments")
 WANTED = 2  # on two nodes: one may be lost with its client, whatever was foreseen
 RUNS_WITHIN_S = 30.0
 HEARD_S = 3.0  # what is older says nothing of now
+NO_NODE = (
+    "the profile's probes can't be sent from inside: no node that this fault spares can run a client; give them a `url`"
+)
+
+
+def check(trial: Trial) -> None:
+    """Check that the clients can send the profile's probes.
+
+    Raises:
+        ProbeError: There are too many, no node is left for a client, or --app-expect would be ignored.
+        RestError: Nodes or Services can't be read.
+    """
+    if not trial.defined.inside:
+        return
+    if len(_targets(trial)) > inside.MOST:
+        raise ProbeError(f"at most {inside.MOST} probes can be sent from inside; shorten the profile's `probes`")
+    if _expected(trial) and any(target.application == trial.scene.app for target in trial.defined.inside):
+        raise ProbeError("--app-expect does not apply to the profile's probes; give them an `expect_text`")
+    if not places.find(trial.scene.rest, *_nodes(trial)):
+        raise ProbeError(NO_NODE)
+
+
+def _targets(trial: Trial) -> list[Target]:
+    """Return the profile's probes, and the default ones of each application that has none from inside."""
+    scene = trial.scene
+    targets = {target.name: target for target in trial.defined.inside}
+    covered = {target.application for target in targets.values()}
+    for target in ways.to(scene.rest, scene.applications, scene.inside, _expected(trial)):
+        if target.application not in covered:
+            targets.setdefault(target.name, target)  # two applications may share a Service
+    return list(targets.values())
 
 
 def start(trial: Trial, lasts_s: float) -> None:
@@ -29,7 +62,7 @@ def start(trial: Trial, lasts_s: float) -> None:
     scene, rest = trial.scene, trial.scene.rest
     if not scene.inside:
         return
-    probed = ways.to(rest, scene.applications, scene.inside, _expected(trial))
+    probed = _targets(trial)
     if set(scene.inside) != {ways.DNS}:
         reached = {target.application for target in probed}
         trial.unprobed += [f"no Service leads to {one}" for one in scene.applications if str(one) not in reached]
@@ -38,10 +71,15 @@ def start(trial: Trial, lasts_s: float) -> None:
     if not candidates:
         of = ", ".join(inside.architectures())
         trial.unprobed.append(f"no node can have a client: each is hit by the fault, not Ready, or not one of {of}")
+        if trial.defined.inside:
+            raise RestError(NO_NODE)
     if not candidates or not probed:
         return
     undo = way_back(client.remove, "remove the pods that probe from inside", scene.cluster, {"run": trial.id})
     trial.guarded.journal.record("", undo)
+    if trial.defined.inside:
+        undo = way_back(client.remove_requests, "remove the probes' Secrets", scene.cluster, {"run": trial.id})
+        trial.guarded.journal.record("", undo)
     failed: list[str] = []
     while candidates and len(trial.clients) < WANTED:
         missing = WANTED - len(trial.clients)
@@ -109,5 +147,6 @@ def read_back(trial: Trial, until: float) -> None:
     """All that the clients wrote until then, also what could not be read while the API or a node was away. Raises
     `OSError`."""
     for one in trial.clients:
-        one.read_back(until)
+        slowest = max(TIMEOUT_S, *(target.timeout_s for target in one.targets))
+        one.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
         keep(one.file, one.recording())

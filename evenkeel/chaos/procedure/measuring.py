@@ -9,6 +9,7 @@ import time
 import msgspec
 
 from evenkeel.chaos import access
+from evenkeel.chaos.clients import defined
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import baseline, clients
@@ -90,15 +91,7 @@ def targets(trial: Trial) -> list[Target]:
             interval_s=WRITE_EVERY_S,
         ),
     ]
-    if app := trial.scene.outside:
-        asked = Target(
-            name="app",
-            kind="app",
-            url=app,
-            expect=trial.settings.app_expect,
-            interval_s=1 / trial.settings.app_rate,
-        )
-        found += [asked, msgspec.structs.replace(asked, name="app-reused", reuse=True)]
+    found += [*defined.from_options(scene, trial.settings), *trial.defined.outside]
     if entrances.control:
         found.append(Target(name=REFERENCE, kind=REFERENCE, url=entrances.control))
     return found

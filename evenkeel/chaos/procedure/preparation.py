@@ -7,11 +7,11 @@ from contextlib import suppress
 
 from evenkeel.chaos import watch
 from evenkeel.chaos.application import FORMS, Application, is_there, resolved
-from evenkeel.chaos.clients import client
+from evenkeel.chaos.clients import client, defined
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
-from evenkeel.chaos.procedure import ending, measuring, stop_conditions
+from evenkeel.chaos.procedure import clients, ending, measuring, stop_conditions
 from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.trial import Trial
@@ -104,7 +104,9 @@ def check(trial: Trial) -> None:
         if not refusals:
             trial.not_applicable = fault.absent(scene)
             refusals = [] if trial.not_applicable else preflight.settled(scene.rest, trial.experiment.patience_s)
-    except RestError as error:
+        if not refusals and not trial.not_applicable:
+            refusals = _define_probes(trial)
+    except (RestError, defined.ProbeError) as error:
         raise NotBegunError(str(error)) from error
     if refusals:
         raise NotBegunError(str(preflight.RefusedError(refusals)))
@@ -114,6 +116,15 @@ def check(trial: Trial) -> None:
         stop_conditions.require_clear(stop_conditions.on_prometheus(trial))
     except preflight.RefusedError as error:
         raise NotBegunError(str(error)) from error
+
+
+def _define_probes(trial: Trial) -> list[preflight.Refusal]:
+    """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
+    scene = trial.scene
+    trial.defined = defined.from_profile(scene, trial.profile)
+    defined.from_options(scene, trial.settings)
+    clients.check(trial)
+    return preflight.permissions(scene.rest, client.SECRET_PERMISSIONS) if trial.defined.inside else []
 
 
 def permissions(scene: Scene, fault: Fault) -> list[Permission]:

@@ -10,15 +10,20 @@ from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import h11
 import msgspec
 
+from evenkeel.prober import grpc, http
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Sample
+from evenkeel.prober.transport import address_of
 
 HERE = Path(__file__).parent
-INTERVAL_S, TIMEOUT_S = 0.1, 1.0  # as in prober.c
+INTERVAL_S = 0.1  # between lines of the log, and at least between probes, as in prober.c
+MAX_TEXT, MAX_REQUEST = 255, 1 << 16  # bytes
 MOST = 64  # targets of one prober
 RESOLVER = "/etc/resolv.conf"
+REQUESTS = "/evenkeel-requests/requests"
 FORMAT = "evenkeel-inside/1"
 
 
@@ -32,15 +37,43 @@ def program(architecture: str) -> bytes:
     return (HERE / f"prober.{architecture}").read_bytes()
 
 
-def arguments(key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLVER) -> list[str]:
-    """Of the program; `key` is in the first line of its log, by which that is known. URLs begin with http, tcp or dns:
-    `prober.c` says what becomes of each."""
-    found = [key, str(round(lasts_s)), resolver]
+def arguments(
+    key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLVER, requests: str = REQUESTS
+) -> list[str]:
+    """Return the program's arguments, which hold no part of a request. `key` identifies its log.
+
+    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `entry` of each target.
+    """
+    words = [key, str(round(lasts_s)), resolver, requests]
     for target in targets:
         url = urlsplit(target.url)
-        path = url.path + (f"?{url.query}" if url.query else "")
-        found += [url.scheme, url.hostname or "", str(url.port or 0), path, target.expect]
-    return found
+        words += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
+    return words
+
+
+def entry(target: Target) -> bytes:
+    """Return the target's part of the requests file. It holds headers and body, so it may be a secret.
+
+    Raises:
+        ValueError: The program can't send the request or check the response as the target defines them.
+    """
+    request = b"" if target.url.startswith("dns:") else _request(target)
+    text = target.expect.encode()
+    if len(text) > MAX_TEXT:
+        raise ValueError(f"from inside, the expected text may have at most {MAX_TEXT} bytes")
+    if len(request) > MAX_REQUEST:
+        raise ValueError(f"from inside, a request may have at most {MAX_REQUEST} bytes")
+    interval, timeout = round(target.interval_s * 1e6), round(target.timeout_s * 1e6)
+    return b"%d %d %d %d %d %d\n" % (interval, timeout, *target.good_status, len(request), len(text)) + request + text
+
+
+def _request(target: Target) -> bytes:
+    address = address_of(target.url)
+    if address.protocol == "grpc":
+        return grpc.start(target, address).data_to_send()
+    if address.protocol == "http":
+        return http.encode(h11.Connection(h11.CLIENT), target, address, target.body.encode())
+    return target.body.encode()
 
 
 class LogError(Exception):

@@ -1,12 +1,15 @@
 /*
  * Knocks at services from inside a cluster, on a fixed schedule, and writes down what became of each probe.
  *
- *     prober KEY SECONDS RESOLVER [KIND HOST PORT PATH TEXT]...
+ *     prober KEY SECONDS RESOLVER REQUESTS [KIND HOST PORT]...
  *
  * RESOLVER names the cluster's DNS: the file /etc/resolv.conf of its pod.
- * KIND    dns: HOST is a name, and TEXT the address that it must have; PORT and PATH are not used.
- *         tcp: HOST and PORT must accept a connection; PATH and TEXT are not used.
- *         http: they must answer GET PATH with a status below 400, and with TEXT in the answer.
+ * REQUESTS is a file, because a request may hold a secret. For each target it has a line
+ *         "INTERVAL TIMEOUT LOW HIGH REQUEST_SIZE TEXT_SIZE", then the bytes of the request and of the expected text.
+ * KIND    dns: HOST is a name, and PORT is the address that it must have.
+ *         tcp: the connection must be accepted. With a request or a text, a response with the text must follow.
+ *         http: the response must be complete, with a status from LOW to HIGH and with the text in its body.
+ *         grpc: the request opens HTTP/2 with a health check on stream 1, which must return SERVING.
  * HOST    an address, or a name that is asked for anew for every probe. One that ends in .svc is in this cluster.
  *
  * It needs nothing but the kernel: no library, no shell, no file of its image. Its standard output is the container's
@@ -35,15 +38,19 @@
 #include <unistd.h>
 
 enum { OK = 0, REFUSED = 1, RESET = 2, TIMEOUT = 3, UNREACHABLE = 4, NAME = 5, STATUS = 7, PROTOCOL = 8, CLOSED = 9,
-       CONTENT = 11, UNSEEN = 252, SKIPPED = 254 };
-enum { INTERVAL = 100000, LIMIT = 1000000, FIRST = 50000 }; /* microseconds */
-enum { TARGETS = 64, PROBES = TARGETS * (LIMIT / INTERVAL + 2), TEXT = 255, OPTIONS = 4, ARGUMENTS = 5 };
+       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
+enum { INTERVAL = 100000, LIMIT = 10000000, FIRST = 50000 }; /* microseconds; the shortest interval, the longest timeout */
+enum { TARGETS = 64, PROBES = TARGETS * (LIMIT / INTERVAL + 2), TEXT = 255, OPTIONS = 5, ARGUMENTS = 3 };
+enum { PIECE = 1 << 16, MAX_RESPONSE = 4 << 20 }; /* bytes */
 
 enum state { FREE, ASKING, CONNECTING, READING };
+enum part { STATUS_LINE, HEADER, BODY, CHUNK_SIZE, CHUNK, CHUNK_END, TRAILER }; /* of an HTTP response */
 enum { DNS_PORT = 53, A = 1, AAAA = 28 };
 
 struct target {
-	const char *kind, *host, *path, *text;
+	const char *kind, *host, *address, *request, *text;
+	size_t request_size, text_size;
+	int interval, timeout, low, high;
 	uint16_t port;
 	int64_t due;
 	uint32_t seq;
@@ -51,16 +58,20 @@ struct target {
 
 struct probe {
 	enum state state;
-	int fd, target, status, known; /* known: the head of the answer was read */
+	enum part part;
+	int fd, target, status, chunked;
+	int seen; /* the expected text was in the response */
 	uint32_t seq;
-	int64_t due, sent, missing; /* missing: bytes of the body still to come; -1: until the connection ends */
-	int seen;                   /* TEXT was in the answer */
-	size_t length;
-	char buffer[4096];
+	int64_t due, sent;
+	int64_t missing; /* bytes of the body, chunk or frame still to come; -1: until the connection ends */
+	size_t written, received, length, kept;
+	char line[128];  /* the first `length` bytes of the current line, or of an HTTP/2 frame */
+	char tail[TEXT]; /* the last `kept` bytes of the body, or the gRPC message */
 };
 
 static struct target targets[TARGETS];
 static struct probe probes[PROBES];
+static struct probe *unused = probes; /* no probe has been here or beyond */
 static int count;
 static struct sockaddr_storage nameserver;
 static char domain[256]; /* of the cluster, with a dot in front */
@@ -107,7 +118,7 @@ static void record(int target, uint32_t seq, int outcome, int status, int64_t du
 static void end(struct probe *p, int outcome)
 {
 	/* Nobody knows whether an answer came in time when this process did not run as the time was up. */
-	if (outcome == OK && now() - p->sent > LIMIT)
+	if (outcome == OK && now() - p->sent > targets[p->target].timeout)
 		outcome = UNSEEN;
 	record(p->target, p->seq, outcome, p->status, p->due, p->sent);
 	if (p->fd >= 0)
@@ -200,7 +211,7 @@ static void answered(struct probe *p)
 		return; /* not the answer to this question */
 	int answers = data[6] << 8 | data[7], any = 0;
 	int dns = !strcmp(t->kind, "dns");
-	address(t->text, 0, &wanted);
+	address(t->address, 0, &wanted);
 	size_t bytes = nameserver.ss_family == AF_INET ? 4 : 16;
 	for (size_t at = size; answers-- > 0;) {
 		at = after_name(data, at, (size_t)got);
@@ -245,6 +256,8 @@ static void launch(int target, int64_t sent)
 		record(target, t->seq, SKIPPED, 0, t->due, sent);
 		return;
 	}
+	if (p == unused)
+		unused++;
 	*p = (struct probe){.state = CONNECTING, .fd = -1, .target = target, .seq = t->seq, .due = t->due, .sent = sent};
 	if (strcmp(t->kind, "dns") && address(t->host, t->port, &to)) {
 		connect_to(p, &to, SOCK_STREAM);
@@ -267,82 +280,208 @@ static void connected(struct probe *p)
 	int error = 0;
 	socklen_t size = sizeof error;
 	getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &error, &size);
-	if (error || !strcmp(t->kind, "tcp")) {
+	if (error || (!t->request_size && !t->text_size)) {
 		end(p, error ? failure(error) : OK);
 		return;
 	}
-	int six = strchr(t->host, ':') != NULL;
-	int length = snprintf(p->buffer, sizeof p->buffer,
-			      "GET %s HTTP/1.1\r\nHost: %s%s%s:%u\r\nUser-Agent: evenkeel-prober\r\nAccept: */*\r\n"
-			      "Accept-Encoding: identity\r\nCache-Control: no-cache\r\nConnection: close\r\n\r\n",
-			      t->path, six ? "[" : "", t->host, six ? "]" : "", t->port);
-	if (length >= (int)sizeof p->buffer)
-		end(p, SKIPPED);
-	else if (send(p->fd, p->buffer, (size_t)length, MSG_NOSIGNAL) != length)
+	ssize_t sent = send(p->fd, t->request + p->written, t->request_size - p->written, MSG_NOSIGNAL);
+	if (sent < 0 && errno != EAGAIN) {
 		end(p, failure(errno));
-	else
+		return;
+	}
+	p->written += sent > 0 ? (size_t)sent : 0;
+	if (p->written == t->request_size)
 		p->state = READING;
 }
 
-/* Reads the head once it is whole: 0 when it is no HTTP. */
-static int head(struct probe *p)
+/* Searches the next piece of a body for the expected text, which may lie across pieces. */
+static void search(struct probe *p, const char *data, size_t size)
 {
-	p->buffer[p->length] = 0;
-	if (strncmp(p->buffer, "HTTP/1.", p->length < 7 ? p->length : 7))
-		return 0;
-	char *body = strstr(p->buffer, "\r\n\r\n");
-	if (!body)
-		return p->length < sizeof p->buffer - 1;
-	p->status = p->length > 12 ? atoi(p->buffer + 9) : 0;
-	p->missing = -1;
-	for (char *field = strstr(p->buffer, "\r\n"); field && field < body; field = strstr(field + 2, "\r\n"))
-		if (!strncasecmp(field + 2, "content-length:", 15))
-			p->missing = atoll(field + 17);
-	if (p->status == 204 || p->status == 304)
-		p->missing = 0;
-	p->known = 1;
-	p->length -= (size_t)(body + 4 - p->buffer);
-	memmove(p->buffer, body + 4, p->length);
-	if (p->missing >= 0)
-		p->missing -= (int64_t)p->length;
-	return p->status >= 100;
+	static char joined[TEXT + PIECE];
+	const struct target *t = &targets[p->target];
+	if (p->seen)
+		return;
+	memcpy(joined, p->tail, p->kept);
+	memcpy(joined + p->kept, data, size);
+	size += p->kept;
+	p->seen = memmem(joined, size, t->text, t->text_size) != NULL;
+	p->kept = size < t->text_size ? size : t->text_size;
+	memcpy(p->tail, joined + size - p->kept, p->kept);
+}
+
+/* The three parsers take the next piece of a response, of size 0 at its end, and return an outcome or PENDING. */
+static int parse_tcp(struct probe *p, const char *data, size_t size)
+{
+	if (!size)
+		return p->received ? CONTENT : CLOSED;
+	search(p, data, size);
+	return p->seen ? OK : PENDING;
+}
+
+static int http_complete(const struct probe *p)
+{
+	const struct target *t = &targets[p->target];
+	if (p->status < t->low || p->status > t->high)
+		return STATUS;
+	return p->seen || !t->text_size ? OK : CONTENT;
+}
+
+/* The number that a field begins with; negative when there is none. */
+static int64_t field_number(const char *text, int base)
+{
+	char *rest;
+	int64_t value = strtoll(text, &rest, base);
+	return rest != text && strchr(" \t;", *rest) ? value : -1;
+}
+
+/* Decides what follows the headers. Source: RFC 9112, section 6.3. */
+static int http_headers_end(struct probe *p)
+{
+	if (p->status < 200) {
+		p->part = STATUS_LINE;
+		return p->status == 101 ? PROTOCOL : PENDING;
+	}
+	if (p->status == 204 || p->status == 304 || !strncmp(targets[p->target].request, "HEAD ", 5))
+		return http_complete(p);
+	p->part = p->chunked ? CHUNK_SIZE : BODY;
+	return p->chunked || p->missing ? PENDING : http_complete(p);
+}
+
+static int http_line(struct probe *p, const char *text)
+{
+	switch (p->part) {
+	case STATUS_LINE:
+		if (sscanf(text, "HTTP/1.%*1d %3d", &p->status) != 1 || p->status < 100)
+			return PROTOCOL;
+		p->missing = -1;
+		p->chunked = 0;
+		p->part = HEADER;
+		return PENDING;
+	case HEADER:
+		if (!strncasecmp(text, "transfer-encoding:", 18))
+			p->chunked = strcasestr(text, "chunked") != NULL;
+		if (!strncasecmp(text, "content-length:", 15)) {
+			int64_t length = field_number(text + 15, 10);
+			if (length < 0 || (p->missing >= 0 && p->missing != length))
+				return PROTOCOL;
+			p->missing = length;
+		}
+		return *text ? PENDING : http_headers_end(p);
+	case CHUNK_SIZE:
+		p->missing = field_number(text, 16);
+		p->part = p->missing ? CHUNK : TRAILER;
+		return p->missing < 0 ? PROTOCOL : PENDING;
+	case CHUNK_END:
+		p->part = CHUNK_SIZE;
+		return *text ? PROTOCOL : PENDING;
+	default:
+		return *text ? PENDING : http_complete(p);
+	}
+}
+
+static int parse_http(struct probe *p, const char *data, size_t size)
+{
+	if (!size)
+		return p->part == BODY && p->missing < 0 ? http_complete(p) : CLOSED;
+	int outcome = PENDING;
+	for (size_t at = 0, taken; at < size && outcome == PENDING; at += taken) {
+		taken = 1;
+		if (p->part == BODY || p->part == CHUNK) {
+			taken = size - at;
+			if (p->missing >= 0) {
+				taken = (size_t)p->missing < taken ? (size_t)p->missing : taken;
+				p->missing -= (int64_t)taken;
+			}
+			search(p, data + at, taken);
+			if (!p->missing && p->part == BODY)
+				outcome = http_complete(p);
+			else if (!p->missing)
+				p->part = CHUNK_END;
+		} else if (data[at] == '\n') {
+			p->line[p->length] = 0;
+			p->length = 0;
+			outcome = http_line(p, p->line);
+		} else if (data[at] != '\r' && p->length < sizeof p->line - 1) {
+			p->line[p->length++] = data[at];
+		}
+	}
+	return outcome;
+}
+
+/* Headers are compressed and are not read: a call that fails has no message. Source: RFC 9113, sections 4.1 and 6. */
+static int parse_grpc(struct probe *p, const char *data, size_t size)
+{
+	enum { DATA = 0, HEADERS = 1, RST_STREAM = 3, SETTINGS = 4 };
+	enum { END_STREAM = 1, ACK = 1, FRAME_HEADER = 9, MAX_FRAME = 1 << 14 };
+	static const char serving[] = {0, 0, 0, 0, 2, 8, 1}, ack[FRAME_HEADER] = {0, 0, 0, SETTINGS, ACK};
+	const unsigned char *frame = (const unsigned char *)p->line;
+	for (size_t at = 0; at < size; at++) {
+		if (p->length < FRAME_HEADER) {
+			p->line[p->length++] = data[at];
+			if (p->length < FRAME_HEADER)
+				continue;
+			p->missing = frame[0] << 16 | frame[1] << 8 | frame[2];
+			if (p->missing > MAX_FRAME)
+				return PROTOCOL;
+		} else {
+			p->missing--;
+			if (frame[3] == DATA && p->kept < sizeof p->tail)
+				p->tail[p->kept++] = data[at];
+		}
+		if (p->missing)
+			continue;
+		int type = frame[3], flags = frame[4];
+		p->length = 0;
+		if (type == SETTINGS && !(flags & ACK))
+			send(p->fd, ack, sizeof ack, MSG_NOSIGNAL);
+		if (type == RST_STREAM)
+			return RESET;
+		if (type == DATA && flags & END_STREAM)
+			return NOT_SERVING; /* without trailers there is no gRPC status */
+		if (type == HEADERS && flags & END_STREAM)
+			return p->kept == sizeof serving && !memcmp(p->tail, serving, sizeof serving) ? OK : NOT_SERVING;
+	}
+	return size ? PENDING : CLOSED;
 }
 
 static void reading(struct probe *p)
 {
-	const char *text = targets[p->target].text;
-	size_t size = strlen(text);
-	for (;;) {
-		ssize_t got = recv(p->fd, p->buffer + p->length, sizeof p->buffer - 1 - p->length, 0);
+	static char data[PIECE];
+	const char *kind = targets[p->target].kind;
+	int outcome = PENDING;
+	while (outcome == PENDING) {
+		ssize_t got = recv(p->fd, data, sizeof data, 0);
 		if (got < 0 && errno == EAGAIN)
 			return;
-		if (got < 0) {
-			end(p, failure(errno));
-			return;
-		}
-		p->length += (size_t)got;
-		if (p->known && p->missing > 0)
-			p->missing -= got;
-		if (!p->known && !head(p)) {
-			end(p, PROTOCOL);
-			return;
-		}
-		if (p->known) {
-			p->seen = p->seen || memmem(p->buffer, p->length, text, size) != NULL;
-			if (p->length > size) { /* the text may lie across two pieces */
-				memmove(p->buffer, p->buffer + p->length - size, size);
-				p->length = size;
-			}
-		}
-		if (got == 0 && (!p->known || p->missing > 0)) {
-			end(p, CLOSED);
-			return;
-		}
-		if (got == 0 || (p->known && p->missing == 0)) {
-			end(p, p->status >= 400 ? STATUS : p->seen ? OK : CONTENT);
-			return;
-		}
+		p->received += got > 0 ? (size_t)got : 0;
+		if (got < 0)
+			outcome = failure(errno);
+		else if (p->received > MAX_RESPONSE)
+			outcome = TOO_LARGE;
+		else if (!strcmp(kind, "http"))
+			outcome = parse_http(p, data, (size_t)got);
+		else if (!strcmp(kind, "grpc"))
+			outcome = parse_grpc(p, data, (size_t)got);
+		else
+			outcome = parse_tcp(p, data, (size_t)got);
 	}
+	end(p, outcome);
+}
+
+/* Reads the next entry of REQUESTS; returns 0 when it is missing or invalid. */
+static int read_request(FILE *file, struct target *t)
+{
+	int fields = fscanf(file, "%d %d %d %d %zu %zu", &t->interval, &t->timeout, &t->low, &t->high, &t->request_size,
+			    &t->text_size);
+	if (fields != 6 || fgetc(file) != '\n' || t->interval < INTERVAL || t->timeout > LIMIT || t->text_size > TEXT)
+		return 0;
+	size_t size = t->request_size + t->text_size;
+	char *data = calloc(size + 1, 1);
+	if (!data || fread(data, 1, size, file) != size)
+		return 0;
+	t->request = data;
+	t->text = data + t->request_size;
+	return 1;
 }
 
 /* The cluster's DNS, and its domain: from "search NAMESPACE.svc.DOMAIN svc.DOMAIN DOMAIN". */
@@ -373,16 +512,18 @@ int main(int argc, char **argv)
 	static struct probe *of[PROBES];
 	count = (argc - OPTIONS) / ARGUMENTS;
 	if (count < 1 || (argc - OPTIONS) % ARGUMENTS || count > TARGETS) {
-		fputs("usage: prober KEY SECONDS RESOLVER [KIND HOST PORT PATH TEXT]...\nbuilt from " SOURCE "\n", stderr);
+		fputs("usage: prober KEY SECONDS RESOLVER REQUESTS [KIND HOST PORT]...\nbuilt from " SOURCE "\n", stderr);
 		return 4;
 	}
 	start = now();
 	read_resolver(argv[3]);
+	FILE *requests = fopen(argv[4], "re");
 	for (int i = 0; i < count; i++) {
 		char **a = argv + OPTIONS + i * ARGUMENTS;
-		targets[i] = (struct target){a[0], a[1], a[3], a[4], (uint16_t)atoi(a[2]), FIRST + INTERVAL * i / count, 0};
-		if (strlen(a[4]) > TEXT) {
-			fputs("prober: TEXT is longer than 255 bytes\n", stderr);
+		targets[i] = (struct target){.kind = a[0], .host = a[1], .address = a[2], .port = (uint16_t)atoi(a[2])};
+		targets[i].due = FIRST + INTERVAL * i / count;
+		if (!requests || !read_request(requests, &targets[i])) {
+			fprintf(stderr, "prober: can't read request %d of %s\n", i + 1, argv[4]);
 			return 4;
 		}
 	}
@@ -394,20 +535,21 @@ int main(int argc, char **argv)
 		int open = 0;
 		for (int i = 0; i < count; i++) {
 			struct target *t = &targets[i];
-			for (; t->due <= at; t->due += INTERVAL, t->seq++) {
-				if (at - t->due > INTERVAL)
+			for (; t->due <= at; t->due += t->interval, t->seq++) {
+				if (at - t->due > t->interval)
 					record(i, t->seq, SKIPPED, 0, t->due, at);
 				else
 					launch(i, at);
 			}
 			next = t->due < next ? t->due : next;
 		}
-		for (struct probe *p = probes; p < probes + PROBES; p++) {
+		for (struct probe *p = probes; p < unused; p++) {
 			if (p->state == FREE)
 				continue;
 			polled[open] = (struct pollfd){.fd = p->fd, .events = p->state == CONNECTING ? POLLOUT : POLLIN};
 			of[open++] = p;
-			next = p->sent + LIMIT < next ? p->sent + LIMIT : next;
+			int64_t deadline = p->sent + targets[p->target].timeout;
+			next = deadline < next ? deadline : next;
 		}
 		int64_t pause = next - now();
 		struct timespec wait = {.tv_nsec = pause > 0 ? pause * 1000 : 0};
@@ -420,7 +562,7 @@ int main(int argc, char **argv)
 				connected(p);
 			else if (polled[i].revents && p->state == READING)
 				reading(p);
-			if (p->state != FREE && now() - p->sent >= LIMIT)
+			if (p->state != FREE && now() - p->sent >= targets[p->target].timeout)
 				end(p, TIMEOUT);
 		}
 		if (now() - flushed >= INTERVAL) {

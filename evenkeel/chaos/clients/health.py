@@ -1,0 +1,78 @@
+"""A workload's own health checks: the default probes, and how a user's request is told apart from them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+from urllib.parse import quote, unquote
+
+import msgspec
+
+from evenkeel.kube.objects.pod import PodTemplate, Probe
+from evenkeel.prober.config import Target
+
+CONVENTIONAL = ("/healthz", "/livez", "/readyz", "/health")
+
+
+class HealthCheck(NamedTuple):
+    """The scheme and path of a probe's URL. For gRPC the path is the name of the service."""
+
+    scheme: str
+    path: str
+
+
+def at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
+    """Return the plain HTTP or gRPC check that kubelets send to this container port, if there is one.
+
+    Liveness comes first: a terminating pod may report that it is not ready, and serve on until every proxy knows.
+    """
+    number = port_number(port, template)
+    for _, probe in _probes(template, "liveness", "readiness"):
+        get = probe.http_get
+        if get is not None and get.scheme == "HTTP" and not get.host and port_number(get.port, template) == number:
+            return HealthCheck("http", "/" + get.path.removeprefix("/"))
+        if probe.grpc is not None and probe.grpc.port == number:
+            return HealthCheck("grpc", "/" + quote(probe.grpc.service or ""))
+    return None
+
+
+def port_number(port: int | str, template: PodTemplate) -> int:
+    """Return the number of a container port that may be given by its name; 0 when there is none of that name."""
+    if isinstance(port, int):
+        return port
+    ports = (each for container in template.spec.containers or () for each in container.ports or ())
+    return next((each.container_port for each in ports if each.name == port), 0)
+
+
+def classified(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
+    """Return the target with `probe` and `functional` filled in.
+
+    It is functional only if the user defined it, and it is more than a connect or a health check.
+    """
+    probe, real = target.request, False
+    if target.protocol == "http":
+        role = _role(target.path, template) if target.method in ("GET", "HEAD") else ""
+        probe += f" ({role} path)" if role else ""
+        real = not role
+    elif target.protocol == "tcp":
+        real = bool(target.body and target.expect)
+    return msgspec.structs.replace(target, probe=probe, functional=by_user and real)
+
+
+def _role(path: str, template: PodTemplate) -> str:
+    """Return which health check a path belongs to, also behind a gateway's prefix; empty for none."""
+    own = _probes(template, "readiness", "liveness", "startup")
+    known = [(role, probe.http_get.path) for role, probe in own if probe.http_get is not None]
+    known += [("health", each) for each in CONVENTIONAL]
+    return next((role for role, each in known if _normal(path).endswith(_normal(each))), "")
+
+
+def _normal(path: str) -> str:
+    return "/" + unquote(path.partition("?")[0]).strip("/")
+
+
+def _probes(template: PodTemplate, *roles: str) -> Iterator[tuple[str, Probe]]:
+    for role in roles:
+        for container in template.spec.containers or ():
+            if probe := getattr(container, f"{role}_probe"):
+                yield role, probe

@@ -1,0 +1,243 @@
+"""The user's requests are sent as they are defined or not at all, and every result says what was sent.
+
+The API is simulated; both probers and the applications' servers are real.
+"""
+
+from __future__ import annotations
+
+import json
+import ssl
+import time
+from base64 import b64decode
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+import yaml
+from msgspec.structs import replace
+
+from evenkeel import profile
+from evenkeel.chaos import runner
+from evenkeel.chaos.clients import health
+from evenkeel.chaos.result import Result
+from evenkeel.chaos.settings import Settings
+from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.objects.pod import PodTemplate
+from evenkeel.prober.config import Target
+from evenkeel.report import origin
+from evenkeel.result.probed import REACHABLE_ONLY
+from tests.chaos.fake_api import FakeApi
+from tests.chaos.inside import Pods, service
+from tests.lies.secrets.authority import Authority
+from tests.prober.servers import Request, grpc_server, http_server, response
+
+SECRET = "s3cr3t"
+ORDER = {
+    "method": "POST",
+    "path": f"/orders?key={SECRET}",
+    "headers": {"X-Key": SECRET},
+    "body": SECRET,
+    "bearer_token": {"env": "SHOP_TOKEN"},
+    "expect_status": 201,
+}
+
+
+@pytest.fixture(autouse=True)
+def token(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SHOP_TOKEN", SECRET)
+
+
+def defining(settings: Settings, *probes: dict[str, Any], key: str = "reference/web", **values: Any) -> Settings:
+    file = Path(settings.run_directory).with_name("profile.yaml")
+    usual = {"extends": "lab", "inside": ["service"], "budgets": {"F-01": {"app": 10}}}
+    file.write_text(yaml.safe_dump(usual | {"probes": {key: list(probes)} if probes else {}} | values))
+    return replace(settings, app_url="", profile=str(file))
+
+
+def sent(result: Result) -> dict[str, tuple[bool, bool]]:
+    """By probe: whether it is functional, and whether it failed its limit."""
+    return {one.probe: (one.functional, one.verdict == "fail") for one in result.targets if one.kind == "app"}
+
+
+def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
+    api: FakeApi, settings: Settings, inside: Pods, tmp_path: Path
+) -> None:
+    api.app_outage_s = 3
+    objects: dict[str, Any] = {}
+    api.meanwhile["DELETE /api/v1/namespaces/reference/pods/web-0"] = lambda: objects.update(api.objects)
+    with http_server(lambda _: response(500 if time.monotonic() < api.app_back else 201)) as (port, requests):
+        service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", defining(settings, ORDER, {"type": "tcp"}, budgets={"F-01": {"app": 1}}))
+    assert sent(result) == {"POST /orders": (True, True), "TCP connect": (False, False)}, result.reason
+    assert result.verdict == "fail"
+    assert result.reason.endswith("Deployment reference/web was probed with POST /orders and TCP connect.")
+    assert (requests[0].line, requests[0].body) == (f"POST /orders?key={SECRET} HTTP/1.1", SECRET.encode())
+    assert requests[0].headers["authorization"] == f"Bearer {SECRET}"
+
+    visible = [b64decode(file) for one in objects.values() for file in one.get("binaryData", {}).values()]
+    visible += [json.dumps(inside.started).encode(), msgspec.json.encode(result)]
+    visible += [inside.log(pod, 10_000)[1].encode() for pod in inside.processes]
+    visible += [file.read_bytes() for top in ("run", "state") for file in (tmp_path / top).rglob("*") if file.is_file()]
+    assert SECRET.encode() not in b"".join(visible)
+    assert [path for path in objects if "/secrets/" in path]
+    assert not [path for path in api.objects if "/secrets/" in path]
+
+
+def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
+    api: FakeApi, settings: Settings, inside: Pods
+) -> None:
+    with grpc_server() as port:
+        api.template["spec"]["containers"] = [{"readinessProbe": {"grpc": {"port": port, "service": "shop.Up"}}}]
+        service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", defining(settings))
+    assert sent(result) == {"gRPC health check of shop.Up": (False, False)}, result.reason
+    assert REACHABLE_ONLY in result.reason
+    assert REACHABLE_ONLY in " ".join(result_text(result).split())
+
+
+def test_an_application_that_was_not_probed_is_named_and_so_are_unsent_probes(api: FakeApi, settings: Settings) -> None:
+    service(api, "other", selector={"app": "other"})
+    result = runner.run("pod-kill", defining(settings, {}, key="reference/other", inside=[]))
+    assert result.unprobed == ["Deployment reference/web"]
+    assert "Deployment reference/web was not probed, so this result says nothing about it" in result.reason
+    assert "not sent to reference/other" in result_text(result)
+
+
+def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: Settings, inside: Pods) -> None:
+    def slowly(_: Request) -> list[bytes]:
+        time.sleep(1.3)
+        return response()
+
+    with http_server(slowly) as (port, _):
+        service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", defining(settings, {"timeout_s": 4, "rate": 2}))
+    assert [(one.verdict, one.failed) for one in result.targets if one.kind == "app"] == [("pass", 0)], result.reason
+
+
+def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
+    api: FakeApi, settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    trusted, private = Authority(), Authority()
+
+    def file(name: str, *parts: bytes) -> str:
+        Path(name).write_bytes(b"".join(parts))
+        return name
+
+    def server(authority: Authority) -> ssl.SSLContext:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(file("server.pem", *authority.pair("server")))
+        context.load_verify_locations(cadata=private.certificate.decode())
+        context.verify_mode = ssl.CERT_OPTIONAL
+        return context
+
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / file("machine.pem", trusted.certificate)))
+    kubeconfig = yaml.safe_load(Path(settings.kubeconfig).read_text())
+    admin = file("admin.pem", *private.pair("admin"))
+    kubeconfig["users"][0]["user"] = {"token": "admin", "client-certificate": admin, "client-key": admin}
+    kubeconfig["clusters"][0]["cluster"]["tls-server-name"] = "kubernetes"
+    Path(settings.kubeconfig).write_text(yaml.safe_dump(kubeconfig))
+    service(api, "web")
+    with http_server(tls=server(trusted)) as (one, public), http_server(tls=server(private)) as (other, internal):
+        mutual = {
+            "url": f"https://127.0.0.1:{other}/mutual",
+            "ca_file": file("ca.pem", private.certificate),
+            "cert_file": file("client.pem", *private.pair("shop")),
+            "username": "ann",
+            "password": {"file": file("password", b"p@ss\n")},
+        }
+        settings = replace(
+            defining(settings, {"url": f"https://127.0.0.1:{one}/plain"}, mutual, inside=[]),
+            app_url=f"https://127.0.0.1:{other}/option",
+            app_ca="ca.pem",
+            app_header=["@" + file("headers", b"Authorization: Bearer own\n")],
+            app_rate=5,
+        )
+        result = runner.run("pod-kill", settings)
+    assert sent(result) == dict.fromkeys(("GET /option", "GET /plain", "GET /mutual"), (True, False)), result.reason
+    assert {
+        (each.line.split()[1], each.headers.get("authorization"), each.certificate and each.certificate["subject"][0])
+        for each in public + internal
+    } == {
+        ("/plain", None, None),
+        ("/option", "Bearer own", None),
+        ("/mutual", "Basic YW5uOnBAc3M=", (("commonName", "shop"),)),
+    }
+
+
+def test_a_probe_can_go_through_the_service_proxy(api: FakeApi, settings: Settings) -> None:
+    service(api, "web", ports=[{"name": "web", "port": 80}])
+    api.objects["/api/v1/namespaces/reference/services/http:web:80/proxy/cart"] = {"items": "three"}
+    probe = {"service_proxy": "http", "port": "web", "path": "/cart?id=1", "expect_text": "three"}
+    result = runner.run("pod-kill", defining(settings, probe, inside=[]))
+    assert sent(result) == {"GET /cart through the API's service proxy": (True, False)}, result.reason
+
+
+@pytest.mark.parametrize(
+    ("probe", "values", "message"),
+    [
+        ({}, {"key": "reference/wbe"}, "reference/wbe, which is no Service; Services in reference: web"),
+        ({}, {"key": "refernce/web"}, "which is no Service"),
+        ({}, {"key": "web"}, "NAMESPACE/SERVICE"),
+        ({}, {"inside": []}, "`inside` leaves out service"),
+        ({"port": 81}, {}, "no TCP port 81"),
+        ({"bearer_token": {"env": "NO_SUCH_TOKEN"}}, {}, "$NO_SUCH_TOKEN is not set"),
+        ({"bearer_token": SECRET}, {}, "bearer_token"),
+        ({"headers": {"X": f"{SECRET}\r\nY: z"}}, {}, "HTTP does not allow"),
+        ({"headers": {"Content-Length": "3"}}, {}, "Content-Length"),
+        ({"body": SECRET, "pth": "/"}, {}, "probe 1 of reference/web: object contains unknown field pth"),
+        ({"expect_text": "x" * 256}, {}, "at most 255 bytes"),
+        ({"expect_status": "2xx"}, {}, "range such as"),
+        ({"type": "tcp", "path": "/orders"}, {}, "path can't be used with type tcp"),
+        ({"type": "grpc", "url": "http://127.0.0.1/"}, {}, "does not match"),
+        ({"ca_file": "ca.pem"}, {}, "no TLS inside"),
+        ({"url": "https://127.0.0.1/", "ca_file": "missing.pem"}, {}, "missing.pem is not a file"),
+        ({"url": "https://127.0.0.1/", "ca_file": __file__}, {}, "can't be loaded"),
+        ({"url": "http://127.0.0.1/", "ca_file": __file__}, {}, "need an https"),
+        ({"url": f"ws://ann:{SECRET}@127.0.0.1/"}, {}, "can't be probed"),
+        ({"service_proxy": "http", "bearer_token": {"env": "SHOP_TOKEN"}}, {}, "the cluster's TLS settings"),
+        ({}, {}, "no node that this fault spares can run a client"),
+    ],
+)
+def test_a_probe_that_can_not_be_sent_is_refused_before_any_change(
+    api: FakeApi, settings: Settings, probe: dict[str, Any], values: dict[str, Any], message: str
+) -> None:
+    service(api, "web")
+    result = runner.run("pod-kill", defining(settings, probe, **values))
+    assert (result.verdict, api.changed) == ("unknown", [])
+    assert message in result.reason
+    assert SECRET not in result.reason
+
+
+def test_the_dry_run_names_the_missing_right_to_create_secrets(api: FakeApi, settings: Settings, inside: Pods) -> None:
+    api.forbidden = {"create secrets"}
+    assert not runner.plan("pod-kill", settings).refusals
+    assert "secrets" in runner.plan("pod-kill", defining(settings, ORDER)).refusals[0]
+
+
+@pytest.mark.parametrize(
+    ("url", "probe", "functional"),
+    [
+        ("http://shop/guestbook?cmd=set&key=a", "GET /guestbook", True),
+        ("http://shop/up/?full=1", "GET /up/ (readiness path)", False),
+        ("https://gateway/shop/up", "GET /shop/up (readiness path)", False),
+        ("http://shop/signup", "GET /signup", True),
+        ("http://shop", "GET / (liveness path)", False),
+        ("http://shop/healthz", "GET /healthz (health path)", False),
+        ("tcp://shop:80", "TCP connect", False),
+        ("grpcs://shop", "gRPC health check", False),
+    ],
+)
+def test_only_a_real_request_of_the_user_is_functional(url: str, probe: str, functional: bool) -> None:
+    container = {"readinessProbe": {"httpGet": {"path": "up"}}, "livenessProbe": {"httpGet": {}}}
+    template = msgspec.convert({"spec": {"containers": [container]}}, PodTemplate)
+    target = health.classified(Target(name="app", url=url), template, by_user=True)
+    assert (target.probe, target.functional) == (probe, functional)
+    assert not health.classified(target, template, by_user=False).functional
+
+
+def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
+    probes = profile.of({"name": "p", "probes": {"a/b": [ORDER, {"url": f"http://a:{SECRET}@b/?{SECRET}"}]}}).probes
+    assert SECRET.encode() not in msgspec.json.encode([probe.redacted() for probe in probes["a/b"]])
+    assert SECRET not in origin.command(["evenkeel", "--app-header", f"X: {SECRET}", f"--app-header=Y: {SECRET}"])
