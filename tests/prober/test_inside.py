@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.prober import inside
 from evenkeel.prober.config import Target
@@ -82,7 +83,7 @@ def run(
 ) -> tuple[str, list[Sample]]:
     """Probe one target; returns the log and the samples."""
     requests = resolver.with_name("requests")
-    requests.write_bytes(inside.entry(target))
+    requests.write_bytes(inside.entry(replace(target, interval_s=inside.INTERVAL_S)))
     process = subprocess.Popen(
         [
             inside.HERE / f"prober.{ARCHITECTURE}",
