@@ -72,7 +72,14 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         """What may be written to disk: without headers, bodies, and a URL's user, password and query, any of which may
         be a secret."""
         return msgspec.structs.replace(
-            self, probe=self.probe or self.request, url=address(self.url), headers={}, identity=(), tls=Tls(), body="", expect=""
+            self,
+            probe=self.probe or self.request,
+            url=address(self.url),
+            headers={},
+            identity=(),
+            tls=Tls(),
+            body="",
+            expect="",
         )
 
 

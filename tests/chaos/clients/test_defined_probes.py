@@ -18,6 +18,7 @@ import yaml
 from msgspec.structs import replace
 
 from evenkeel import profile
+from evenkeel.audit.session import profile_header
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import health
 from evenkeel.chaos.result import Result
@@ -238,6 +239,6 @@ def test_only_a_real_request_of_the_user_is_functional(url: str, probe: str, fun
 
 
 def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
-    probes = profile.of({"name": "p", "probes": {"a/b": [ORDER, {"url": f"http://a:{SECRET}@b/?{SECRET}"}]}}).probes
-    assert SECRET.encode() not in msgspec.json.encode([probe.redacted() for probe in probes["a/b"]])
+    defined = profile.of({"name": "p", "probes": {"a/b": [ORDER, {"url": f"http://a:{SECRET}@b/?{SECRET}"}]}})
+    assert SECRET.encode() not in msgspec.json.encode(profile_header(defined))
     assert SECRET not in origin.command(["evenkeel", "--app-header", f"X: {SECRET}", f"--app-header=Y: {SECRET}"])
