@@ -21,7 +21,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 on_lab := $(filter lab,$(or $(CLUSTER),lab))
 
-.PHONY: help inside keda setup run meanwhile chaos load reference test test-kind nightly lint clean supply
+.PHONY: help inside keda setup run meanwhile chaos load reference test test-kind test-pythons nightly lint clean supply
 help:
 	@printf '%s\n' \
 	'make run      an HA cluster comes up on this machine, is audited, broken, measured and reported on (Linux, root)' \
@@ -34,6 +34,8 @@ help:
 	'make test     lint, the tests that need no cluster, then those on the lab' \
 	'make test-kind' \
 	'              tests that break a kind cluster: the one of your current context, or one made for them' \
+	'make test-pythons' \
+	'              experiments and the safety tests on Python 3.12 to 3.14 of conda-forge (needs micromamba)' \
 	'make nightly  the long tests on the lab that make test leaves out: load, and recoveries that must fail' \
 	'make setup    prepare everything, run nothing; the program is then .venv/bin/evenkeel' \
 	'make lint     ruff, mypy, and the layers of the architecture' \
@@ -130,6 +132,10 @@ test: setup lint
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
 test-kind: $(READY)
 	$(PYTHON_HERE) -m pytest tests/kind -m kind $(ARGS)
+
+# Part of `make nightly` too.
+test-pythons: $(READY)
+	$(PYTHON_HERE) -m pytest tests/portability/test_pythons.py $(ARGS)
 
 # What takes long on the lab, or needs a machine that does nothing else: load tests, and recoveries that must fail.
 nightly: setup

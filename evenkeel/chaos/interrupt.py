@@ -18,7 +18,9 @@ SAID = "interrupted; the running experiment was ended and its changes undone"
 @contextmanager
 def asked_to_end() -> Iterator[Callable[[], bool]]:
     """Whether Ctrl-C or SIGTERM has come since then, however often it is asked. In the main thread only."""
-    reader, writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+    reader, writer = os.pipe()
+    os.set_blocking(reader, False)
+    os.set_blocking(writer, False)
     before = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
 
     seen: set[int] = set()

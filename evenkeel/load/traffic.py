@@ -184,7 +184,7 @@ def end_group(pid: int, patience_s: float = 8.0) -> None:
         with suppress(psutil.NoSuchProcess):  # of its group others may be left
             try:
                 os.killpg(pid, number)
-            except ProcessLookupError:
+            except (ProcessLookupError, PermissionError):  # macOS raises the latter if only zombies are left
                 return
             for _ in attempts(patience_s, every_s=0.05):
                 if psutil.Process(pid).status() == psutil.STATUS_ZOMBIE:

@@ -13,6 +13,7 @@ import asyncio
 import contextlib
 import gc
 import os
+import resource
 import signal
 import sys
 import time
@@ -29,6 +30,7 @@ from evenkeel.prober.sample import Writer
 from evenkeel.prober.schedule import Knocker, prepare
 
 FLUSH_S = 0.1
+OPEN_FILES = 10_240  # OPEN_MAX of macOS
 LEAD_S = 0.05  # the first probe is due this long after the start
 ENDED_EARLY, BAD_CONFIG = 3, 4
 
@@ -95,7 +97,17 @@ def _go_first() -> None:
     """Its clock judges the cluster, so it goes before everything else where it may; it uses a few percent of a core."""
     with contextlib.suppress(OSError):
         os.setpriority(os.PRIO_PROCESS, 0, -10)
-        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+        if hasattr(os, "sched_setscheduler"):  # not on macOS
+            os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+
+
+def _raise_file_limit() -> None:
+    """Each unanswered probe holds a socket. At macOS's default of 256, one hanging target would fail all others."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(OPEN_FILES, hard)
+    if 0 <= soft < wanted:
+        with contextlib.suppress(OSError, ValueError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 def main() -> int:
@@ -108,6 +120,7 @@ def main() -> int:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
         return BAD_CONFIG
     _go_first()
+    _raise_file_limit()
     why = uvloop.run(probe(config))
     if why:
         sys.stderr.write(f"{why}\n")

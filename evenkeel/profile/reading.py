@@ -97,7 +97,8 @@ def _mistakes(section: type[Section], raw: Mapping[Any, Any], within: str = "") 
                 continue
             inside = isinstance(value, dict) and isinstance(kind, type) and issubclass(kind, Section)
             found = list(_mistakes(kind, value, f"{name}.")) if inside else []
-            yield from found or [f"{name}: {_plain(error)}, got {value!r}"]
+            may_be_secret = name.partition(".")[0] in ("prometheus", "grafana")
+            yield from found or [f"{name}: {_plain(error)}" + ("" if may_be_secret else f", got {value!r}")]
 
 
 def _probe_mistakes(raw: object) -> Iterator[str]:

@@ -11,9 +11,10 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from types import TracebackType
 
+from evenkeel.clock import since_boot_s
 from evenkeel.kube.connection import exec_plugin
 from evenkeel.safety.journal import Journal
-from evenkeel.safety.watchdog import ALIVE, BEGIN, BYE, MAY, now
+from evenkeel.safety.watchdog import ALIVE, BEGIN, BYE, MAY
 
 BEAT_S = 1.0
 SILENCE = "EVENKEEL_WATCHDOG_S"  # a variable: seconds after which the watchdog undoes the faults of a runner that lives
@@ -83,22 +84,22 @@ class Guard:
     def check(self) -> None:
         """Call it immediately before every change. Returns when the watchdog lives, is ready to undo what is in the
         journal, and has undone nothing since `begin`; raises `GuardError` otherwise."""
-        deadline = now() + ANSWER_S
+        deadline = since_boot_s() + ANSWER_S
         with self._asking:
             while True:
                 self._asked += 1
                 number = b"%d" % self._asked
-                sent = now()
+                sent = since_boot_s()
                 self._say(MAY + b" " + number)
-                answer = self._answer(deadline - now())
+                answer = self._answer(deadline - since_boot_s())
                 while not answer.endswith(b" " + number):  # it belongs to an earlier question
-                    answer = self._answer(deadline - now())
+                    answer = self._answer(deadline - since_boot_s())
                 if answer.startswith(b"no"):
                     raise GuardError(
                         f"this process was paused or stuck for more than {self._hung_s} s, so its watchdog has undone "
                         f"its changes; nothing more is changed in this experiment, see {self.log}"
                     )
-                if now() - sent <= FRESH_S:
+                if since_boot_s() - sent <= FRESH_S:
                     return
 
     def stop(self, wait_s: float = 60.0) -> None:

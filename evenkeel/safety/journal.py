@@ -12,6 +12,7 @@ change it had begun. It is undone once more when the runner is awake, or dead.
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import logging
 import os
 from collections.abc import Iterator, Mapping
@@ -145,6 +146,9 @@ class Journal:
                     raise OSError("only part of the line was written; the disk is probably full")
                 os.fsync(file)
                 os.fsync(folder)
+                if hasattr(fcntl, "F_FULLFSYNC"):  # on macOS, fsync leaves the data in the drive's cache
+                    with contextlib.suppress(OSError):  # network file systems lack it
+                        fcntl.fcntl(file, fcntl.F_FULLFSYNC)
         except OSError as error:
             raise JournalError(
                 f"undo journal {self.path} can't be written ({error}); nothing was changed. Free the disk or set "

@@ -12,7 +12,7 @@ end of its standard input and writes lines:
 
 It acts when
 
-- the runner's process ends (pidfd), or the pipe does, without `bye`: it undoes everything at once, SIGKILL included;
+- the runner's process ends, or the pipe does, without `bye`: it undoes everything at once, SIGKILL included;
 - no line came for SECONDS: the runner is stopped, stuck, or the machine was suspended. It undoes the faults, and stays:
   the runner may wake up in the middle of a change. Whenever it has moved since, the faults are undone again.
 
@@ -30,10 +30,11 @@ import sys
 import time
 from pathlib import Path
 
+from evenkeel.clock import since_boot_s
 from evenkeel.safety.heal import heal, prepare
 from evenkeel.safety.journal import UNDOING, WATCHDOG, Journal, JournalError
 from evenkeel.safety.kept import KeptKubeconfigs
-from evenkeel.safety.process import switches
+from evenkeel.safety.process import Process, switches
 
 logger = logging.getLogger("evenkeel.watchdog")
 
@@ -45,17 +46,12 @@ ALIVE, BEGIN, MAY, BYE = b"alive", b"begin", b"may", b"bye"
 FAREWELL, DIED = "the runner has ended", "the runner died"
 
 
-def now() -> float:
-    """Seconds that go on while the machine is suspended."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME)
-
-
 class Watchdog:
     """Watches one runner."""
 
     def __init__(self, journal: Journal, pid: int, hung_s: float) -> None:
         self._journal, self._pid, self._hung_s = journal, pid, hung_s
-        self._heard = now()
+        self._heard = since_boot_s()
         self._looked = time.monotonic()
         self._intervened = False  # something was undone since the experiment began
         self._moves: int | None = None  # of the runner when its faults were undone; None: they are in place
@@ -66,25 +62,22 @@ class Watchdog:
     def watch(self) -> str:
         """Returns why watching ended: `FAREWELL` or `DIED`."""
         try:
-            runner = os.pidfd_open(self._pid)
+            runner = Process.of(self._pid)
         except ProcessLookupError:
             return DIED
-        poll = select.poll()
-        poll.register(0, select.POLLIN | select.POLLHUP)
-        poll.register(runner, select.POLLIN)
         while True:
-            ready = dict(poll.poll(LOOK_S * 1000))
+            readable, _, _ = select.select([0], [], [], LOOK_S)
             looked, self._looked = self._looked, time.monotonic()
             if self._looked - looked > OWN_PAUSE_S:
                 # While the watchdog itself was stopped, the runner was not heard, and is not to blame. A machine that
                 # was suspended left the cluster alone: that counts, so this clock stops meanwhile.
-                self._heard = now()
-            if now() - self._heard > self._hung_s:
+                self._heard = since_boot_s()
+            if since_boot_s() - self._heard > self._hung_s:
                 self._undo_beside()
                 self._looked = time.monotonic()
-            if 0 in ready and (ended := self._read()):
+            if readable and (ended := self._read()):
                 return ended
-            if runner in ready:
+            if not readable and not runner.alive:  # a child that it forked may keep the pipe open
                 return DIED
 
     def _read(self) -> str:
@@ -92,7 +85,7 @@ class Watchdog:
         said = os.read(0, 65536)
         if not said:
             return DIED
-        self._heard = now()
+        self._heard = since_boot_s()
         *lines, self._rest = (self._rest + said).split(b"\n")
         for line in lines:
             word, _, number = line.partition(b" ")
@@ -118,7 +111,7 @@ class Watchdog:
         pending = self._journal.pending()
         own = frozenset(entry.id for entry in pending if not entry.fault)
         if faults := len(pending) - len(own):
-            silence = now() - self._heard
+            silence = since_boot_s() - self._heard
             logger.warning("no sign of life from the runner for %.0f s, %d change(s) not undone yet", silence, faults)
             healed = heal(
                 self._journal,
@@ -131,7 +124,7 @@ class Watchdog:
             if healed.failed:
                 return  # tried again at the next look
         self._moves = moves
-        self._heard = now()  # the next time after as long a silence
+        self._heard = since_boot_s()  # the next time after as long a silence
 
 
 def main() -> int:

@@ -40,7 +40,7 @@ def test_a_prober_shows_the_certificate_of_the_kubeconfig(tmp_path: Path) -> Non
 def test_without_files_in_memory_they_are_in_a_directory_of_the_owner_alone(tmp_path: Path) -> None:
     """macOS has no memfd_create."""
     program = (
-        "import os, sys; del os.memfd_create\n"
+        "import os, tests.portability.without_linux\n"
         "from evenkeel.kube import key_files\n"
         "name = key_files.kept(b'secret')\n"
         "assert open(name, 'rb').read() == b'secret'\n"

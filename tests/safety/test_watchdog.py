@@ -43,6 +43,8 @@ if sys.argv[2:] == ["gated"]:
 else:
     journal.record("F-00", way_back(remove, "mend", args={"path": str(victim)}))
 victim.write_text("broken")
+if sys.argv[2:] == ["forked"] and os.fork() == 0:
+    time.sleep(120)
 print(guard.pid, flush=True)
 time.sleep(120)
 """
@@ -107,6 +109,17 @@ def test_killing_the_whole_process_group_leaves_the_watchdog_alive(broken: Calla
     one = broken()
     os.killpg(one.process.pid, signal.SIGKILL)
     one.mended(within_s=3)
+
+
+def test_a_dead_runner_is_noticed_while_its_child_keeps_the_pipe_open(broken: Callable[..., Broken]) -> None:
+    one = broken("forked")
+    [child] = [process for process in psutil.Process(one.process.pid).children() if process != one.watchdog]
+    try:
+        one.process.kill()
+        one.mended(10)
+        assert "the runner died" in one.log
+    finally:
+        child.kill()
 
 
 def test_a_hung_runner_is_noticed_by_its_missing_heartbeat(broken: Callable[..., Broken]) -> None:

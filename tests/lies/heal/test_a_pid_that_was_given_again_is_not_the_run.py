@@ -3,9 +3,9 @@ machine to any; and on another host it says nothing."""
 
 from __future__ import annotations
 
-import os
-
 import msgspec
+import psutil
+import pytest
 
 from evenkeel.safety.process import Process
 
@@ -17,7 +17,9 @@ def test_a_pid_that_was_given_again_is_not_the_run() -> None:
         assert not msgspec.structs.replace(this, **other).alive
 
 
-def test_a_changed_wall_clock_does_not_make_a_living_run_look_dead() -> None:
-    """What is compared is counted from the boot, by the kernel; no wall clock is in it."""
-    assert Process.this() == Process.of(os.getpid())
-    assert Process.this().started < 10 * 365 * 86400 * os.sysconf("SC_CLK_TCK")  # since the boot, not since 1970
+def test_a_changed_wall_clock_does_not_make_a_living_run_look_dead(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Setting the clock moves the boot time that the kernel reports."""
+    this, created, booted = Process.this(), psutil.Process().create_time(), psutil.boot_time()
+    monkeypatch.setattr(psutil._psplatform, "boot_time", lambda: booted + 3600)
+    assert psutil.Process().create_time() != created
+    assert this.alive

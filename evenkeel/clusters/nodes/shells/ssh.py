@@ -20,6 +20,7 @@ from evenkeel.clusters.nodes.shells.shell import Shell, complete
 
 FAILED = 255  # ssh itself: no connection, no login
 OPTIONS = ("-T", "-oBatchMode=yes", "-oConnectTimeout=5")
+MAX_CONTROL_PATH = 103 - 17  # bytes of a socket's path on macOS, whose $TMPDIR is long, less the suffix that ssh adds
 SHARED = ("-oControlMaster=auto", "-oControlPersist=20", "-oServerAliveInterval=2", "-oServerAliveCountMax=3")
 
 
@@ -56,4 +57,5 @@ def _shared(words: Sequence[str]) -> Sequence[str]:
         return ()
     if about.st_uid != os.getuid() or about.st_mode != stat.S_IFDIR | 0o700:
         return ()
-    return [*SHARED, f"-oControlPath={folder}/{hashlib.sha256(shlex.join(words).encode()).hexdigest()[:16]}"]
+    path = folder / hashlib.sha256(shlex.join(words).encode()).hexdigest()[:16]
+    return [*SHARED, f"-oControlPath={path}"] if len(bytes(path)) <= MAX_CONTROL_PATH else ()
