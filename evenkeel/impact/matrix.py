@@ -10,7 +10,7 @@ from math import isinf
 from msgspec.structs import replace
 
 from evenkeel import public
-from evenkeel.impact import asked, control_plane, leaders, world
+from evenkeel.impact import asked, control_plane, dns, leaders, world
 from evenkeel.impact.backend import Backend, behind, of_pods, of_workload
 from evenkeel.impact.estimate import NOTHING, Estimate
 from evenkeel.impact.losses import ESTIMATES, FAULTS
@@ -29,16 +29,18 @@ from evenkeel.snapshot.views.workloads import Workload, all_workloads
 def of(snapshot: Snapshot, profile: Profile) -> Matrix:
     """Every service with what each loss would cost it. Never raises: what can't be read is said to be unknown."""
     here = world.of(snapshot, profile)
+    shared = list(_shared(here)) if snapshot.live else []
+    dns_out = dns.outages(shared)
     try:
-        rows = list(_services(here))
-        rows += _unserved(here, rows)
+        rows = list(_services(here, dns_out))
+        rows += _unserved(here, rows, dns_out)
     except Unreadable as error:
         return Matrix(reason=str(error))
-    rows += _shared(here) if snapshot.live else []
+    rows += shared
     return Matrix(rows=rows, assumed=list(here.assumed), reason="" if rows else "there is no workload")
 
 
-def _services(world: World) -> Iterator[Row]:
+def _services(world: World, dns_out: Collection[Loss]) -> Iterator[Row]:
     """Services that lead to the same pods, as a headless one beside another, are one row."""
     services, scraped = Services(world.snapshot, world.profile), asked.only_scraped(world)
     helpers = world.snapshot.derive(asked.helpers).items()
@@ -52,10 +54,10 @@ def _services(world: World) -> Iterator[Row]:
             continue
         seen.add(same)
         helping = sum(helper.effective_replicas for helper, helped in helpers if helped in backend.workloads)
-        yield _row(service, backend, world, f", {helping} more without data" if helping else "", "app")
+        yield _row(service, backend, world, f", {helping} more without data" if helping else "", "app", dns_out)
 
 
-def _unserved(world: World, rows: Collection[Row]) -> Iterator[Row]:
+def _unserved(world: World, rows: Collection[Row], dns_out: Collection[Loss]) -> Iterator[Row]:
     """Workloads that work without being asked, as consumers of a queue and controllers do."""
     served = {reference for row in rows for reference in row.workloads}
     served |= {helper.reference for helper in world.snapshot.derive(asked.helpers)}
@@ -63,10 +65,12 @@ def _unserved(world: World, rows: Collection[Row]) -> Iterator[Row]:
         inside = world.profile.in_scope(workload.namespace) and workload.replicated and not workload.object.controller
         if inside and workload.reference not in served and workload.effective_replicas:
             about = ", asked only for metrics" if workload.services else ", no Service"
-            yield _row(workload, of_workload(workload, world.snapshot), world, about, "")
+            yield _row(workload, of_workload(workload, world.snapshot), world, about, "", dns_out)
 
 
-def _row(it: Service | Workload, backend: Backend, world: World, about: str, probed_as: str) -> Row:
+def _row(
+    it: Service | Workload, backend: Backend, world: World, about: str, probed_as: str, dns_out: Collection[Loss]
+) -> Row:
     def estimate(loss: Loss) -> Estimate:
         found = ESTIMATES[loss](backend, world)
         # Work that nobody asks for goes on while some pods are left.
@@ -75,6 +79,7 @@ def _row(it: Service | Workload, backend: Backend, world: World, about: str, pro
     there, led = len(backend.members), None
     if there and probed_as:
         led = leaders.of(backend.members[0], world.snapshot)
+    cells = _cells(estimate, world, led.product.name if led is not None else "app", it.namespace) if there else []
     return Row(
         name=it.name if it.unplaced or not it.namespace else f"{it.namespace}/{it.name}",
         about=_pods(there) + about if there else f"0 of {backend.wanted} pods",
@@ -82,7 +87,7 @@ def _row(it: Service | Workload, backend: Backend, world: World, about: str, pro
         owner=next(filter(None, map(owner, (it, *backend.workloads))), ""),
         probed_as=probed_as,
         down="" if there else "no pod is Ready",
-        cells=_cells(estimate, world, led.product.name if led is not None else "app", it.namespace) if there else [],
+        cells=dns.qualify(cells, (member.spec for member in backend.members), dns_out),
     )
 
 
@@ -95,12 +100,13 @@ def _shared(world: World) -> Iterator[Row]:
         if cells := _cells(partial(estimate, world=world), world, probed_as or "takeover"):
             yield Row(name=name, about=about, shared=True, probed_as=probed_as, cells=cells)
     with suppress(Unreadable):
-        backend = Backend(
-            of_pods([pod for pod in ClusterDNS(world.snapshot, world.profile).pods if pod.ready], world.snapshot)
-        )
+        pods = ClusterDNS(world.snapshot, world.profile).pods
+        backend = Backend(of_pods([pod for pod in pods if pod.ready], world.snapshot))
         if backend.members:
             cells = _cells(lambda loss: ESTIMATES[loss](backend, world), world, "dns")
             yield Row(name="DNS", about=_pods(len(backend.members)), shared=True, probed_as="dns", cells=cells)
+        elif pods:
+            yield Row(name="DNS", about=f"0 of {len(pods)} pods", shared=True, probed_as="dns", down="no pod is Ready")
 
 
 def _pods(count: int) -> str:

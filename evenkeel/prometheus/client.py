@@ -159,6 +159,8 @@ class Prometheus:
         envelope = msgspec.json.decode(response.content, type=_Envelope)
         # Some versions list hints about a query's style as warnings. Those results are complete.
         warnings = [warning for warning in envelope.warnings or () if not warning.startswith("PromQL info:")]
+        if "/api/v1/label/" in response.url:  # remote read never lists label values, even when it works
+            warnings = [warning for warning in warnings if warning != "not implemented"]
         if warnings or envelope.is_partial or envelope.status != "success":
             reason = public.message("; ".join(warnings))[:200] or "no reason given"
             raise PrometheusError(f"{self.address} returned a partial response: {reason}")

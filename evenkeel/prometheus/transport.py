@@ -10,6 +10,7 @@ import io
 import os
 import re
 import ssl
+import warnings
 from base64 import b64encode
 from collections.abc import Mapping
 from functools import partial
@@ -21,7 +22,7 @@ from urllib.parse import unquote_to_bytes, urlsplit
 import requests
 from requests.adapters import BaseAdapter, HTTPAdapter
 from requests.utils import DEFAULT_CA_BUNDLE_PATH, get_environ_proxies
-from urllib3.exceptions import HTTPError
+from urllib3.exceptions import HTTPError, InsecureRequestWarning
 from urllib3.util import Retry, parse_url
 
 from evenkeel import public
@@ -129,6 +130,7 @@ def _tls_context(config: MonitoringServer) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without the strict flag that 3.13's default context has
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if config.insecure_skip_verify:
+        warnings.filterwarnings("once", category=InsecureRequestWarning)  # or urllib3 warns at every request
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
     if urlsplit(config.url).scheme == "http":

@@ -43,6 +43,7 @@ _SAID = {
 """Each effect in a cell, and in a sentence."""
 SIGNS = {Effect.OK: "✓", Effect.UNKNOWN: "", Effect.PART: "◐", Effect.OUT: "●", Effect.STUCK: "■"}
 _DOWN = (Effect.OUT, Effect.STUCK)
+_PLANNED = (Loss.DRAIN, Loss.ROLLOUT, Loss.UPGRADE)
 
 
 def columns(rows: Iterable[Row]) -> list[Loss]:
@@ -62,7 +63,15 @@ def cell(found: Cell | None) -> str:
     return f"{effect(found)} {lasts(found)}".strip() if found is not None else "–"
 
 
+def footnote(rows: Iterable[Row]) -> str:
+    """Return the explanation of `ok*`, or an empty string if no cell has it."""
+    marked = any(each.dns_out for row in rows for each in row.cells)
+    return "ok*: its pods serve, but cluster DNS may be down, so name lookups would fail." if marked else ""
+
+
 def effect(found: Cell) -> str:
+    if found.dns_out:
+        return "ok*"
     doubt = "?" if found.possible else ""  # pods may be placed so, or the lost one may lead
     return _SAID[found.effect][0].format(share=fraction(found.share or 0), doubt=doubt)
 
@@ -73,6 +82,8 @@ def lasts(found: Cell) -> str:
 
 def sentence(found: Cell) -> str:
     """What happens to the service, in a sentence without its subject."""
+    if found.dns_out:
+        return f"serves if {_IF[found.loss]}, but cluster DNS may be down then"
     return _SAID[found.effect][1].format(
         share=fraction(found.share or 0),
         may="may be" if found.possible else "is",
@@ -119,6 +130,8 @@ def headline(matrix: Matrix) -> str:
             if count := falls[loss, possible]:
                 verb = "may go down" if possible else "goes down" if count == 1 else "go down"
                 return f"{now}If {_IF[loss]}, {_of(count, len(rows))} {verb}."
+    if exposed := sum(any(c.dns_out for c in row.cells) for row in rows):
+        return f"{now}Cluster DNS can be down, and {_of(exposed, len(rows))} may depend on it."
     unknown = sum(any(c.effect is Effect.UNKNOWN for c in row.cells) for row in rows)
     if unknown:
         return f"{now}What some losses would cost {_of(unknown, len(rows))} is unknown."
@@ -159,14 +172,17 @@ class Fix:
     controls: list[str] = field(default_factory=list)
     patched: list[str] = field(default_factory=list)  # objects whose change the report has as a patch
     clears: int = 0  # cells over their limit
+    outages: int = 0  # those of them that are certainly total outages
+    risks: int = 0  # and those that are possible outages, or maintenance that is stuck
 
     def __str__(self) -> str:
         return f"{self.remedy}: {brief(self.objects)}" + (f" ({', '.join(self.controls)})" if self.controls else "")
 
 
 def fixes(rows: Iterable[Row], controls: Iterable[Control]) -> list[Fix]:
-    """The remedies of all cells that are over their limit, the one that most cells need first. A cell's first cause is
-    what must change; the others only make it last longer. Of `controls` those are named that failed.
+    """The remedies of all cells that are over their limit, those of total outages first, then by the number of cells.
+    A cell's first cause is what must change; the others only make it last longer.
+    Of `controls` those are named that failed.
     """
     failed = {control.id for control in controls if control.verdict is Verdict.FAIL}
     found: dict[str, Fix] = {}
@@ -174,12 +190,17 @@ def fixes(rows: Iterable[Row], controls: Iterable[Control]) -> list[Fix]:
         for each in row.cells:
             cause = each.causes[0] if each.over and each.causes else None
             if cause is not None and cause.remedy:
-                _count(found.setdefault(cause.remedy, Fix(cause.remedy)), cause, failed)
-    return sorted(found.values(), key=lambda fix: (-fix.clears, fix.remedy))
+                _count(found.setdefault(cause.remedy, Fix(cause.remedy)), each, cause, failed)
+    return sorted(found.values(), key=lambda fix: (-fix.outages, -fix.risks, -fix.clears, fix.remedy))
 
 
-def _count(fix: Fix, cause: Cause, failed: Collection[str]) -> None:
+def _count(fix: Fix, cleared: Cell, cause: Cause, failed: Collection[str]) -> None:
     fix.clears += 1
+    if cleared.effect in _DOWN:
+        if cleared.possible or (cleared.effect is Effect.STUCK and cleared.loss in _PLANNED):
+            fix.risks += 1
+        else:
+            fix.outages += 1
     if cause.object not in fix.objects:
         fix.objects.append(cause.object)
         fix.patched += [cause.object] if cause.patch else []

@@ -39,6 +39,7 @@ def environment() -> jinja2.Environment:
     made.filters |= {function.__name__: function for function in WORDS}
     made.filters |= {
         "longest_outage": wording.longest_outage,
+        "footnote": matrix.footnote,
         "losses": matrix.headline,
         "probed": probed,
         "prose": prose,

@@ -114,6 +114,8 @@ def _matrix(paper: Paper, found: Matrix, controls: Sequence[Control], *, narrow:
         paper.print(beside)
     if (more := len(rows) - MOST_SERVICES) > 0:
         paper.print(f"and {wording.count(more, 'service')} more", style="dim")
+    if footnote := matrix.footnote(rows):
+        paper.print(footnote, style="yellow")
     for number, fix in enumerate(matrix.fixes(rows, controls)[:MOST_FIXES], 1):
         paper.print(*(["", "Fix first"] if number == 1 else []), f"{number}. {fix}", sep="\n")
     if found.supposed is not None:
@@ -137,6 +139,8 @@ def _style(cell: Cell | None) -> str:
         return "dim"
     if cell.over:
         return "yellow" if cell.possible else "bold red"
+    if cell.dns_out:
+        return "yellow"
     return {Effect.OK: "green", Effect.UNKNOWN: "yellow"}.get(cell.effect, "")
 
 

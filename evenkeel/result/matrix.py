@@ -77,6 +77,9 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     fault: Annotated[str, Meta(description="id of the fault that tests it", examples=["F-04"])] = ""
     reason: Annotated[str, Meta(description="why it is unknown")] = ""
     causes: list[Cause] = []
+    dns_out: Annotated[
+        bool, Meta(description="true: `ok` only for requests that resolve no name, because cluster DNS may be down")
+    ] = False
 
     @property
     def over(self) -> bool:

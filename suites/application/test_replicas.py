@@ -77,7 +77,7 @@ def test_controllers_elect(workloads: Workloads, snapshot: Snapshot, expect: Exp
                 expect.uncertain(workload, said)
             else:
                 alone = f"{workload.effective_replicas} replicas without leader election"
-                message = f"{alone}: service account {account} may not update Leases"
+                message = f"{alone}: service account {account} looks like a controller's, and may not update Leases"
                 expect(workload, elects, message, path=f"{path}.serviceAccountName", value=account)
 
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import socket
+import ssl
 import threading
 import time
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -17,7 +19,8 @@ from evenkeel.chaos import runner
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
-from evenkeel.profile.fields import MonitoringServer
+from evenkeel.profile.fields import MonitoringServer, Secret
+from tests.lies.secrets.authority import Authority
 
 RESULT = Result(
     name="pod-kill",
@@ -102,6 +105,21 @@ def test_a_grafana_that_does_not_answer_is_given_up_on(monkeypatch: pytest.Monke
     assert check is not None
     assert "no answer" in check.message
     assert not check.judged
+
+
+def test_grafana_has_its_own_authority_and_credentials(tmp_path: Path) -> None:
+    server, authority = Grafana(), Authority()
+    (tmp_path / "ca").write_bytes(authority.certificate)
+    (tmp_path / "pair").write_bytes(b"".join(authority.pair("grafana")))
+    (tmp_path / "token").write_text(server.token)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "pair")
+    server.server.socket = context.wrap_socket(server.server.socket, server_side=True)
+    url, token = server.url.replace("http", "https"), Secret(file=f"{tmp_path}/token")
+    with server.server:
+        threading.Thread(target=server.server.handle_request, daemon=True).start()
+        check = grafana.annotate(MonitoringServer(url=url, ca_file=f"{tmp_path}/ca", bearer_token=token), RESULT)
+    assert server.written, check
 
 
 def test_nothing_injected_is_nothing_to_annotate() -> None:

@@ -174,6 +174,7 @@ def test_the_audit_finds_the_service_by_its_label(proxied: Proxied) -> None:
 def test_the_audit_uses_the_profile_and_reports_no_secret(
     proxied: Proxied, secured: PrometheusServer, tmp_path: Path
 ) -> None:
+    proxied[0].apply("apiVersion: v1\nkind: Node\nmetadata: {name: unscraped}")
     section = {name: getattr(secured, name) for name in ("ca_file", "cert_file", "key_file")}
     section |= {"url": secured.url.replace("//", f"//me:{ENCODED}@"), "headers": {"X-Key": "canary"}}
     (tmp_path / "profile.yaml").write_text(json.dumps({"prometheus": section}))

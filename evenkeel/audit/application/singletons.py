@@ -34,7 +34,7 @@ PORTS: Mapping[int, str] = {
     9042: "Cassandra",
     27017: "MongoDB",
 }
-"""By port: what listens there, whatever its image is called."""
+"""By port: what usually listens there. It is a guess, and messages say so."""
 _PASSES_ON = re.compile(r"pool|bouncer|proxy|router|mongos")
 
 
@@ -62,8 +62,9 @@ def _two_leaders(workload: Workload) -> str:
     if controllers.elects(workload):
         return ""
     return (
-        f"another would act at the same time, because service account {workload.spec.account} may not update "
-        "Leases; switch on leader election first, or keep one that is replaced quickly"
+        "its permissions suggest a controller; if it is one, another would act at the same time, because service "
+        f"account {workload.spec.account} may not update Leases; "
+        "switch on leader election first, or keep one that is replaced quickly"
     )
 
 
@@ -83,10 +84,14 @@ def _one_volume(workload: Workload) -> str:
 
 def _own_data(workload: Workload) -> str:
     name = _software(workload)
-    if name not in ALONE:
-        ports = (p.container_port for c in workload.spec.containers or () for p in c.ports or ())
-        name = next((PORTS[port] for port in ports if port in PORTS and not _PASSES_ON.search(name)), "")
-    return f"another {name} needs the same data, through replication or a database that both use" if name else ""
+    advice = "needs the same data, through replication or a database that both use"
+    if name in ALONE:
+        return f"another {name} {advice}"
+    ports = (p.container_port for c in workload.spec.containers or () for p in c.ports or ())
+    port = next((port for port in ports if port in PORTS), None)
+    if port is None or _PASSES_ON.search(name):
+        return ""
+    return f"port {port} suggests that it may be {PORTS[port]}; if it stores data, another pod {advice}"
 
 
 def _one_at_a_time(workload: Workload) -> str:

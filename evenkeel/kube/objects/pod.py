@@ -271,6 +271,7 @@ class PodSpec(Model):
     service_account_name: str = ""
     service_account: str = ""  # its older name, which is still served
     host_network: bool = False
+    dns_policy: str = "ClusterFirst"
     automount_service_account_token: bool | None = None
     resources: Resources = empty(Resources)  # of the pod as a whole
 

@@ -187,7 +187,7 @@ cases:
       Deployment shop/shop-operator spec.template.spec.serviceAccountName: null
       Deployment shop/shop-operator spec.template.spec.containers[0]:
         {name: db, image: "registry.example/shop-data:1", ports: [{containerPort: 3306}]}
-    finds: Deployment shop/shop-operator another MySQL
+    finds: Deployment shop/shop-operator port 3306 suggests that it may be MySQL
 
   # it passes requests on, and keeps nothing
   fails-pool-of-connections:

@@ -1,0 +1,42 @@
+"""Marks the `ok` cells that hold only if a service can do without cluster DNS."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from msgspec.structs import replace
+
+from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.result.matrix import Cell, Effect, Loss, Row
+
+_CLUSTER_WIDE = frozenset({Loss.NODE, Loss.ZONE, Loss.MASTER, Loss.DRAIN, Loss.UPGRADE})
+"""Scenarios that are the same event for every row. A service's own pod failure or rollout leaves DNS alone."""
+
+
+def outages(shared: Iterable[Row]) -> frozenset[Loss]:
+    """Return the scenarios in which cluster DNS may be down: all of them if it is down now."""
+    row = next((row for row in shared if row.probed_as == "dns"), None)
+    if row is None:
+        return frozenset()
+    if row.down:
+        return frozenset(Loss)
+    return _CLUSTER_WIDE & {cell.loss for cell in row.cells if cell.effect in (Effect.OUT, Effect.STUCK)}
+
+
+def qualify(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Collection[Loss]) -> list[Cell]:
+    """Return the cells, with `dns_out` set on those that are `ok` in one of `scenarios`, if a pod uses cluster DNS."""
+    if not scenarios or not any(map(_may_use_cluster_dns, pods)):
+        return cells
+    return [
+        replace(cell, dns_out=True) if cell.effect is Effect.OK and cell.loss in scenarios else cell for cell in cells
+    ]
+
+
+def _may_use_cluster_dns(pod: PodSpec) -> bool:
+    """Policy None counts, because its name servers are often cluster DNS or a cache of it.
+
+    Source: Kubernetes documentation, "DNS for Services and Pods".
+    """
+    if pod.dns_policy in ("", "ClusterFirst"):
+        return not pod.host_network
+    return pod.dns_policy != "Default"
