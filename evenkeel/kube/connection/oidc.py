@@ -1,21 +1,30 @@
-"""The `oidc` auth-provider of a kubeconfig. The official loader refreshes its token."""
+"""The `oidc` auth-provider of a kubeconfig. The official loader saves refreshed tokens.
+
+Source: OpenID Connect Core 1.0, section 12, "Using Refresh Tokens".
+"""
 
 from __future__ import annotations
 
 import os
-import ssl
 import time
 from base64 import urlsafe_b64decode
 from pathlib import Path
+from typing import Any
+from urllib.parse import quote_plus, urlencode, urlsplit
 
 import msgspec
+import urllib3
 
 from evenkeel import public
-from evenkeel.kube import kubeconfig
+from evenkeel.kube.connection import proxy
 from evenkeel.kube.connection.credentials import AHEAD_S, Credentials, CredentialsError
-from evenkeel.kube.connection.fields import AuthProvider
+from evenkeel.kube.connection.endpoint import Endpoint
+from evenkeel.kube.connection.fields import AuthProvider, pem
+from evenkeel.kube.connection.pool import Pool
+from evenkeel.kube.tls import Tls
+from evenkeel.limits import MIB
 
-_EXPIRED = "e30.eyJleHAiOjF9."  # {"exp":1}: the loader refreshes only a token that it can parse
+TIMEOUT = urllib3.Timeout(connect=10, read=10)
 
 
 def fetch(provider: AuthProvider) -> Credentials:
@@ -29,7 +38,9 @@ def fetch(provider: AuthProvider) -> Credentials:
     if _expiry(config) < time.time() + AHEAD_S:
         try:
             _refresh(provider)
-        except Exception as error:  # the loader lets the errors of three libraries through
+        except KeyError as error:
+            reason = f"{error} is missing; log in again"
+        except Exception as error:  # of the loader, the network or a malformed response
             reason = public.message(str(error))
     if _expiry(config) < time.time():
         raise CredentialsError(f"the OIDC token has expired and was not refreshed: {reason}")
@@ -45,9 +56,7 @@ def _expiry(config: dict[str, str]) -> float:
 
 
 def _refresh(provider: AuthProvider) -> None:
-    import certifi
-    from kubernetes.client import Configuration
-    from kubernetes.config.kube_config import KubeConfigLoader, KubeConfigMerger
+    from kubernetes.config.kube_config import KubeConfigMerger
 
     # A refresh token may be valid only once, and kubectl or the watchdog may have used ours: start from the file.
     file, user = provider.origin
@@ -56,13 +65,34 @@ def _refresh(provider: AuthProvider) -> None:
     if Path(file).exists():
         saved = merger.config["users"].get_with_name(user)["user"]["auth-provider"]["config"].value
     if _expiry(saved) < time.time() + AHEAD_S:
-        # Without an authority the loader would not verify the identity provider at all.
-        authority = ssl.get_default_verify_paths().cafile or certifi.where()
-        config = {"client-secret": "", "idp-certificate-authority": authority, **saved, "id-token": _EXPIRED}
-        document = kubeconfig.document(user, {}, {"auth-provider": {"name": "oidc", "config": config}})
-        KubeConfigLoader(document).load_and_set(Configuration())
-        if config["id-token"] != _EXPIRED:
-            saved.update({field: config[field] for field in ("id-token", "refresh-token")})
+        saved.update(_new_tokens(saved))
     provider.config.update(saved)
     if os.access(file, os.W_OK):
         merger.save_changes()
+
+
+def _new_tokens(config: dict[str, str]) -> dict[str, str]:
+    authority = pem(config.get("idp-certificate-authority", ""), config.get("idp-certificate-authority-data", ""))
+    tls = Tls(ca_data=authority.decode() or None)
+    discovery = f"{config['idp-issuer-url'].rstrip('/')}/.well-known/openid-configuration"
+    url = _request(discovery, tls, {})["token_endpoint"]
+    form = {"grant_type": "refresh_token", "refresh_token": config["refresh-token"]}
+    client = {"client_id": config["client-id"], "client_secret": config.get("client-secret", "")}
+    try:
+        tokens = _request(url, tls, urllib3.make_headers(basic_auth=":".join(map(quote_plus, client.values()))), form)
+    except CredentialsError:  # some providers expect the client in the form
+        tokens = _request(url, tls, {}, form | {name: value for name, value in client.items() if value})
+    return {"id-token": tokens["id_token"], "refresh-token": tokens.get("refresh_token") or config["refresh-token"]}
+
+
+def _request(url: str, tls: Tls, headers: dict[str, str], form: dict[str, str] | None = None) -> Any:
+    parts = urlsplit(url)
+    origin = f"{parts.scheme}://{parts.netloc}"
+    method, body = ("POST", urlencode(form).encode()) if form else ("GET", None)
+    fields = [*headers.items(), ("Content-Type", "application/x-www-form-urlencoded")]
+    with Pool(Endpoint(url=origin, tls=tls, proxy=proxy.choose(url))) as pool:
+        response = pool.send(method, url.removeprefix(origin), fields, TIMEOUT, body)
+        content = response.read(MIB)
+    if response.status != 200:
+        raise CredentialsError(f"{public.address(url)} responded with {response.status}; log in again")
+    return msgspec.json.decode(content)
