@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from importlib.metadata import PackageNotFoundError, version
 
-DISTRIBUTION = "evenkeel-ha"  # on PyPI; `evenkeel` there is somebody else's
+DISTRIBUTION = "evenkeel-ha"  # not registered on PyPI yet; `evenkeel` there is somebody else's
 
 
 def own_version() -> str:
@@ -13,3 +13,8 @@ def own_version() -> str:
         return version(DISTRIBUTION)
     except PackageNotFoundError:
         return ""
+
+
+def install_hint(extra: str) -> str:
+    """Return how to install an optional dependency. It names no package: anyone could register ours on an index."""
+    return f"run `pip install '.[{extra}]'` in a checkout of Evenkeel"

@@ -1,19 +1,19 @@
 # Findings in the merge request, the report as an artefact, and a schedule for your clusters.
 #
 #   include: {remote: "https://HOST/evenkeel/deploy/ci/gitlab.yml"}
-#   variables: {EVENKEEL_MANIFESTS: deploy/}
+#   variables: {EVENKEEL_MANIFESTS: deploy/, EVENKEEL_PACKAGE: "https://HOST/evenkeel/archive/COMMIT.tar.gz"}
 #
+# Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or path of its wheel or source archive.
 # For the nightly job make a pipeline schedule, and a variable EVENKEEL_KUBECONFIG of type File.
 .evenkeel:
   image: python:3.13-slim
   variables:
     EVENKEEL_MANIFESTS: "."
-    EVENKEEL_PACKAGE: evenkeel-ha # what pip installs
     EVENKEEL_RUNS: $CI_PROJECT_DIR/evenkeel
     PIP_CACHE_DIR: $CI_PROJECT_DIR/.cache/pip
   cache: {key: evenkeel, paths: [.cache/pip]}
   before_script:
-    - pip install --quiet "$EVENKEEL_PACKAGE"
+    - pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}"
   artifacts:
     when: always
     expire_in: 30 days

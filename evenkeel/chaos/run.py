@@ -76,6 +76,9 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         for step in (recovery.heal, ending.look_back, ending.tidy):  # each of them, whatever became of the others
             try:
                 step(trial)
+            except recovery.NotHealedError as error:
+                if str(error) not in trial.troubles:
+                    trial.troubles.append(str(error))
             except Exception as error:
                 logger.exception("ending the experiment")
                 trial.troubles.append(f"{type(error).__name__}: {error}")

@@ -14,6 +14,7 @@ from evenkeel.chaos.clients.defined import Defined
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Victim
+from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import Observer
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import Check, timestamp
@@ -77,6 +78,7 @@ class Trial(msgspec.Struct):
     blast_radius: list[str] = []  # the accepted outages
 
     victim: Victim = NOBODY
+    victim_nodes: VictimNodes = msgspec.field(default_factory=VictimNodes)
     before: Evidence = {}
     after: Evidence = {}
     known: dict[str, Known] = {}  # by control: what it had found before the fault

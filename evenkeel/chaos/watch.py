@@ -16,12 +16,12 @@ import time
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.connection.credentials import CredentialsError
 from evenkeel.kube.rest import Rest
-from evenkeel.safety import ground, lease
+from evenkeel.safety import ground, lease, leftovers
 from evenkeel.safety.guard import Guard, GuardError
 from evenkeel.safety.heal import Healed, heal
 from evenkeel.safety.journal import RUNNER, Journal
 from evenkeel.safety.lease import RunLease
-from evenkeel.safety.state import journal_path
+from evenkeel.safety.state import StateError, journal_path, journal_paths
 from evenkeel.safety.undo import way_back
 
 logger = logging.getLogger("evenkeel.watch")
@@ -37,6 +37,7 @@ class Watch:
         """Raises `GuardError`, `JournalError` or `StateError`: then nothing may be changed."""
         run = f"run-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}-{secrets.token_hex(3)}"
         holder = f"{run} on {socket.gethostname()}"
+        _warn_of_leftovers(cluster)
         rest = Rest.of(cluster)
         try:
             rest.client.check_unattended()
@@ -79,6 +80,18 @@ class Watch:
         for text in left.failed:
             logger.warning("not undone: %s; the watchdog keeps trying", text)
         self.guard.stop(wait_s=DISMISSED_WITHIN_S)
+
+
+def _warn_of_leftovers(cluster: Cluster) -> None:
+    """The preflight can't see every earlier fault: a stopped instance may have no Node."""
+    try:
+        runs = leftovers.of(leftovers.find(journal_paths()), cluster)
+    except (StateError, OSError) as error:
+        logger.warning("the journals of earlier runs can't be read: %s", error)
+        return
+    for one in runs:
+        if one.state is not leftovers.State.RUNNING:
+            logger.warning("not undone since %s: %s. Run `evenkeel chaos heal`", one.run, "; ".join(one.changes))
 
 
 _watches: dict[tuple[str, ...], Watch] = {}

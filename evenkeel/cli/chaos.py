@@ -173,6 +173,14 @@ def heal(
             "--take-over", help="Stop the watchdog that still tries to undo a dead run's changes, and try now."
         ),
     ] = False,
+    dismiss: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="RUN[:ENTRY]",
+            help="Give up this rollback, or all of a run's. The change is NOT undone. May be repeated.",
+        ),
+    ] = None,
+    reason: Annotated[str, typer.Option(help="Why it is dismissed; recorded in the journal.")] = "",
     output: options.Output = "text",
 ) -> None:
     """Undo the changes of runs that were killed. Runs that are still running are left alone. If changes are left in
@@ -180,10 +188,14 @@ def heal(
     from evenkeel.clusters import open_cluster, select
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.safety import leftovers
+    from evenkeel.safety.journal import JournalError
     from evenkeel.safety.state import StateError, journal_paths
 
     named = bool(cluster or kubeconfig or context)
-    with refusing(StateError, ClusterError, ValueError):
+    with refusing(StateError, JournalError, ClusterError, ValueError):
+        outcomes = leftovers.dismiss(journal_paths(), dismiss or (), reason)
+        for change in (change for outcome in outcomes for change in outcome.dismissed):
+            say(f"dismissed, NOT undone: {change}")
         found = leftovers.find(journal_paths())
         if named:
             found = leftovers.of(found, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context))
@@ -192,7 +204,6 @@ def heal(
     if len(clusters) > 1 and not named:
         refuse(f"changes are left in {', '.join(clusters)}: name one with --context or --cluster=lab")
     deadline = time.monotonic() + patience
-    outcomes = []
     for one in found:
         if one in dead:
             say(f"{one.run} in {one.where}: undoing {len(one.changes)} change(s)")
@@ -209,4 +220,13 @@ def heal(
         if not outcomes:
             typer.echo("nothing to undo")
     if any(outcome.failed for outcome in outcomes):
+        _explain_dismissal({id_: text for one in dead for id_, text in leftovers.entry_ids(one).items()})
         raise typer.Exit(FAILED)
+
+
+def _explain_dismissal(rollbacks: dict[str, str]) -> None:
+    say("If a change can't be undone, check it by hand, then dismiss its entry")
+    say("(with the Helm chart: add the id to the value chaos.dismiss).")
+    for id_, text in rollbacks.items():
+        say(f"  {text}:")
+        say(f"    evenkeel chaos heal --dismiss {id_}")

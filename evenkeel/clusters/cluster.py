@@ -137,8 +137,16 @@ class Cluster(ABC):
         return sorted(node.name for node in self.nodes() if node.role == CONTROL_PLANE)
 
     def is_off(self, node: str) -> bool:
-        """Whether this node has no power, as far as the provider knows."""
+        """Whether this node has no power or is gone, as far as the provider knows."""
         return any(one.name == node and one.power == "off" for one in self.nodes())
+
+    def is_terminated(self, node: str) -> bool:
+        """Return whether the provider reports the node's machine as destroyed; False if it reports nothing."""
+        return False
+
+    def is_gone(self, node: str) -> bool:
+        """Return whether the node's machine has left the cluster for good, so that a rollback can skip it."""
+        return False
 
     def entrances(self) -> Entrances:
         return Entrances()

@@ -8,6 +8,7 @@ from functools import cache
 
 from evenkeel.data import systems
 from evenkeel.data.system import TIMEOUT_S, DataError, System, address, plain
+from evenkeel.version import install_hint
 from evenkeel.wording import near
 
 
@@ -32,7 +33,7 @@ def find(url: str, run: str = "", clients: int = 0, timeout_s: float = TIMEOUT_S
         return kind(url, run, clients, timeout_s)
     except ImportError as error:
         raise DataError(
-            f"to check {address(url)}, install its client library: pip install 'evenkeel-ha[{kind.extra}]' ({error})"
+            f"to check {address(url)}, install its client library: {install_hint(kind.extra)} ({error})"
         ) from error
     except Exception as error:  # each client library has its own for a URL that it can't use
         why = str(error) if isinstance(error, DataError) else plain(error)

@@ -74,7 +74,7 @@ class System(ABC):
     """One system as its URL names it."""
 
     schemes: ClassVar[tuple[str, ...]]
-    extra: ClassVar[str] = ""  # what to install for it, evenkeel-ha[EXTRA], unless the standard library is enough
+    extra: ClassVar[str] = ""  # the extra in pyproject.toml that it needs, unless the standard library is enough
     advice: ClassVar[str]  # how it is set up to keep what it acknowledges
     registers: ClassVar[bool] = False  # whether it promises that a value is never read older than it was seen
 

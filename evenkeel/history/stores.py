@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 from evenkeel import public
 from evenkeel.limits import ANSWER_MIB, MIB
 from evenkeel.report.runs import RUN_FILE, NoRunError, content
+from evenkeel.version import install_hint
 
 INDEX = ".evenkeel-history.sqlite"
 
@@ -75,7 +76,7 @@ class Bucket:
             import boto3
             from botocore.config import Config
         except ImportError:
-            raise StoreError(f"{self.name}: install evenkeel-ha[s3], which knows buckets") from None
+            raise StoreError(f"{self.name}: buckets need boto3: {install_hint('s3')}") from None
         patience = Config(connect_timeout=10, read_timeout=60, retries={"mode": "standard", "total_max_attempts": 4})
         with self._asking():
             self.client: Any = boto3.Session().client("s3", config=patience)

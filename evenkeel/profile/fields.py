@@ -99,6 +99,9 @@ class Nodes(Section, frozen=True):
     shell: Literal["auto", "container", "pod", "ssh", "none"] = "auto"
     """How commands are run on nodes. auto: by the container engine if the nodes are containers on this machine, else by
     SSH if `ssh` is set, else by a privileged pod."""
+    replacement_timeout_s: float = 0.0
+    """Seconds from the rollback until a node that was deleted must have a Ready replacement. 0: three times the
+    experiment's `healthy_within_s`."""
     ssh: str = ""
     """What a command of root's can follow, such as: ssh admin@{address} sudo"""
     power: Power = Power()

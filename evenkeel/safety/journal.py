@@ -15,6 +15,7 @@ import contextlib
 import fcntl
 import logging
 import os
+import socket
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
@@ -58,11 +59,24 @@ class Undone(msgspec.Struct, frozen=True, kw_only=True, tag="undone"):
     paused: bool = False  # the runner lived and did not move: what it had begun may still be done after this
 
 
+class Dismissed(msgspec.Struct, frozen=True, kw_only=True, tag="dismissed"):
+    """A change that a person gave up rolling back. It may still be in place."""
+
+    id: int
+    uid: int  # of the user who dismissed it
+    host: str
+    at: str
+    reason: str = ""
+
+
+Line = Opened | Entry | Undone | Dismissed
+
+
 class JournalError(Exception):
     """The journal can't be written: nothing may be changed."""
 
 
-_line = msgspec.json.Decoder(Opened | Entry | Undone)
+_line = msgspec.json.Decoder(Line)
 
 
 def _now() -> str:
@@ -90,6 +104,10 @@ class Journal:
         """Write down that a change was undone. `paused`: the runner was paused meanwhile. Raises `JournalError`."""
         self._append(Undone(id=number, by=by, at=_now(), paused=paused))
 
+    def dismiss(self, number: int, reason: str) -> None:
+        """Record that nobody is to roll this change back any more. Raises `JournalError`."""
+        self._append(Dismissed(id=number, uid=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
+
     def opened(self) -> list[Opened]:
         """Who took part, in order."""
         return [line for line in self._lines() if isinstance(line, Opened)]
@@ -98,16 +116,17 @@ class Journal:
         return [line for line in self._lines() if isinstance(line, Entry)]
 
     def pending(self) -> list[Entry]:
-        """Changes not taken back for good yet, newest first: the order to undo them in."""
+        """Changes neither taken back for good nor dismissed, newest first: the order to undo them in."""
         lines = self._lines()
         over = {line.id for line in lines if isinstance(line, Undone) and not line.paused}
+        over |= {line.id for line in lines if isinstance(line, Dismissed)}
         return [line for line in reversed(lines) if isinstance(line, Entry) and line.id not in over]
 
     def undone_by(self, number: int) -> str | None:
         """Who took a change back first; None while nobody has."""
         return next((line.by for line in self._lines() if isinstance(line, Undone) and line.id == number), None)
 
-    def _lines(self) -> list[Opened | Entry | Undone]:
+    def _lines(self) -> list[Line]:
         """Raises `StateError` when others could have written the file."""
         lines = []
         for text in self._read().splitlines():
@@ -131,7 +150,7 @@ class Journal:
             self._known = opened.read()
         return self._known
 
-    def _append(self, line: Opened | Entry | Undone) -> None:
+    def _append(self, line: Line) -> None:
         self._read()  # a journal that was deleted is there again afterwards
         data = b"\n" + msgspec.json.encode(line) + b"\n"  # a crash may have left half a line: ours stands alone
         self._write(data)

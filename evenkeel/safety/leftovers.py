@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from pathlib import Path
 
@@ -13,7 +13,7 @@ import msgspec
 
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import HEAL, RUNNER, UNDOING, WATCHDOG, Journal, Opened
+from evenkeel.safety.journal import HEAL, RUNNER, UNDOING, WATCHDOG, Entry, Journal, Opened
 from evenkeel.safety.process import await_end
 from evenkeel.waiting import attempts
 
@@ -62,6 +62,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     state: State
     undone: list[str] = []
     failed: list[str] = []
+    dismissed: list[str] = []
     advice: str = ""
 
 
@@ -125,3 +126,43 @@ def undo(one: Leftover, patience_s: float, *, take_over: bool = False) -> Outcom
     journal.open(HEAL)
     healed = heal(journal, HEAL, patience_s=max(0.0, deadline - time.monotonic()))
     return Outcome(run=one.run, state=State.DEAD, undone=healed.undone, failed=healed.failed)
+
+
+def entry_ids(one: Leftover) -> dict[str, str]:
+    """Return the run's pending rollbacks, by the RUN:ENTRY id that `dismiss` takes."""
+    return {f"{one.run}:{entry.id}": entry.undo.text for entry in Journal(one.journal).pending()}
+
+
+def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[Outcome]:
+    """Give up the rollbacks that `ids` name, each as RUN:ENTRY or RUN, and record that in their journals.
+
+    An entry that is no longer pending is skipped, so a scheduled job may repeat its ids. A watchdog that is still
+    retrying an entry stops after its current attempt.
+
+    Raises:
+        ValueError: An id is unknown, or its run is still running. Nothing was dismissed.
+        JournalError: A journal can't be written.
+    """
+    selected = {(path, entry.id) for id_ in ids for path, entry in _entries(paths, id_)}
+    runs = find(sorted({path for path, _ in selected}))
+    for one in runs:
+        if one.state is State.RUNNING:
+            raise ValueError(f"--dismiss: {one.run} is still running and rolls back its own changes; stop it first")
+    outcomes = []
+    for one in runs:
+        journal = Journal(one.journal)
+        entries = [entry for entry in journal.pending() if (one.journal, entry.id) in selected]
+        for entry in entries:
+            journal.dismiss(entry.id, reason)
+        if entries:
+            outcomes.append(Outcome(run=one.run, state=one.state, dismissed=[entry.undo.text for entry in entries]))
+    return outcomes
+
+
+def _entries(paths: Sequence[Path], id_: str) -> list[tuple[Path, Entry]]:
+    run, colon, number = id_.partition(":")
+    journals = [Journal(path) for path in paths if path.stem == run]
+    entries = [(one.path, entry) for one in journals for entry in one.entries() if not colon or number == str(entry.id)]
+    if not entries:
+        raise ValueError(f"--dismiss {id_}: no such journal entry; `evenkeel chaos heal` lists them")
+    return entries

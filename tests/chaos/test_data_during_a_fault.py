@@ -16,7 +16,7 @@ from tests.chaos.fake_api import PODS, FakeApi
 from tests.data import servers
 from tests.data.servers import Server
 
-client = pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 KILLED = f"DELETE {PODS}/web-0"
 
 

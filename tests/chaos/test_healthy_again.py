@@ -11,7 +11,9 @@ import pytest
 from evenkeel.chaos.clients.client import Client
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.catalogue import fault
+from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.procedure import recovery
+from evenkeel.chaos.result import Check
 from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Recording, Sample
@@ -32,6 +34,8 @@ class Healing:
         self.healthy: float | None = None
         self.clients: list[Client] = []
         self.fault, self.victim = fault("F-01"), NOBODY
+        self.victim_nodes = VictimNodes()
+        self.checks: list[Check] = []
         self.troubles: list[str] = []
 
     def sleep(self, seconds: float) -> None:

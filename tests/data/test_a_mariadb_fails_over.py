@@ -15,7 +15,7 @@ from evenkeel.waiting import attempts
 from tests.data.checking import check, check_a_late_copy, more
 from tests.data.servers import PATIENCE_S, Line, MariaDB, Server
 
-client = pytest.importorskip("pymysql", reason="PyMySQL is not installed: evenkeel-ha[mysql]")
+client = pytest.importorskip("pymysql", reason="PyMySQL is not installed: the extra `mysql`")
 
 
 class Replicated:

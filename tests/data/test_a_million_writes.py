@@ -14,7 +14,7 @@ from evenkeel.waiting import attempts
 from tests.data import servers
 from tests.data.servers import PATIENCE_S, Server
 
-client = pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 
 pytestmark = pytest.mark.nightly
 

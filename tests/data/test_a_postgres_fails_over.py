@@ -23,7 +23,7 @@ from tests.data.checking import check, check_a_late_copy, more
 from tests.data.histories import read, write
 from tests.data.servers import PATIENCE_S, Line, Postgres, Server
 
-psycopg = pytest.importorskip("psycopg", reason="psycopg is not installed: evenkeel-ha[postgres]")
+psycopg = pytest.importorskip("psycopg", reason="psycopg is not installed: the extra `postgres`")
 
 
 class Replicated:

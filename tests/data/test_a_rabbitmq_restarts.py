@@ -15,7 +15,7 @@ from tests.data import servers
 from tests.data.checking import check, more
 from tests.data.servers import RabbitMQ
 
-pytest.importorskip("amqp", reason="amqp is not installed: evenkeel-ha[rabbitmq]")
+pytest.importorskip("amqp", reason="amqp is not installed: the extra `rabbitmq`")
 pytestmark = pytest.mark.nightly  # Erlang needs its time
 
 ENOUGH = 300

@@ -17,7 +17,7 @@ from tests.data import servers
 from tests.data.checking import check, more
 from tests.data.servers import PATIENCE_S, Line, Server
 
-client = pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 
 
 class Replicated:

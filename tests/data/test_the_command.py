@@ -26,7 +26,7 @@ def evenkeel(*arguments: str | Path) -> Result:
 
 @pytest.fixture
 def url() -> Iterator[str]:
-    pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+    pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
     with servers.folder() as home:
         started = servers.redis(home)
         yield f"redis://127.0.0.1:{started.port}"
@@ -61,7 +61,7 @@ def test_what_is_not_known_has_a_code_of_its_own(tmp_path: Path) -> None:
     ],
 )
 def test_a_url_that_leads_nowhere_is_one_line(url: str, said: str, tmp_path: Path) -> None:
-    pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+    pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
     checked = evenkeel("check", url, "--run-dir", tmp_path)
     assert checked.exit_code == BAD_INPUT
     assert said in checked.output
@@ -73,7 +73,7 @@ def test_a_missing_client_library_is_named(monkeypatch: pytest.MonkeyPatch) -> N
         raise ImportError("No module named 'redis'")
 
     monkeypatch.setattr(catalogue.every()["redis"], "__init__", without)
-    with pytest.raises(DataError, match=r"pip install 'evenkeel-ha\[redis\]'"):
+    with pytest.raises(DataError, match=r"pip install '\.\[redis\]'"):
         find("redis://cache")
 
 

@@ -57,6 +57,13 @@ def test_what_the_chart_runs_exists() -> None:
                     options_exist(container["args"])
 
 
+def test_the_chart_dismisses_the_journal_entries_that_its_values_name() -> None:
+    options = (f"--values={EVERYTHING}", "--set=chaos.dismiss={run-1:4}")
+    documents = yaml.safe_load_all(helm.run(helm.program(), "template evenkeel", *options).stdout)
+    first = [one["args"] for document in documents for pod in pods(document) for one in pod.get("initContainers", ())]
+    assert ["chaos", "heal", "--dismiss=run-1:4"] in first
+
+
 def pods(part: Any) -> list[dict[str, Any]]:
     """The pods' specs in a document."""
     if isinstance(part, dict):

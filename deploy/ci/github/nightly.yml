@@ -10,6 +10,7 @@ env:
   MANIFESTS: deploy/
   APPLICATION: shop/cart # NAMESPACE/DEPLOYMENT that may be broken
   PORT: "8080" # where its containers listen
+  EVENKEEL_PACKAGE: "" # required, as Evenkeel is not on PyPI: the URL or path of its wheel or source archive
   EVENKEEL_RUNS: ${{ github.workspace }}/reports
 jobs:
   nightly:
@@ -19,7 +20,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with: {python-version: "3.13"}
-      - run: pip install --quiet evenkeel-ha
+      - run: pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}"
       - name: A cluster with three control planes
         run: |
           printf '%s\n' 'kind: Cluster' 'apiVersion: kind.x-k8s.io/v1alpha4' 'nodes:' \

@@ -33,6 +33,7 @@ chaos:
   appUrl: ""
   appExpect: ""
   arguments: []
+  dismiss: []
   deadlineSeconds: 3600
   resources:
     requests: {cpu: 250m, memory: 512Mi}

@@ -11,8 +11,9 @@ Kinds that this account may not list, neither before nor after, are no part of t
 
 from __future__ import annotations
 
+import re
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from inspect import signature
 
 import msgspec
@@ -22,6 +23,7 @@ from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.nouns import NOUNS, given
 from evenkeel.audit.suites import AUDITS
+from evenkeel.chaos.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.clusters import reach
 from evenkeel.clusters.cluster import Cluster
@@ -29,6 +31,7 @@ from evenkeel.kube import raw
 from evenkeel.kube.client import connect
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.profile import Profile
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.snapshot import live
@@ -64,6 +67,7 @@ class Opinion(msgspec.Struct, frozen=True, kw_only=True):
     unknown: frozenset[str]  # controls that could not be judged
     judged: int  # controls that could
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
+    nodes: Sequence[Node] = ()
 
     @property
     def complete(self) -> bool:
@@ -82,6 +86,7 @@ def of(snapshot: Snapshot, profile: Profile) -> Opinion:
         unknown=frozenset(unknown),
         judged=sum(o.verdict != UNKNOWN for o in outcomes),
         unread={by_model(model).plural: why for model, why in snapshot.unreadable.items()},
+        nodes=() if Node in snapshot.unreadable else snapshot.of(Node),
     )
 
 
@@ -119,8 +124,25 @@ def undated(before: Opinion, after: Opinion) -> list[str]:
 
 
 def _new(before: Opinion, after: Opinion) -> list[Said]:
-    found = sorted(after.findings - before.findings, key=str)
+    found = sorted((one for one in after.findings - before.findings if not _inherited(one, before, after)), key=str)
     return [said for said in found if (said.control, said.path.rpartition(".")[2]) != MEANT]
+
+
+def _inherited(finding: Said, before: Opinion, after: Opinion) -> bool:
+    """Return whether the finding is about a node that has joined, and a node of its pool had it before the fault."""
+    names = {node.name for node in before.nodes}
+    return any(
+        _renamed(finding, new.name, old.name) in before.findings
+        for new in after.nodes
+        if new.name not in names and new.name in str(finding)
+        for old in before.nodes
+        if same_pool(new, old)
+    )
+
+
+def _renamed(finding: Said, name: str, other: str) -> Said:
+    pattern = re.compile(rf"\b{re.escape(name)}\b")
+    return Said(finding.control, pattern.sub(other, finding.object), pattern.sub(other, finding.path))
 
 
 class Audits:

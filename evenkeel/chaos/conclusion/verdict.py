@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos import access, starvation
+from evenkeel.chaos import access, node_replacement, starvation
 from evenkeel.chaos.conclusion import inside, leaders, observed
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.corroboration.corroborate import corroborate
@@ -62,6 +62,7 @@ def conclude(trial: Trial) -> Result:
         result.reason = f"{result.starvation}; {result.reason}"
     _record_stop(trial, result)
     result.reason = with_probes(result.reason, result)
+    result.reason += "".join(f"; {check.message}" for check in result.checks if check.name == node_replacement.CHECK)
     grafana_config = trial.profile.grafana.at(trial.settings.grafana_url)
     if grafana_config.url:
         written = grafana.annotate(grafana_config, result, trial.scene.cluster)

@@ -10,6 +10,7 @@ from evenkeel.chaos import progress
 from evenkeel.chaos.checks import seen_meanwhile
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.interrupt import Interrupted
+from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import baseline, consent
 from evenkeel.chaos.trial import Trial
@@ -70,6 +71,8 @@ def prepare(trial: Trial) -> None:
     trial.read_cpu_usage()
     baseline.keep(trial)
     _audit(trial, fault.foreseen_by, victim.name, seen_meanwhile.BEFORE)
+    if fault.needs or victim.kind == "Node":
+        trial.victim_nodes = VictimNodes(trial.scene.nodes(), victim.nodes, must_return=bool(fault.needs))
     trial.before = dict(fault.evidence(trial.scene, victim))
 
 

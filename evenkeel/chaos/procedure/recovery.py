@@ -21,6 +21,7 @@ logger = logging.getLogger("evenkeel.experiments")
 
 LOOK_S = 0.2
 HEALED_WITHIN_S = 60.0
+REPLACEMENT_FACTOR = 3  # a new machine has to be provisioned and to pull its images, where an old one only boots
 
 
 class NotHealedError(Exception):
@@ -73,18 +74,22 @@ def wait_healthy(trial: Trial) -> None:
     progress.report(f"waiting for a healthy cluster, for up to {experiment.healthy_within_s:.0f} s")
     since = NEVER
     troubles: list[str] = ["not checked yet"]
-    for _ in attempts(experiment.healthy_within_s, LOOK_S):
-        troubles = trial.scene.troubles()
+    began, timeout_s = trial.clock.now(), experiment.healthy_within_s
+    for _ in attempts(NEVER, LOOK_S):
+        troubles = [*trial.scene.troubles(), *trial.victim_nodes.poll(trial.scene)]
+        if trial.victim_nodes.lost:
+            timeout_s = trial.profile.nodes.replacement_timeout_s or REPLACEMENT_FACTOR * experiment.healthy_within_s
         if access.is_lost(trial.scene):
             return  # the verdict says so
         since = NEVER if troubles else min(since, trial.clock.now())
         settled = trial.clock.now() - since >= experiment.settle_s and _answering(trial)
         if settled and trial.clock.now() - _api_failed(trial) >= experiment.reports_s:
             trial.healthy = since
+            trial.checks += trial.victim_nodes.checks()
             return
-    trial.troubles.append(
-        f"timed out after {experiment.healthy_within_s:.0f} s waiting for a healthy cluster: {'; '.join(troubles)}"
-    )
+        if trial.clock.now() - began > timeout_s:
+            break
+    trial.troubles.append(f"timed out after {timeout_s:.0f} s waiting for a healthy cluster: {'; '.join(troubles)}")
 
 
 def _recorded(trial: Trial) -> list[Recording]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
@@ -27,6 +28,8 @@ from evenkeel.clusters.nodes.ways import Ways
 from evenkeel.kube.objects import cluster as objects
 from evenkeel.kube.rest import FROM_CACHE, Rest
 from evenkeel.profile import Nodes
+
+logger = logging.getLogger("evenkeel.nodes")
 
 CUT, CABLE, LINK = "cut", "cable", "link"
 """Faults that a node's own timer undoes, beside the names of its services."""
@@ -61,6 +64,8 @@ class NodeVerbs(Cluster):
     def __init__(self) -> None:
         self._given = Nodes()
         self._nodes: list[Node] = []  # as they were when the API was last asked
+        # The machine that each name meant when a fault began. Its Node may since be deleted, or another machine's.
+        self._recorded: dict[str, Node] = {}
         self._found: Ways | None = None
         self._architectures: frozenset[str] = frozenset()
         self._isolated: list[Machine] = []
@@ -75,6 +80,7 @@ class NodeVerbs(Cluster):
     def remember(self, reference: Mapping[str, str]) -> None:
         if nodes := reference.get("nodes"):
             self._nodes = msgspec.json.decode(nodes, type=list[Node])
+            self._recorded = {node.name: node for node in self._nodes}
         if ways_ := reference.get("reached"):
             self.reach_nodes_by(msgspec.json.decode(ways_, type=Nodes))
 
@@ -82,7 +88,7 @@ class NodeVerbs(Cluster):
         """With the nodes, once they are known: whoever undoes something may have no API to ask."""
         return {
             **super().reference(),
-            **({"nodes": msgspec.json.encode(self._nodes).decode()} if self._found and self._nodes else {}),
+            **({"nodes": msgspec.json.encode(self._known()).decode()} if self._found and self._nodes else {}),
             **({"reached": msgspec.json.encode(self._given).decode()} if self._given != Nodes() else {}),
         }
 
@@ -116,10 +122,34 @@ class NodeVerbs(Cluster):
     def is_off(self, node: str) -> bool:
         """The switch is asked about this node only."""
         suspects, switch = self._suspects(), self._ways().switch
+        if self._has_left(node):
+            return self.is_gone(node) or (switch is not None and not switch.is_on(self._node(node)))
         return switch is not None and node in switch.dark([self._node(node)], suspects)
+
+    def is_terminated(self, node: str) -> bool:
+        try:
+            switch = self._ways().switch
+            return switch is not None and switch.is_terminated(self._node(node))
+        except ClusterError as error:
+            logger.info("the state of node %s could not be read: %s", node, error)
+            return False
+
+    def is_gone(self, node: str) -> bool:
+        """A deleted Node alone is not enough: the power switch decides, and without one the machine is tried."""
+        self._suspects()  # reads the nodes again, if the API responds
+        if self._name_reused(node):
+            return True
+        switch = self._ways().switch
+        if switch is not None and switch.keeps_off:
+            return self.is_terminated(node)
+        if not self._has_left(node) or self._reachable(node):
+            return False
+        logger.warning("node %s was deleted and can't be reached: nothing is rolled back on it from here", node)
+        return True
 
     def open_nodes(self, nodes: Sequence[str]) -> None:
         shell = self._ways().shell
+        self._recorded.update({node.name: node for node in self._nodes if node.name in nodes})
         if shell is None:  # then they are only switched
             return
         if not nodes:
@@ -189,7 +219,7 @@ class NodeVerbs(Cluster):
         self._together(machines, lambda machine: self._cut(machine, CUT, inside, direction))
 
     def rejoin(self) -> None:
-        entered = [Machine(node, self._shell()) for node in self._shell().entered(self._nodes)]
+        entered = [Machine(node, self._shell()) for node in self._shell().entered(self._known())]
         self._together(entered, lambda machine: self._finish(machine, CUT, cut.mending(CUT)))
         self._isolated = []
 
@@ -242,7 +272,7 @@ class NodeVerbs(Cluster):
             except ClusterError:
                 if not self._nodes:
                     raise
-            self._found = ways.find(self._given, self._nodes, sorted(systems), self.rest)
+            self._found = ways.find(self._given, self._known(), sorted(systems), self.rest)
         return self._found
 
     def _shell(self) -> Shell:
@@ -259,10 +289,37 @@ class NodeVerbs(Cluster):
 
     def _node(self, name: str) -> Node:
         self._ways()
-        for node in self._nodes:
+        for node in self._known():
             if node.name == name:
+                self._recorded[name] = node
                 return node
         raise ClusterError(f"cluster {self.name!r} has no node {name!r}")
+
+    def _known(self) -> list[Node]:
+        """Return the current nodes, and the recorded machine where a Node was deleted or has another provider id."""
+        nodes = {node.name: node for node in self._nodes}
+        for name, recorded in self._recorded.copy().items():  # verbs run in several threads
+            if name not in nodes or recorded.provider_id not in ("", nodes[name].provider_id):
+                nodes[name] = recorded
+        return list(nodes.values())
+
+    def _has_left(self, name: str) -> bool:
+        provider_id = self._node(name).provider_id
+        return not any(node.name == name and node.provider_id == provider_id for node in self._nodes)
+
+    def _name_reused(self, name: str) -> bool:
+        return self._has_left(name) and any(node.name == name and node.provider_id for node in self._nodes)
+
+    def _reachable(self, name: str) -> bool:
+        """Return whether a machine without a Node still runs commands. A pod needs the Node."""
+        shell = self._ways().shell
+        if shell is None or shell.by_api:
+            return False
+        try:
+            self._machine(name).do("true", timeout_s=PATIENCE_S)
+        except ClusterError:
+            return False
+        return True
 
     def _machine(self, name: str) -> Machine:
         shell = self._shell()
@@ -282,13 +339,16 @@ class NodeVerbs(Cluster):
         machine.do_last(breaking, cuts=cuts)
 
     def _finish(self, machine: Machine, fault: str, undo: str) -> None:
+        if self._name_reused(machine.name):
+            logger.warning("node %s is another machine now: nothing is rolled back on it", machine.name)
+            return
         timer.finish(machine, fault, undo, self._knock, self._left_off)
 
     def _left_off(self, node: str) -> bool:
-        """Whether a node was switched off and stays so. One that can't be reached, or reboots, is not given up."""
+        """Whether a node was switched off or is gone. One that can't be reached, or reboots, is not given up."""
         switch = self._ways().switch
         try:
-            return switch is not None and switch.keeps_off and self.is_off(node)
+            return self.is_off(node) if switch is not None and switch.keeps_off else self.is_gone(node)
         except ClusterError:
             return False
 

@@ -48,7 +48,7 @@ def find(given: Nodes, nodes: Sequence[Node], systems: Sequence[str], rest: Call
     shell, no_shell = _shell(given, containers, systems, rest)
     switch: Switch | None = None
     if given.power.switch_off:
-        switch = CommandSwitch(given.power, boot)
+        switch = CommandSwitch(given.power, boot, nodes)
     elif containers is not None:
         switch = ContainerSwitch(containers, nodes)
     elif given.power.reboot_from_inside and shell is not None:

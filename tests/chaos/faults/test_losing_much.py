@@ -16,6 +16,7 @@ from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod, Change
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.faults.victims import MASTER, change, due, seen
@@ -61,7 +62,7 @@ class Power(Cluster):
         self.rebooted.append(node)
 
 
-def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True) -> Scene:
+def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True, deletes: bool = False) -> Scene:
     """Each worker has one pod, whose container is another one after a reboot, unless the API does not hear of it."""
 
     def items(path: str, kind: type[Pod], query: dict[str, str]) -> list[Pod]:
@@ -69,7 +70,12 @@ def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True) -> Sce
         status = {"phase": "Running", "containerStatuses": [{"name": "main", "containerID": f"containerd://{boots}"}]}
         return [msgspec.convert({"metadata": {"name": "web"}, "status": status}, kind)]
 
-    return cast(Scene, SimpleNamespace(cluster=cluster, troubles=lambda: troubles, rest=SimpleNamespace(items=items)))
+    def nodes() -> list[Node]:
+        names = [name for name in ROLLING.nodes if not (deletes and name in cluster.rebooted)]
+        return [msgspec.convert({"metadata": {"name": name}}, Node) for name in names]
+
+    rest = SimpleNamespace(items=items)
+    return cast(Scene, SimpleNamespace(cluster=cluster, troubles=lambda: troubles, nodes=nodes, rest=rest))
 
 
 def test_the_next_node_goes_when_all_is_well_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -92,6 +98,14 @@ def test_a_node_that_seems_well_because_nobody_has_missed_it_yet_is_waited_for(m
     cluster = Power()
     with pytest.raises(ClusterError, match="w1 has not reported since its reboot"):
         SeveralAtOnce().inject(in_turn(cluster, [], reports=False), ROLLING)
+    assert cluster.rebooted == ["w1"]
+
+
+def test_a_deleted_node_without_replacement_is_the_last_one_to_be_rebooted(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(several_at_once, "HEALTHY_WITHIN_S", 0.3)
+    cluster = Power()
+    with pytest.raises(ClusterError, match="node w1 is gone"):
+        SeveralAtOnce().inject(in_turn(cluster, [], deletes=True), ROLLING)
     assert cluster.rebooted == ["w1"]
 
 

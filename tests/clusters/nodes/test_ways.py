@@ -7,11 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.cluster import Capability, ClusterError, Node
+from evenkeel.clusters.cluster import Capability, ClusterError, Completed, Node
 from evenkeel.clusters.nodes import verbs, ways
 from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.clusters.nodes.shells.ssh import Ssh
-from evenkeel.clusters.nodes.switches.command import ON, CommandSwitch, filled
+from evenkeel.clusters.nodes.switches.command import CommandSwitch, filled
+from evenkeel.clusters.nodes.switches.instance_state import InstanceState, parse
 from evenkeel.clusters.nodes.switches.reboot import RebootSwitch
 from evenkeel.kube.rest import Rest
 from evenkeel.profile import Nodes, Power, ProfileError, load
@@ -60,7 +61,7 @@ def test_a_command_names_the_machine_as_its_cloud_does(provider_id: str, id_: st
     ],
 )
 def test_the_state_of_a_machine_is_understood_in_each_tools_words(said: str, on: bool) -> None:
-    assert (ON.search(said) is not None) == on
+    assert (parse(Completed(returncode=0, stdout=said, stderr="")) is InstanceState.RUNNING) == on
 
 
 def test_a_machine_is_switched_by_the_profiles_commands(tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ from tests.data.checking import check, more
 from tests.data.kafka.servers import Brokers
 
 pytestmark = pytest.mark.nightly
-pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed: evenkeel-ha[kafka]")
+pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed: the extra `kafka`")
 
 
 @pytest.fixture

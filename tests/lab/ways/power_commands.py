@@ -24,6 +24,10 @@ from evenkeel.profile import Power
 ROOT = Path(__file__).resolve().parents[3]
 GUIDE = ROOT / "docs" / "guide" / "nodes.md"
 _EXAMPLE = re.compile(r"(?: {8}\S.*\n(?: {10}.*\n)*){3}")
+_SCALE_SET_VM = (
+    "/subscriptions/0/resourceGroups/shop/providers/Microsoft.Compute"
+    "/virtualMachineScaleSets/pool/virtualMachines/{node}"
+)
 _REDFISH = "https://{node}-bmc/redfish/v1/Systems/1"
 _RESET = rf"""-sf --netrc --json \{{"ResetType":"%s"\}} {_REDFISH}/Actions/ComputerSystem\.Reset"""
 
@@ -73,6 +77,15 @@ PROGRAMS = {
         says_on="VM running",
         says_off="VM stopped",
         provider_id="azure:///subscriptions/0/resourceGroups/shop/providers/Microsoft.Compute/virtualMachines/{node}",
+    ),
+    "az rest": Program(
+        off=rf"rest --method post --url {_SCALE_SET_VM}/poweroff\?skipShutdown=true&api-version=2024-07-01",
+        on=rf"rest --method post --url {_SCALE_SET_VM}/start\?api-version=2024-07-01",
+        state=rf"rest --url {_SCALE_SET_VM}/instanceView\?api-version=2024-07-01 "
+        r"--query statuses\[\]\.code --output tsv",
+        says_on="ProvisioningState/succeeded\nPowerState/running\n",
+        says_off="ProvisioningState/succeeded\nPowerState/stopped\n",
+        provider_id=f"azure://{_SCALE_SET_VM}",
     ),
     "gcloud": Program(
         off=r"compute instances stop {node} --zone \S+",
@@ -133,7 +146,12 @@ PROGRAMS = {
 def examples() -> dict[str, Power]:
     """The guide's, by the program that they call."""
     found = [Power(**yaml.safe_load(text)) for text in _EXAMPLE.findall(GUIDE.read_text())]
-    return {power.switch_off.split()[0]: power for power in found}
+    return {_example(power.switch_off): power for power in found}
+
+
+def _example(command: str) -> str:
+    """Return the command's key in PROGRAMS: Azure has two examples."""
+    return "az rest" if command.startswith("az rest ") else command.split()[0]
 
 
 @contextmanager
@@ -147,7 +165,7 @@ def served(lab: Lab, folder: Path) -> Iterator[None]:
             self.wfile.write(json.dumps(answer(lab, name, " ".join(words))).encode())
 
     socket = folder / "switches"
-    for name in PROGRAMS:
+    for name in {example.split()[0] for example in PROGRAMS}:
         (folder / name).write_text(_PROGRAM.format(python=sys.executable, socket=str(socket), name=name))
         (folder / name).chmod(0o755)
     with ThreadingUnixStreamServer(str(socket), Asked) as server:
@@ -160,7 +178,7 @@ def served(lab: Lab, folder: Path) -> Iterator[None]:
 
 def answer(lab: Lab, name: str, said: str) -> tuple[int, str, str]:
     """Do what a program was told; its exit code, and what it says on stdout and on stderr."""
-    program = PROGRAMS[name]
+    program = PROGRAMS[_example(f"{name} {said}")]
     for node in lab.nodes():
 
         def asks(pattern: str, node: str = node.name) -> bool:

@@ -18,7 +18,7 @@ from tests.data import servers
 from tests.data.checking import RATE, more
 from tests.data.servers import Server
 
-client = pytest.importorskip("redis", reason="redis is not installed: evenkeel-ha[redis]")
+client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 
 
 @pytest.fixture(scope="module")

@@ -33,7 +33,12 @@ spec:
           serviceAccountName: {{ $name }}-disruptor
           initContainers:
             - name: heal
-              args: [chaos, heal]
+              args:
+                - chaos
+                - heal
+                {{- range .Values.chaos.dismiss }}
+                - {{ printf "--dismiss=%s" . | quote }}
+                {{- end }}
               resources: {{ toYaml .Values.chaos.resources | nindent 16 }}
               {{- include "evenkeel.container" (dict "root" . "store" false) | nindent 14 }}
           containers:

@@ -9,6 +9,7 @@ from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import NoVictimError, Observation, Victim
+from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import NODES
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.scene import Scene
@@ -66,20 +67,26 @@ class SeveralAtOnce(ZoneOutage):
             super().inject(scene, victim)
             return
         for node in victim.nodes:
-            before = _containers(scene, node)
-            scene.cluster.reboot(node)
-            workers.await_well(
-                lambda node=node, before=before: scene.troubles() or _silent(scene, node, before),  # type: ignore[misc]
-                HEALTHY_WITHIN_S,
-                SETTLED_S,
-                f"the reboot of {node}",
-            )
+            _reboot_and_wait(scene, node)
 
     def over(self, seen: Observation) -> bool:
         return seen.victim.target == ROLLING or super().over(seen)
 
     def claims(self, seen: Observation) -> list[Check]:
         return [one_at_a_time(seen)] if seen.victim.target == ROLLING else []
+
+
+def _reboot_and_wait(scene: Scene, node: str) -> None:
+    """Reboot a node, and wait until it or its replacement is in service. Raises `ClusterError` after a timeout."""
+    containers = _containers(scene, node)
+    rebooted = VictimNodes(scene.nodes(), [node])
+    scene.cluster.reboot(node)
+    workers.await_well(
+        lambda: scene.troubles() or rebooted.poll(scene) or _silent(scene, node, containers),
+        HEALTHY_WITHIN_S,
+        SETTLED_S,
+        f"the reboot of {node}",
+    )
 
 
 def one_at_a_time(seen: Observation) -> Check:
@@ -89,7 +96,8 @@ def one_at_a_time(seen: Observation) -> Check:
     for change in seen.later:
         kind, _, node = change.subject.partition("/")
         if kind == "node" and node in seen.victim.nodes:
-            (down.discard if change.new == "Ready" else down.add)(node)
+            # A deleted node never becomes Ready; the injection waits for its replacement.
+            (down.discard if change.new in ("Ready", None) else down.add)(node)
             most = max(most, set(down), key=len)
     if len(most) > 1:
         return checked("one-at-a-time", False, f"{', '.join(sorted(most))} were not Ready at the same time")

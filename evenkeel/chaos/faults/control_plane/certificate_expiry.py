@@ -85,7 +85,7 @@ class CertificateExpiry(Fault):
 @undoes
 def renew(cluster: Cluster, node: str) -> None:
     """Renew the certificate by kubeadm; where that fails, the one from before. The API server loads it by itself."""
-    if not aside.is_replaced(cluster, node, CERTIFICATE):
+    if cluster.is_gone(node) or not aside.is_replaced(cluster, node, CERTIFICATE):
         return
     try:
         certificates.renew(cluster, node, "apiserver")

@@ -154,5 +154,7 @@ def _answering(outside: str) -> frozenset[str]:
 
 @undoes
 def mend(cluster: Cluster, node: str) -> None:
-    """Remove the packet filter. Does nothing where there is none, or no nft."""
+    """Remove the packet filter. Does nothing where there is none, no nft, or no running machine."""
+    if cluster.is_off(node):
+        return
     shell(cluster, node, f"command -v nft > /dev/null || exit 0; nft 'add table {TABLE}; delete table {TABLE}'")

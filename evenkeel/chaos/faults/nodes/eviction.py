@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod as node_shell
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, name, resource
 from evenkeel.safety.undo import undoes
@@ -97,10 +98,13 @@ def cordon(rest: Rest, node: str, unschedulable: bool) -> None:
 
 
 @undoes
-def uncordon(cluster: Cluster, node: str) -> None:
-    """Let pods onto the node again; open already, or no longer there, is fine."""
+def uncordon(cluster: Cluster, node: str, provider_id: str = "") -> None:
+    """Uncordon the node. Does nothing if it was deleted, or if its machine is no longer `provider_id`."""
+    rest = Rest.of(cluster)
+    if provider_id and all(one.spec.provider_id != provider_id for one in rest.items("/api/v1/nodes", Node)):
+        return
     try:
-        cordon(Rest.of(cluster), node, unschedulable=False)
+        cordon(rest, node, unschedulable=False)
     except RestError as error:
         if error.status != 404:
             raise

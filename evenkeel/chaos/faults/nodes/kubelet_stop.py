@@ -64,9 +64,14 @@ class KubeletStop(NodesHit):
 def _renewing(scene: Scene, node: str) -> str:
     """Whether the node's Lease is renewed: looked at twice, half its duration apart, while a kubelet renews it after a
     quarter. Raises `RestError`."""
-    before = scene.lease(node, HEARTBEATS)
-    time.sleep((before.spec.lease_duration_seconds or 40) / 2)
-    after = scene.lease(node, HEARTBEATS)
+    try:
+        before = scene.lease(node, HEARTBEATS)
+        time.sleep((before.spec.lease_duration_seconds or 40) / 2)
+        after = scene.lease(node, HEARTBEATS)
+    except RestError as error:
+        if error.status != 404 or any(one.name == node for one in scene.nodes()):
+            raise
+        return "was deleted with its node"
     return "stands still" if after.spec.renew_time == before.spec.renew_time else "is renewed"
 
 

@@ -9,7 +9,6 @@ from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable, u
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.workers import NodesHit
 from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.cluster import ClusterError
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal, budgets
 from evenkeel.safety.undo import Undo, way_back
@@ -51,15 +50,17 @@ class NodeDrain(NodesHit):
         return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=honoured)]
 
     def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(uncordon, f"let pods onto {victim.node} again", scene.cluster, {"node": victim.node})
+        arguments = {"node": victim.node}
+        if provider_id := next((n.spec.provider_id for n in scene.nodes() if n.name == victim.node), ""):
+            arguments["provider_id"] = provider_id
+        return way_back(uncordon, f"let pods onto {victim.node} again", scene.cluster, arguments)
 
     def evidence(self, scene: Scene, victim: Victim) -> Evidence:
         node = next((n for n in scene.nodes() if n.name == victim.node), None)
-        if node is None:
-            raise ClusterError(f"node {victim.node} is gone")
+        closed = node is None or node.spec.unschedulable  # an autoscaler may remove it as soon as it is empty
         here = sorted(p.name for p in evictable(scene.rest, victim.node))
         return {
-            f"{victim.node} takes new pods": "no" if node.spec.unschedulable else "yes",
+            f"{victim.node} takes new pods": "no" if closed else "yes",
             f"evictable pods on {victim.node}": ", ".join(here) or "none",
         }
 

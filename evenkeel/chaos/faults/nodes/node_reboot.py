@@ -21,11 +21,19 @@ class NodeReboot(PowerCut):
     def inject(self, scene: Scene, victim: Victim) -> None:
         scene.cluster.reboot(victim.node)
 
+    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+        """An instance that its node group terminated while it was off never boots again."""
+        boots = super().evidence(scene, victim)
+        if "off" in boots.values() and scene.cluster.is_terminated(victim.node):
+            return dict.fromkeys(boots, "terminated")
+        return boots
+
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """A new boot, not merely a node that is off."""
         return super().proven(victim, before, after) and "off" not in after.values()
 
     def over(self, seen: Observation) -> bool:
-        """Also the node must be Ready, if it was ever seen not to be."""
+        """Also the node must be Ready, if it was ever seen not to be. A replacement is waited for later."""
         missed, back = noticed(seen)
-        return (missed.at is None or back.at is not None) and super().over(seen)
+        deleted = seen.first(f"node/{seen.victim.node}", lambda state: state is None)
+        return (missed.at is None or back.at is not None or deleted is not None) and super().over(seen)

@@ -9,6 +9,7 @@ from evenkeel.clusters.lab.supply import java
 from evenkeel.clusters.lab.supply.extras import packages
 from evenkeel.clusters.lab.systems.system import ANSWER_S, Led, Place
 from evenkeel.kube.rest import RestError
+from evenkeel.version import install_hint
 
 TOPIC = "orders"
 
@@ -39,7 +40,7 @@ def _administrator(place: Place) -> tuple[Any, Any]:
     try:
         import confluent_kafka.admin
     except ImportError as error:
-        raise RestError("Kafka's client library is missing: pip install 'evenkeel-ha[kafka]'") from error
+        raise RestError(f"Kafka's client library is missing: {install_hint('kafka')}") from error
     settings: Any = {"bootstrap.servers": place.address(SYSTEM.node_port), "log_level": 0}
     return confluent_kafka, confluent_kafka.admin.AdminClient(settings)
 

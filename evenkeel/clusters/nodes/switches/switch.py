@@ -31,6 +31,10 @@ class Switch(ABC):
     def is_on(self, node: Node) -> bool:
         """Raises ClusterError."""
 
+    def is_terminated(self, node: Node) -> bool:
+        """Return whether the machine is known to be destroyed. Raises ClusterError when its state can't be read."""
+        return False
+
     def dark(self, nodes: Sequence[Node], suspects: Collection[str]) -> set[str]:
         """The names of those that are off. Only `suspects` need be asked: the others are known to answer."""
         return {node.name for node in nodes if node.name in suspects and not self.is_on(node)}

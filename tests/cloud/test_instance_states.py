@@ -1,0 +1,108 @@
+"""Power commands handle the states that an instance passes through, which moto skips."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from evenkeel.clusters.cluster import ClusterError, Completed, Node
+from evenkeel.clusters.nodes.switches import command
+from evenkeel.clusters.nodes.switches.instance_state import parse
+from evenkeel.profile import Power
+from tests.lab.ways.power_commands import PROGRAMS, examples
+
+NODE = Node(name="n1", role="worker", address="10.0.0.7")
+SCALE_SET_VM = (
+    "/subscriptions/0/resourceGroups/mc/providers/Microsoft.Compute/virtualMachineScaleSets/pool/virtualMachines/3"
+)
+AKS_NODE = Node(name="aks-pool-vmss000003", role="worker", address="10.0.0.7", provider_id=f"azure://{SCALE_SET_VM}")
+
+
+@pytest.fixture(autouse=True)
+def short_waits(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.chdir(tmp_path)
+    for name in ("LOOK_S", "CONFIRM_S", "START_TIMEOUT_S"):
+        monkeypatch.setattr(command, name, 0)
+
+
+def scripted(states: str, exit_code: int = 0) -> command.CommandSwitch:
+    """Return a switch whose instance reports these states in turn, the last one for ever. It logs to the file `log`."""
+    Path("states").write_text(states)
+    power = Power(
+        switch_off="sh -c 'echo STOP >> log'",
+        switch_on=f"sh -c 'echo START >> log; exit {exit_code}'",
+        state="sh -c 'set -- $(cat states); echo $1 | tee -a log; [ $# = 1 ] || shift; echo $* > states'",
+    )
+    return command.CommandSwitch(power, lambda _: "")
+
+
+@pytest.mark.parametrize(
+    "log",
+    [
+        "stopping stopping stopped START pending running",
+        "running stopping stopped START running",
+        "pending stopped START running",
+        "stopping shutting-down",
+        "running running",
+        "STOPPING TERMINATED START STAGING RUNNING",
+    ],
+)
+def test_a_rollback_starts_an_instance_exactly_when_it_has_stopped(log: str) -> None:
+    scripted(log.replace("START ", "")).on(NODE)
+    assert Path("log").read_text().split() == log.split()
+
+
+def test_a_pending_instance_is_stopped_once_it_runs() -> None:
+    scripted("pending running stopping").off(NODE)
+    assert Path("log").read_text().split() == ["pending", "running", "STOP", "stopping"]
+
+
+def test_a_start_that_loses_the_race_with_a_termination_is_no_error() -> None:
+    scripted("stopped shutting-down", exit_code=1).on(NODE)
+
+
+@pytest.mark.parametrize(("states", "exit_code"), [("stopped pending stopped", 0), ("stopped", 1), ("None", 0)])
+def test_a_rollback_fails_while_the_instance_may_be_off(states: str, exit_code: int) -> None:
+    with pytest.raises(ClusterError, match="n1"):
+        scripted(states, exit_code).on(NODE)
+
+
+def test_an_instance_that_is_stuck_stopping_fails_the_rollback(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(command, "TRANSITION_TIMEOUT_S", 0)
+    with pytest.raises(ClusterError, match="still stopping"):
+        scripted("stopping").on(NODE)
+
+
+@pytest.mark.parametrize("example", PROGRAMS)
+def test_no_providers_stopped_instance_is_taken_for_terminated(example: str) -> None:
+    assert parse(Completed(returncode=0, stdout=PROGRAMS[example].says_off, stderr="")) == "stopped"
+
+
+@pytest.mark.parametrize(
+    ("error", "state"),
+    [
+        ('ERROR: Not Found({"error":{"code":"NotFound"}})', "not found"),
+        ("ERROR: (ResourceNotFound) ...", "not found"),
+        ("The resource 'projects/p/zones/z/instances/n1' was not found", "not found"),
+        ("ERROR: (SubscriptionNotFound) ...", None),
+        ("sh: 1: aws: not found", None),
+        ("An error occurred (RequestExpired)", None),
+    ],
+)
+def test_only_an_error_about_the_instance_means_not_found(error: str, state: str | None) -> None:
+    assert parse(Completed(returncode=1, stdout="", stderr=error)) == state
+
+
+def test_the_aks_example_addresses_one_instance_of_the_scale_set() -> None:
+    power = examples()["az rest"]
+    for line, action in ((power.switch_off, "poweroff"), (power.switch_on, "start"), (power.state, "instanceView")):
+        words = command.filled(line, AKS_NODE)
+        assert words[words.index("--url") + 1].startswith(f"{SCALE_SET_VM}/{action}?")
+
+
+def test_a_command_that_would_miss_the_machine_is_refused() -> None:
+    with pytest.raises(ClusterError, match="scale set"):
+        command.filled(examples()["az"].switch_off, AKS_NODE)
+    with pytest.raises(ClusterError, match="providerID"):
+        command.filled(examples()["aws"].switch_off, NODE)
