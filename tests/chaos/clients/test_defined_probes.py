@@ -167,11 +167,21 @@ def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
     }
 
 
-def test_a_probe_can_go_through_the_service_proxy(api: FakeApi, settings: Settings) -> None:
+def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_service(
+    api: FakeApi, settings: Settings
+) -> None:
     service(api, "web", ports=[{"name": "web", "port": 80}])
     api.objects["/api/v1/namespaces/reference/services/http:web:80/proxy/cart"] = {"items": "three"}
     probe = {"service_proxy": "http", "port": "web", "path": "/cart?id=1", "expect_text": "three"}
-    result = runner.run("pod-kill", defining(settings, probe, inside=[]))
+
+    def interrupt_api() -> None:
+        api.down = True
+        time.sleep(2)
+        api.down = False
+
+    api.meanwhile["DELETE /api/v1/namespaces/reference/pods/web-0"] = interrupt_api
+    result = runner.run("pod-kill", defining(settings, probe, inside=[], budgets={"F-01": {"app": 0.5}}))
+    assert [one.verdict for one in result.targets if one.kind == "app"] == ["unknown"], result.reason
     assert sent(result) == {"GET /cart through the API's service proxy": (True, False)}, result.reason
 
 
