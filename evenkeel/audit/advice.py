@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
-from evenkeel.result.matrix import Effect, Matrix, Row
+from evenkeel.result.matrix import Effect, Loss, Matrix, Row
 
 ADVICE = "advice"
 ANY = ""
@@ -16,7 +16,8 @@ HIGH, MEDIUM, _ = SEVERITIES
 class Weights:
     """What the failure matrix says about findings. Without one every finding counts, as its control says."""
 
-    def __init__(self, matrix: Matrix | None = None) -> None:
+    def __init__(self, matrix: Matrix | None = None, *, confined: bool = False) -> None:
+        """`confined`: only one namespace was read, so that unknown zones and capacity are no trait of a workload."""
         rows = matrix.rows if matrix is not None else []
         self.known = bool(rows)
         self.causes: dict[tuple[str, str], str] = {}  # severity, by control and object
@@ -26,7 +27,7 @@ class Weights:
                 for key in ((control, cell.causes[0].object), (control, ANY)):
                     if self.causes.get(key) != HIGH:
                         self.causes[key] = severity
-        self.unsure = {name for row in rows if _unsure(row) for name in row.workloads}
+        self.unsure = {name for row in rows if _unsure(row, confined) for name in row.workloads}
         self.said: dict[tuple[str, str, str], str] = {}  # the control that spoke first, by object, field and value
 
     def severity(self, control: Control, finding: Finding) -> str:
@@ -43,6 +44,7 @@ class Weights:
         return needed or control.severity
 
 
-def _unsure(row: Row) -> bool:
+def _unsure(row: Row, confined: bool) -> bool:
     """Whether nobody can tell what its findings cost: it is down already, or a loss could not be estimated."""
-    return bool(row.down) or Effect.UNKNOWN in [cell.effect for cell in row.cells]
+    cells = [cell for cell in row.cells if not confined or cell.loss in (Loss.POD, Loss.NODE)]
+    return bool(row.down) or any(cell.effect is Effect.UNKNOWN for cell in cells)

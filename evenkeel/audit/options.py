@@ -30,6 +30,10 @@ OPTIONS = {
     ),
     "kubeconfig": Option("Kubeconfig file; default: $KUBECONFIG or ~/.kube/config.", "FILE"),
     "context": Option("Context in the kubeconfig; default: the current one.", "NAME"),
+    "namespace": Option(
+        "Stay within this namespace; default: the whole cluster, or the context's namespace if that is forbidden.",
+        "NAME",
+    ),
     "manifests": Option("Manifests: a file, a directory, or - for standard input; may be repeated.", "PATH", []),
     "snapshot": Option("A file written by `evenkeel snapshot save`.", "FILE"),
     "profile": Option(

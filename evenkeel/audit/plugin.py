@@ -25,7 +25,8 @@ from evenkeel.audit.session import Session
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import NoCluster, Snapshot, View
+from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View
 from evenkeel.wording import printable
 
 AUDITS = 4  # layers, the first ones, whose controls only look
@@ -185,13 +186,18 @@ def _as_pytest(outcome: verdict.Outcome, *, strict: bool) -> None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skips a control that needs a live cluster before its fixtures are set up."""
-    control = _control(item)
-    if control is None or not control.live or session_of(item.config).live:
+    """Skips a control that needs a live cluster, or all of its namespaces, before its fixtures are set up."""
+    control, session = _control(item), session_of(item.config)
+    if control is None:
         return
-    outcome = verdict.conclude(control, None, NoCluster("needs a live cluster"))
+    if control.live and not session.live:
+        outcome = verdict.conclude(control, None, NoCluster("needs a live cluster"))
+    elif control.cluster_wide and session.namespace:
+        outcome = verdict.conclude(control, None, Unreadable(NEEDS_CLUSTER))
+    else:
+        return
     _record(item, outcome)
-    _as_pytest(outcome, strict=False)
+    _as_pytest(outcome, strict=session.option("strict_verdicts"))
 
 
 @pytest.hookimpl(tryfirst=True)

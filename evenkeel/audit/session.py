@@ -51,7 +51,7 @@ class Session:
         name, kubeconfig, context = map(self.option, ("cluster", "kubeconfig", "context"))
         from_files = self.option("manifests") or self.option("snapshot")
         # A pytest run that only happens to load this plugin must not contact the current context.
-        by_default = self.config.getoption("evenkeel", default=False) and not from_files
+        by_default = (self.config.getoption("evenkeel", default=False) or self.option("namespace")) and not from_files
         if name == "none" or not (name or kubeconfig or context or by_default):
             return "none"
         with _in_one_line(ValueError):
@@ -71,6 +71,10 @@ class Session:
             raise pytest.UsageError(f"only one of these can be checked at a time: {' and '.join(sources)}")
         if self.option("allow_disruption") and self.provider == "none":
             raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
+        if self.option("namespace") and self.option("manifests"):
+            raise pytest.UsageError(
+                "--namespace needs a cluster or a snapshot; for manifests, set the profile's `scope`"
+            )
         self._select_profile({})  # reports a mistake in the file before anything slow is read
         if file := self.option("waivers") or self._provided.waivers:
             with _in_one_line(waiving.WaiverError):
@@ -83,13 +87,31 @@ class Session:
             from evenkeel.snapshot import saved  # what it hides takes patterns that no other audit needs
 
             with _in_one_line(OSError, LimitError, saved.SavedError):
-                self.read = saved.load(Path(self.option("snapshot")))
+                self.read = self._confined(saved.load(Path(self.option("snapshot"))))
             self._select_profile(self.read.cluster)
         if self.provider != "none":
             self._reach()
         self._ask_about()
         self.waivers.annotations = self.profile.annotation_waivers
         self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
+
+    def _confined(self, snapshot: Snapshot) -> Snapshot:
+        """Apply `--namespace` to a saved snapshot."""
+        namespace = self.option("namespace")
+        if namespace in ("", snapshot.namespace):
+            return snapshot
+        if not any(each.namespace == namespace for objects in snapshot.objects.values() for each in objects):
+            raise pytest.UsageError(
+                f"{self.option('snapshot')} has nothing of namespace {namespace}: check --namespace"
+            )
+        return snapshot.confined(namespace)
+
+    @property
+    def namespace(self) -> str:
+        """The only namespace that the run covers, or an empty string."""
+        if self.cluster is not None:
+            return self.cluster.confined_to
+        return self.read.namespace if self.read is not None else ""
 
     def _select_profile(self, facts: Mapping[str, Any]) -> None:
         with _in_one_line(profiles.ProfileError):
@@ -119,7 +141,7 @@ class Session:
             self.cluster = open_cluster(self.provider, self.option("kubeconfig"), self.option("context"))
             self.cluster.reach_nodes_by(self.profile.nodes)
             self.client = connect(self.cluster)
-            self.facts = reach.facts(self.cluster, self.client)
+            self.facts = reach.enter(self.cluster, self.client, self.option("namespace"))
         self._select_profile(self.facts)
         if not self.profile.prometheus.url:
             self.profile = self.profile.with_prometheus_url(self.cluster.entrances().prometheus)
@@ -129,10 +151,10 @@ class Session:
     def _refuse_if_busy(self) -> None:
         """Two runs that break a cluster would judge each other's faults."""
         from evenkeel.kube.rest import Rest, RestError
-        from evenkeel.safety import lease
+        from evenkeel.safety import ground, lease
 
         try:
-            lease.refuse_if_busy(Rest(self.client))
+            lease.refuse_if_busy(Rest(self.client), self.namespace or ground.NAMESPACE)
         except lease.LeaseBusyError as error:
             raise pytest.UsageError(f"{error}. Without --allow-disruption it only looks, at any time") from error
         except RestError:
@@ -183,6 +205,10 @@ class Session:
         if len(self.read) or not self.read.unreadable:
             return []
         ((why, _),) = Counter(self.read.unreadable.values()).most_common(1)
+        from evenkeel.kube.raw import has_no_right
+
+        if has_no_right(why):
+            why += ". With rights in one namespace only, name it with --namespace"
         return [Problem(message=f"nothing of the cluster could be read: {why}")]
 
     def exit_status(self, status: int) -> int:

@@ -151,6 +151,8 @@ def judge(
     try:
         if control.live and not snapshot.live:
             raise NoCluster("needs a live cluster")
+        if control.cluster_wide:
+            snapshot.require_cluster()
         control.function(**{name: expect if name == "expect" else given[name] for name in names})
     except (Exception, pytest.skip.Exception) as raised:
         error = raised

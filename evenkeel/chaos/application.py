@@ -39,11 +39,12 @@ class Application(msgspec.Struct, frozen=True):
         return (*allow("get", "services", "", self.namespace), *behind[0], *behind[1])
 
 
-def parse(text: str) -> tuple[Application, ...]:
-    """Those that a comma-separated list names; the first is the one that faults hit. Raises ValueError."""
+def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
+    """Those that a comma-separated list names; the first is the one that faults hit. A bare name is a Deployment in
+    `namespace`. Raises ValueError."""
     found = []
     for word in filter(None, (part.strip() for part in text.split(","))):
-        parts = word.split("/")
+        parts = word.split("/") if "/" in word else [namespace, word]
         kind = _KINDS.get(parts.pop(0).lower()) if len(parts) == 3 else DEPLOYMENT
         if kind is None or len(parts) != 2 or not all(parts):
             raise ValueError(f"--app {word!r}: write {FORMS}; with commas between several")

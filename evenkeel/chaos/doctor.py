@@ -6,13 +6,16 @@ from collections.abc import Sequence
 
 import msgspec
 
+from evenkeel.chaos import role
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import preparation
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import Rest
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import preflight
 from evenkeel.safety.preflight import Refusal
+from evenkeel.wording import few
 
 OF_THE_CONTROL_PLANE = (".faults.control_plane.", ".faults.etcd.")
 HIDDEN = "its provider runs the control plane, whose nodes can't be reached; ask the provider how it is tested"
@@ -38,10 +41,13 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
     power_by: str
     capabilities: list[Ability]
     faults: list[Ability]
+    namespace: str = ""  # the only one that was examined
 
 
 def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
     """Raises `ClusterError`, `RestError`."""
+    if cluster.confined_to:
+        return _examine_namespace(cluster, distribution, profile)
     reasons = {capability: cluster.why_not(capability) for capability in Capability}
     hidden = not any(node.role == "control-plane" for node in cluster.nodes())
     nodes_by, power_by = cluster.ways_into_nodes()
@@ -61,6 +67,26 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
             )
             for fault in catalogue.every().values()
         ],
+    )
+
+
+def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
+    faults = []
+    for fault in catalogue.every().values():
+        why_not = NEEDS_CLUSTER
+        if fault.namespaced:
+            refusals = preflight.permissions(Rest.of(cluster), role.in_namespace([fault], cluster.confined_to))
+            why_not = few([refusal.value for refusal in refusals], 1)
+        faults.append(Ability(name=f"{fault.id} {fault.path.stem}", title=fault.title, why_not=why_not))
+    return Diagnosis(
+        cluster=cluster.name,
+        distribution=distribution,
+        profile=profile,
+        nodes_by="",
+        power_by="",
+        capabilities=[Ability(name=capability.value, why_not=NEEDS_CLUSTER) for capability in Capability],
+        faults=faults,
+        namespace=cluster.confined_to,
     )
 
 

@@ -10,13 +10,15 @@ from pathlib import Path
 import jinja2
 import msgspec
 
-from evenkeel.chaos.application import Application
+from evenkeel.chaos.application import SERVICE, Application
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure.preparation import NODE_PODS, own
-from evenkeel.clusters.cluster import Capability
+from evenkeel.clusters.cluster import Capability, ClusterError
+from evenkeel.clusters.namespace import check_name
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import blast_radius
-from evenkeel.safety.preflight import APP
+from evenkeel.safety.preflight import APP, Permission
 
 NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
@@ -46,6 +48,31 @@ def text(faults: Sequence[Fault], applications: Sequence[Application], asked: st
     needed |= {p.within(applications[0].namespace) for fault in faults for p in fault.permissions}
     if any(map(reaches_other_namespaces, faults)):
         needed |= set(blast_radius.PERMISSIONS)
+    app = " and ".join(dict.fromkeys(one.namespace for one in applications))
+    return _render(needed, faults, app=app, asked=asked, nodes=nodes)
+
+
+def in_namespace(faults: Sequence[Fault], namespace: str) -> list[Permission]:
+    """Return the permissions that these faults need in a run confined to `namespace`, for any application in it."""
+    # An application that is named by its Service needs the most.
+    common = own([Application(SERVICE, namespace, "")], confined_to=namespace)
+    return [*(permission.within(namespace) for fault in faults for permission in fault.permissions), *common]
+
+
+def namespace_text(faults: Sequence[Fault], namespace: str) -> str:
+    """Return a ServiceAccount, a Role and its binding, which the administrator of `namespace` can apply.
+
+    Raises:
+        ClusterError: The name is invalid, or a fault can't run within one namespace.
+    """
+    check_name(namespace)
+    for fault in faults:
+        if not fault.namespaced:
+            raise ClusterError(f"{fault.id} {NEEDS_CLUSTER}: leave out the fault, or --namespace")
+    return _render(set(in_namespace(faults, namespace)), faults, confined_to=namespace)
+
+
+def _render(needed: set[Permission], faults: Sequence[Fault], **values: object) -> str:
     roles: dict[str, dict[tuple[str, str, str], set[str]]] = defaultdict(lambda: defaultdict(set))
     for one in needed:
         if not one.namespace or msgspec.structs.replace(one, namespace="", name="") not in needed:
@@ -53,9 +80,7 @@ def text(faults: Sequence[Fault], applications: Sequence[Application], asked: st
     template = jinja2.Template(TEMPLATE.read_text(), trim_blocks=True, keep_trailing_newline=True)
     made: str = template.render(
         name=NAME,
-        app=" and ".join(dict.fromkeys(one.namespace for one in applications)),
-        asked=asked,
-        nodes=nodes,
+        **values,
         faults=", ".join(fault.id for fault in faults),
         roles=[(namespace, sorted(rules.items())) for namespace, rules in sorted(roles.items())],
     )

@@ -21,7 +21,7 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.result.probed import with_probes
-from evenkeel.safety import lease
+from evenkeel.safety import ground, lease
 from evenkeel.safety.journal import JournalError
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -101,7 +101,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
         preparation.check(trial)
     except preparation.NotBegunError as error:
         refusals.append(str(error))
-    if not trial.not_applicable:
+    if not trial.not_applicable and not preparation.beyond_namespace(trial.scene, fault):
         try:
             victim = fault.choose(trial.scene, chosen.target)
             would = fault.plan(victim)
@@ -136,6 +136,7 @@ def settings_for(cluster: Cluster, **others: Any) -> Settings:
         cluster=reference["provider"],
         kubeconfig=reference.get("kubeconfig", ""),
         context=reference.get("context", ""),
+        namespace=cluster.confined_to,
         **others,
     )
 
@@ -151,7 +152,7 @@ def reach(settings: Settings, *, alone: bool) -> bool:
         raise ClusterError(f"cluster {cluster.name!r} does not answer: {error}") from error
     with suppress(RestError):
         if alone:
-            lease.refuse_if_busy(rest)
+            lease.refuse_if_busy(rest, ground.namespace(cluster))
     return True
 
 

@@ -92,7 +92,8 @@ class Scene(msgspec.Struct):
     def troubles(self) -> list[str]:
         """What is not as it should be, in words; empty when all is well. Never raises: no answer is a trouble too."""
         try:
-            found = [f"{r.object} {r.value}" for r in health(self.scenery())]
+            unhealthy = [] if self.cluster.confined_to else health(self.scenery())
+            found = [f"{r.object} {r.value}" for r in unhealthy]
             return found + [trouble for one in self.applications for trouble in self._troubles(one)]
         except RestError as error:
             return [str(error)]

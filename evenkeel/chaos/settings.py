@@ -19,6 +19,7 @@ from evenkeel.chaos import application
 from evenkeel.chaos.application import Application
 from evenkeel.clusters import detection, reach
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.clusters.namespace import select_namespace
 from evenkeel.kube.client import connect
 from evenkeel.profile import Profile
 from evenkeel.snapshot import live
@@ -33,6 +34,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     cluster: str = "kubeconfig"  # EVENKEEL_CLUSTER: provider
     kubeconfig: str = ""  # KUBECONFIG
     context: str = ""  # EVENKEEL_CONTEXT
+    namespace: str = ""  # EVENKEEL_NAMESPACE: as requested; `Cluster.confined_to` has the one in force
     confirmed: bool = False  # whether the context was named by hand: then it may be broken
     profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: detected from the cluster
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
@@ -62,7 +64,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def applications(self) -> tuple[Application, ...]:
         """Raises ValueError when they are not named as they should be."""
-        return application.parse(self.app)
+        return application.parse(self.app, self.namespace)
 
     def load_profile(self) -> Profile:
         """Return the requested profile, or the one detected for the cluster.
@@ -71,7 +73,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             ClusterError: The cluster can't be reached to detect its distribution.
             ProfileError: The requested profile is invalid.
         """
-        return _load_profile(self.profile, self.cluster, self.kubeconfig, self.context)
+        return _load_profile(self.profile, self.cluster, self.kubeconfig, self.context).for_namespace(self.namespace)
 
     def read_snapshot(self) -> Snapshot:
         """Read the cluster's objects as they are now, without evidence such as etcd's status.
@@ -86,6 +88,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     def open_cluster(self) -> Cluster:
         """The cluster that they name, its nodes reached as the profile says. Raises `ClusterError`, `ProfileError`."""
         found = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
+        found.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
         if self.profile:  # no built-in profile has `nodes`, so this needs no detection and works while the API is down
             found.reach_nodes_by(profiles.load(self.profile).nodes)
         return found
@@ -95,6 +98,12 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 
         # The prober that writes them works in another directory.
         return Path(self.run_directory).absolute() if self.run_directory else state_directory() / "samples"
+
+
+@cache
+def _select_namespace(requested: str, provider: str, kubeconfig: str, context: str) -> str:
+    """Cached, so that a run keeps its scope to the end, also while the API is down."""
+    return select_namespace(clusters.open_cluster(provider, kubeconfig, context), requested)
 
 
 @cache

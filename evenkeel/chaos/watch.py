@@ -44,15 +44,15 @@ class Watch:
         except CredentialsError as error:
             advice = "use credentials that need no prompt"
             raise GuardError(f"the watchdog has no terminal and could not roll back: {error}; {advice}") from error
-        self.lease = RunLease(rest, holder)
+        self.lease = RunLease(rest, holder, ground.namespace(cluster))
+        self._cluster = cluster
         self.journal = Journal(journal_path(run))
         self.journal.open(RUNNER, cluster.reference())
         self.guard = Guard(self.journal)
         self.guard.start()
-        shared = [
-            way_back(lease.leave_ground, "remove the namespace of the run", cluster),
-            way_back(lease.release, "give the Lease back", cluster, {"holder": holder}),
-        ]
+        shared = [way_back(lease.release, "give the Lease back", cluster, {"holder": holder})]
+        if not cluster.confined_to:
+            shared.insert(0, way_back(lease.leave_ground, "remove the namespace of the run", cluster))
         try:
             self._shared = frozenset([self.journal.record("", undo) for undo in shared])  # by all experiments
         except Exception:
@@ -62,9 +62,11 @@ class Watch:
     def claim(self, rest: Rest) -> None:
         """Make this run the only one in the cluster, before each experiment: a fault may have taken its Lease away.
         Raises `LeaseBusyError`, `RestError`."""
-        lease.wait_until_left(rest)
-        ground.make(rest)
+        if not self._cluster.confined_to:
+            lease.wait_until_left(rest)
+            ground.make(rest)
         self.lease.take()
+        lease.refuse_if_overlapping(rest, ground.namespace(self._cluster))
 
     def tidy(self, patience_s: float = PATIENCE_S) -> Healed:
         """Undo everything that an experiment changed; what the experiments share stays."""
@@ -126,4 +128,10 @@ def _dismiss() -> None:
 
 def _key(cluster: Cluster) -> tuple[str, ...]:
     reference = cluster.reference()  # it also has what is learned of the nodes later
-    return reference["provider"], reference["kubeconfig"], reference["context"], reference["identity"]
+    return (
+        reference["provider"],
+        reference["kubeconfig"],
+        reference["context"],
+        reference["identity"],
+        cluster.confined_to,
+    )

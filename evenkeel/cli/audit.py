@@ -28,6 +28,7 @@ OUTPUTS = ("text", "json", "matrix", "github", "gitlab")
 def audit(
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
+    namespace: options.Namespace = "",
     cluster: options.Cluster = "",
     manifests: Annotated[list[str] | None, options.described("manifests")] = None,
     snapshot: Annotated[Path | None, options.described("snapshot")] = None,
@@ -67,7 +68,7 @@ def audit(
         with refusing(ValueError):
             cluster = clusters.select(cluster, kubeconfig, context, fallback="")
     source = {"cluster": cluster, "manifests": manifests, "snapshot": snapshot, "if": supposed}
-    given = options.given(kubeconfig=kubeconfig, context=context, **source)
+    given = options.given(kubeconfig=kubeconfig, context=context, namespace=namespace, **source)
     with gc_pause.paused():  # an audit keeps nearly all that it makes, until it ends
         from evenkeel.cli import annotations, auditing
 
@@ -143,6 +144,7 @@ def save(
     file: Annotated[Path, typer.Argument(metavar="FILE", help="File to write, usually named *.snapshot.json.gz.")],
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
+    namespace: options.Namespace = "",
     cluster: options.Cluster = "",
     suites: options.Suites = None,
 ) -> None:
@@ -155,16 +157,19 @@ def save(
     from evenkeel.clusters import open_cluster, reach
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.kube.client import connect
+    from evenkeel.result.model import NEEDS_CLUSTER
     from evenkeel.snapshot import evidence, live, saved
 
     with refusing(ClusterError, OSError, ValueError):
         found = open_cluster(clusters.select(cluster, kubeconfig, context), kubeconfig, context)
         client = connect(found)
-        read = live.read(client, reach.facts(found, client))
+        read = live.read(client, reach.enter(found, client, namespace))
         size = saved.save(read, file, tuple(evidence.ASKERS), vocabulary.words(suites or ()))
-    typer.echo(f"{file}: {len(read)} objects of {found.name}, {size / 1024:.0f} KiB")
+    source = f"namespace {read.namespace} of {found.name}" if read.namespace else found.name
+    typer.echo(f"{file}: {len(read)} objects of {source}, {size / 1024:.0f} KiB")
     for model, why in read.unreadable.items():
-        say(f"not saved: {model.__name__}: {why}")
+        if not why.endswith(NEEDS_CLUSTER):
+            say(f"not saved: {model.__name__}: {why}")
 
 
 @snapshots.command("role")

@@ -31,6 +31,7 @@ CHANGING: options.Group = {
 }
 """What every command asks that changes a cluster."""
 WATCHED: options.Group = {
+    "namespace": (options.Namespace, ""),
     **options.WATCHING,
     "data_rate": options.option(float, 100.0, "Writes a second, with --data.", min=0.1),
 }

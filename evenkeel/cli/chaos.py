@@ -115,7 +115,10 @@ def soak(
         refuse(runner.NOT_ALLOWED)
     seed = secrets.randbelow(2**31) if seed < 0 else seed
     with breaking(settings, allowed=True):
-        among = soaking.picks(settings.open_cluster().capabilities)
+        cluster = settings.open_cluster()
+        among = soaking.picks(cluster.capabilities)
+        if cluster.confined_to:
+            among = [pick for pick in among if runner.find_experiment(pick.experiment)[1].namespaced]
         audits = runner.audits_for(settings)
         until = time.monotonic() + 60 * minutes
 
@@ -139,6 +142,10 @@ def role(
         list[str] | None, typer.Argument(metavar="[ID...]", help="Fault ids; default: all that need only the API.")
     ] = None,
     app: options.App = options.REFERENCE,
+    namespace: Annotated[
+        str,
+        typer.Option("--namespace", "-n", metavar="NAME", help="Print only a Role, for runs within this namespace."),
+    ] = "",
     nodes: Annotated[
         bool, typer.Option("--nodes", help="Without ids: also the faults that reach nodes, by privileged pods.")
     ] = False,
@@ -146,14 +153,20 @@ def role(
     """Print the least permissions that these faults need, as manifests: a service account, roles and bindings."""
     from evenkeel.chaos.application import parse
     from evenkeel.chaos.faults.catalogue import fault
-    from evenkeel.chaos.role import everywhere, text, with_nodes
+    from evenkeel.chaos.role import everywhere, namespace_text, text, with_nodes
+    from evenkeel.clusters.cluster import ClusterError
 
     ids = [one.upper() for one in ids or ()]
     try:
-        applications = parse(app)
+        applications = parse(app, namespace)
         faults = [fault(one) for one in ids] if ids else with_nodes() if nodes else everywhere()
     except (KeyError, ValueError) as error:
         refuse(error.args[0])
+    if namespace:
+        selected = faults if ids or nodes else [one for one in faults if one.namespaced]
+        with refusing(ClusterError):
+            typer.echo(namespace_text(selected, namespace), nl=False)
+        return
     asked = "".join(f" {one}" for one in ids) or (" --nodes" if nodes else "")
     asked += "" if app == options.REFERENCE else f" --app {app}"
     typer.echo(text(faults, applications, asked), nl=False)
@@ -166,6 +179,10 @@ def heal(
     ] = "",
     kubeconfig: options.Kubeconfig = None,
     context: Annotated[str, typer.Option(metavar="NAME", help="Undo changes in this context's cluster only.")] = "",
+    namespace: Annotated[
+        str,
+        typer.Option("--namespace", "-n", metavar="NAME", help="Undo only runs that were confined to this namespace."),
+    ] = "",
     patience: Annotated[float, typer.Option(help="Seconds to keep trying.")] = 60.0,
     take_over: Annotated[
         bool,
@@ -199,6 +216,11 @@ def heal(
         found = leftovers.find(journal_paths())
         if named:
             found = leftovers.of(found, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context))
+    if namespace:
+        others = [one for one in found if one.cluster.get("namespace") != namespace]
+        if others:
+            say(f"skipped {len(others)} run(s) not confined to namespace {namespace}: heal them without --namespace")
+        found = [one for one in found if one not in others]
     dead = [one for one in found if one.state != leftovers.State.RUNNING]
     clusters = sorted({one.where for one in dead})
     if len(clusters) > 1 and not named:

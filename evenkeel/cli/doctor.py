@@ -17,6 +17,7 @@ def doctor(
     cluster: options.Cluster = "",
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
+    namespace: options.Namespace = "",
     profile: Annotated[
         str,
         typer.Option(metavar="NAME|FILE", help="Profile whose `nodes` says how nodes are reached and switched."),
@@ -45,7 +46,7 @@ def doctor(
     with refusing(ClusterError, ValueError):
         provider = clusters.select(cluster, kubeconfig, context)
         found = clusters.open_cluster(provider, kubeconfig, context)
-        facts = reach.facts(found, connect(found))
+        facts = reach.enter(found, connect(found), namespace)
         selected = detection.select_profile(profile, facts)
         found.reach_nodes_by(selected.nodes)
         diagnosis = doctor.examine(found, facts["distribution"], selected.name)

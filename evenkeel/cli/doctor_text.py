@@ -17,14 +17,23 @@ from evenkeel.clusters.nodes.verbs import lacks
 from evenkeel.clusters.nodes.ways import NO_SWITCH, Ways
 from evenkeel.profile import Power
 from evenkeel.report import table
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.wording import printable
 
 
 def diagnosis_text(found: Diagnosis) -> str:
     """What is possible in short, and of everything else what would help."""
     possible = [fault for fault in found.faults if fault.possible]
+    header = f"{found.cluster}: {found.distribution or 'a distribution that is not known'}, profile {found.profile}"
+    if found.namespace:
+        within = [fault for fault in found.faults if fault.why_not != NEEDS_CLUSTER]
+        count = f"{len(possible)} faults can be tried in namespace {found.namespace}:"
+        more = (
+            f"Cluster-wide rights would add up to {len(found.faults) - len(within)} faults: nodes, DNS, control plane."
+        )
+        return printable("\n".join([header, "", count, *map(_line, within), "", more]))
     lines = [
-        f"{found.cluster}: {found.distribution or 'a distribution that is not known'}, profile {found.profile}",
+        header,
         f"nodes are reached by {found.nodes_by or 'nothing'}, and switched by {found.power_by or 'nothing'}",
         "",
         *(_line(capability) for capability in found.capabilities),

@@ -82,6 +82,7 @@ def group(*names: str, **more: Any) -> Group:
 Cluster = Annotated[str, described("cluster", metavar="NAME", callback=one_of(*clusters.names()))]
 Kubeconfig = Annotated[Path | None, described("kubeconfig")]
 Context = Annotated[str, described("context")]
+Namespace = Annotated[str, described("namespace", "--namespace", "-n")]
 Profile = Annotated[str, described("profile")]
 Waivers = Annotated[Path | None, described("waivers")]
 Controls = Annotated[str, described("controls")]

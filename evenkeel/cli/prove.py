@@ -31,5 +31,7 @@ def prove(
         refuse("prove disrupts the cluster: see how with --dry-run, and permit it with --allow-disruption")
     losses = [word.strip() for word in loss.split(",") if word.strip()]
     with breaking(settings, allowed=not dry_run):
+        if settings.namespace and "/" not in service:
+            service = f"{settings.namespace}/{service}"
         code = proving.plan(service, losses, settings) if dry_run else proving.prove(service, losses, settings)
     raise typer.Exit(code)

@@ -19,6 +19,7 @@ from evenkeel.cli import auditing, options
 from evenkeel.cli.answers import FAILED, refuse, refusing, say
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.provider import NotPossible
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.wording import one_line
 
 LONGEST = 300  # characters of a reason: the report has all of it
@@ -33,6 +34,7 @@ def run(
     cluster: options.Cluster = "",
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
+    namespace: options.Namespace = "",
     set: Annotated[str, options.described("set")] = "standard",  # noqa: A002 - the option's word
     timings: Annotated[str, options.described("timings")] = "fast",
     keep: Annotated[bool, typer.Option("--keep", help="Leave a cluster that was started running.")] = False,
@@ -48,7 +50,7 @@ def run(
     with refusing(ValueError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
     provider = clusters.provider(cluster)
-    given += options.given(cluster=cluster, kubeconfig=kubeconfig, context=context, set=set)
+    given += options.given(cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, set=set)
     during = provider.during(timings, keep, say) if provider.during is not None else nullcontext("")
     try:
         with interrupt.ending_in_order(), during as in_force:
@@ -104,6 +106,8 @@ class _Progress(auditing.Watcher):
             if control["verdict"] == "not-applicable":
                 self.elsewhere += 1
                 continue
+            if control["verdict"] == "unknown" and control["reason"].endswith(NEEDS_CLUSTER):
+                continue  # the report counts them in one line
             reason = shorten(one_line(control.get("reason") or ""), LONGEST, placeholder=" …")
             said = f"  {_MARKS.get(control['verdict'], '?'):<6} {control['id']}  {control['title']}"
             typer.echo(f"{said} ({reason})" if reason else said)

@@ -65,6 +65,7 @@ def reopen(reference: Mapping[str, str]) -> Cluster:
             f"the change was made with the impersonation {reference['as']}, which context {cluster.name!r} no longer "
             "has: restore it in the kubeconfig"
         )
+    cluster.confined_to = reference.get("namespace", "")
     cluster.remember(reference)
     known = reference.get("identity")  # journals of earlier versions have none
     if not known or not cluster.identity or known == cluster.identity:

@@ -118,6 +118,7 @@ class Cluster(ABC):
     identity: str = ""  # tells it from a later cluster of the same name; empty: not known
     disposable: bool = False  # may be broken without the context being named by hand: made for it
     curve: str = ""  # for probes of its API, see `Tls`
+    confined_to: str = ""  # the only namespace that this run reads and changes; empty: the whole cluster
     dry: bool = False  # a dry run: verbs that would change anything to look at something are refused
 
     @property
@@ -183,6 +184,7 @@ class Cluster(ABC):
             "context": self.context or "",
             "identity": self.identity,
             **({"as": self.acts_as} if self.acts_as else {}),
+            **({"namespace": self.confined_to} if self.confined_to else {}),
         }
 
     def open_nodes(self, nodes: Sequence[str]) -> None:  # noqa: B027 most ways into nodes are always open

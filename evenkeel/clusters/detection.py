@@ -25,4 +25,4 @@ def select_profile(requested: str, facts: Mapping[str, Any]) -> Profile:
         detected = clusters.provider(str(provider)).profile
     else:
         detected = _BY_DISTRIBUTION.get(str(facts.get("distribution")), profile.DEFAULT)
-    return profile.load(requested or detected, base=detected)
+    return profile.load(requested or detected, base=detected).for_namespace(str(facts.get("namespace") or ""))

@@ -12,6 +12,7 @@ from urllib3.exceptions import HTTPError
 
 from evenkeel import public
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
+from evenkeel.clusters.namespace import select_namespace
 from evenkeel.kube import raw
 from evenkeel.kube.client import Client
 from evenkeel.kube.connection.pool import NotSentError
@@ -23,6 +24,17 @@ TIMEOUT_S = 4.0
 
 class _Version(msgspec.Struct):
     git_version: str = msgspec.field(default="", name="gitVersion")
+
+
+def enter(cluster: Cluster, client: Client, namespace: str) -> dict[str, Any]:
+    """Confine `cluster` to the namespace that `select_namespace` chooses, if any, and return its `facts`.
+
+    Raises:
+        ClusterError: The cluster does not respond, or the requested namespace can't be read.
+    """
+    described = facts(cluster, client)  # first, because it explains best why a cluster can't be reached
+    cluster.confined_to = select_namespace(cluster, namespace)
+    return described | {"namespace": cluster.confined_to}
 
 
 def facts(cluster: Cluster, client: Client) -> dict[str, Any]:
@@ -60,6 +72,7 @@ def facts(cluster: Cluster, client: Client) -> dict[str, Any]:
         "provider": cluster.provider,
         "distribution": distribution(git_version, members),
         "version": git_version,
+        "namespace": cluster.confined_to,
         "nodes": [
             {
                 "name": node.name,

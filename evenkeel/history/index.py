@@ -64,7 +64,7 @@ class Index:
         except NoRunError as error:
             return str(error), b"", "", "", "", "", ""
         packed = zlib.compress(msgpack.encode(points.of(run)))
-        return "", packed, run.id, run.started, run.cluster.name, run.cluster.provider, run.timings
+        return "", packed, run.id, run.started, run.cluster.label, run.cluster.provider, run.timings
 
     def runs(self) -> list[Entry]:
         """Oldest first. One that is there twice counts once."""

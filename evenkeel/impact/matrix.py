@@ -19,6 +19,7 @@ from evenkeel.kube.objects.access import Service
 from evenkeel.kube.ownership import owner
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import OF_LEADERS, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
 from evenkeel.snapshot.views.cluster_dns import ClusterDNS
 from evenkeel.snapshot.views.control_plane import NAMESPACE
@@ -93,6 +94,10 @@ def _row(
 
 def _shared(world: World) -> Iterator[Row]:
     """What all services need."""
+    if world.snapshot.namespace:
+        for name in ("API", "DNS"):
+            yield Row(name=name, about="not read", shared=True, cells=_cells(_outside_namespace, world, name))
+        return
     for name, about, estimate, probed_as in (
         ("API", "changes", control_plane.api, "api-write"),
         ("Controllers", "replace lost pods", control_plane.controllers, ""),
@@ -107,6 +112,12 @@ def _shared(world: World) -> Iterator[Row]:
             yield Row(name="DNS", about=_pods(len(backend.members)), shared=True, probed_as="dns", cells=cells)
         elif pods:
             yield Row(name="DNS", about=f"0 of {len(pods)} pods", shared=True, probed_as="dns", down="no pod is Ready")
+
+
+def _outside_namespace(loss: Loss) -> Estimate:
+    if loss is Loss.BALANCER:
+        raise NotApplicable("no service of the namespace has this column")
+    raise Unreadable(NEEDS_CLUSTER)
 
 
 def _pods(count: int) -> str:

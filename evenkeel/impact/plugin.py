@@ -65,7 +65,7 @@ def _estimate(config: pytest.Config) -> None:
     except Exception as error:
         found = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
     config.evenkeel_matrix = found  # type: ignore[attr-defined]
-    judged.weights = Weights(found)
+    judged.weights = Weights(found, confined=bool(judged.namespace))
 
 
 def _supposed(snapshot: Snapshot, profile: Profile, changes: Sequence[supposed.Change], said: list[str]) -> Supposed:

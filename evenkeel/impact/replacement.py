@@ -33,7 +33,8 @@ def after_node(member: Member, lost: Collection[str], world: World) -> tuple[flo
     volume, local = claimed(member, world.snapshot)
     if local:
         return FOR_EVER, causes.on_the_node(member, volume)
-    if id(member.pod) in stranded(world.snapshot, lost):
+    # One namespace does not show free capacity. It is an outage either way, and `World.assumed` says so.
+    if not world.snapshot.namespace and id(member.pod) in stranded(world.snapshot, lost):
         return FOR_EVER, causes.no_room(member)
     if webhook := refused_by(member, world.snapshot):
         return FOR_EVER, causes.needs_itself(webhook)

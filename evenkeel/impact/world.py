@@ -55,7 +55,7 @@ class World:
 def of(snapshot: Snapshot, profile: Profile) -> World:
     """Never raises: what can't be seen is assumed."""
     plane = ControlPlane(snapshot, profile)
-    assumed: list[str] = []
+    assumed = ["other nodes have capacity for replacements: outages may be longer"] if snapshot.namespace else []
 
     def flag(component: str, name: str, default: float, parse: Callable[[str], float | None] = duration_s) -> float:
         try:

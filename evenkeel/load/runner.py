@@ -30,6 +30,7 @@ from evenkeel.load.traffic import TrafficError
 from evenkeel.profile import Profile
 from evenkeel.result.loads import Figure, Moment
 from evenkeel.result.loads import Load as Result
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import ground, preflight
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.guarded import GuardedRest
@@ -97,6 +98,9 @@ def _attempt(id_: str, settings: Settings, variant: str) -> tuple[Result, bool]:
         verdict=UNKNOWN,
         started=timestamp(time.time()),
     )
+    if cluster.confined_to:
+        made.reason = f"refused: this run is confined to {cluster.confined_to}, and a load test {NEEDS_CLUSTER}"
+        return made, False
     recording: Recording | None = None
     cpu_usage = [cluster.cpu_usage()]
     try:

@@ -522,6 +522,10 @@ class Profile(Section, frozen=True):
             survive = [loss for loss in Loss if loss is not Loss.ZONE]
         return replace(self, scope=given, survive=survive)
 
+    def for_namespace(self, namespace: str) -> Profile:
+        """Return the profile with exactly this namespace in scope, or unchanged if `namespace` is empty."""
+        return replace(self, scope=replace(self.scope, include=(namespace,), exclude=())) if namespace else self
+
     def in_scope(self, namespace: str) -> bool:
         """Whether a namespace's objects are applications to be judged. Cluster-scoped objects (empty) are."""
         return self.scope.includes(namespace)

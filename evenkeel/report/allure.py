@@ -51,14 +51,14 @@ def render(run: Run) -> dict[str, bytes]:
     for n, result in enumerate(results):
         name = wording.printable(result.fullName)
         result.uuid = str(uuid.uuid5(_OURS, f"{run.id} {n} {name}"))
-        result.historyId = result.testCaseId = uuid.uuid5(_OURS, f"{wording.printable(run.cluster.name)} {name}").hex
+        result.historyId = result.testCaseId = uuid.uuid5(_OURS, f"{wording.printable(run.cluster.label)} {name}").hex
         content = asdict(result, filter=lambda _, value: value or value is False or value == 0)
         files[f"{result.uuid}-result.json"] = msgspec.json.encode(wording.readable(content))
     return files
 
 
 def _result(run: Run, verdict: Verdict, message: str, labels: dict[str, str], **more: Any) -> Any:
-    labels |= {"suite": f"evenkeel {labels['epic'].lower()}", "framework": "evenkeel", "host": run.cluster.name}
+    labels |= {"suite": f"evenkeel {labels['epic'].lower()}", "framework": "evenkeel", "host": run.cluster.label}
     details = StatusDetails(message=f"{wording.word(verdict)}: {message}", trace=more.pop("trace", ""))
     return TestResult(
         status=STATUS[verdict],
@@ -144,7 +144,7 @@ def _environment(run: Run) -> str:
     """Java properties, in ASCII."""
     facts = {
         "Run": run.id,
-        "Cluster": run.cluster.name,
+        "Cluster": run.cluster.label,
         "Provider": run.cluster.provider,
         "Distribution": run.cluster.distribution,
         "Kubernetes": run.cluster.version,

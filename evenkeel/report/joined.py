@@ -23,8 +23,8 @@ def join(parts: Sequence[Run], name: str) -> Run:
     parts = sorted(parts, key=lambda run: run.started)
     last = parts[-1]
     for part in parts:
-        if (part.cluster.provider, part.cluster.name) != (last.cluster.provider, last.cluster.name):
-            raise JoinError(f"{part.id} is of {part.cluster.name}, and {last.id} of {last.cluster.name}")
+        if (part.cluster.provider, part.cluster.label) != (last.cluster.provider, last.cluster.label):
+            raise JoinError(f"{part.id} is of {part.cluster.label}, and {last.id} of {last.cluster.label}")
         if (part.profile, part.timings) != (last.profile, last.timings):
             raise JoinError(f"{part.id} and {last.id} were judged by different profiles")
     ends = [part.finished for part in parts]

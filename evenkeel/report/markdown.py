@@ -39,7 +39,7 @@ def render(run: Run) -> str:
         .render(
             run=run,
             facts={
-                "Cluster": " ".join(filter(None, (cluster.name, cluster.distribution, cluster.version))),
+                "Cluster": " ".join(filter(None, (cluster.label, cluster.distribution, cluster.version))),
                 "Nodes": len(cluster.nodes),
                 "Profile": run.profile.name,
                 "Timings": run.timings,

@@ -196,11 +196,11 @@ def _when(file: Path) -> str:
 
 def comparable(before: Run | Head, run: Run) -> bool:
     """Whether a run ended, began before this one, and was of the same cluster or manifests, with the same timings."""
-    same = (before.cluster.provider, before.cluster.name, before.timings)
+    same = (before.cluster.provider, before.cluster.label, before.timings)
     return (
         before.state is State.FINISHED
         and before.started < run.started
-        and same == (run.cluster.provider, run.cluster.name, run.timings)
+        and same == (run.cluster.provider, run.cluster.label, run.timings)
     )
 
 

@@ -82,6 +82,8 @@ class Screen:
         cluster = self.run.cluster
         context = shlex.quote(cluster.name) if cluster.provider == "kubeconfig" else "CONTEXT"
         where = "" if cluster.provider == "lab" else f" --context {context}"
+        if cluster.namespace:
+            where += f" -n {shlex.quote(cluster.namespace)}"
         if row.shared:
             return f"evenkeel chaos run {cell.fault}{where} --allow-disruption"
         aims = ["Deployment"] if cell.loss is Loss.ROLLOUT else ["Deployment", "StatefulSet"]

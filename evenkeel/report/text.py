@@ -15,7 +15,7 @@ from rich.text import Text
 from evenkeel.report import matrix, wording
 from evenkeel.report.wording import one_line, word
 from evenkeel.result.matrix import Cell, Effect, Matrix
-from evenkeel.result.model import NOT_REACHED, Control, Finding, Run, Tally, Verdict
+from evenkeel.result.model import NEEDS_CLUSTER, NOT_REACHED, Control, Experiment, Finding, Run, Tally, Verdict
 from evenkeel.result.probed import probed
 
 STYLES = {
@@ -72,10 +72,23 @@ def render(run: Run, *, width: int = 100, color: bool = False, advice: bool = Fa
     if not brief:
         _controls(paper, run, advice=advice)
         _faults(paper, run)
+    if run.cluster.namespace:
+        paper.print("", _more_rights(run), sep="\n")
     verdict = run.summary.verdict
     paper.print()
     paper.print(f"{word(verdict).upper()}  {wording.headline(run)}", style=STYLES[verdict])
     return paper.said
+
+
+def _needs_cluster(result: Control | Experiment) -> bool:
+    return result.verdict is Verdict.UNKNOWN and result.reason.endswith(NEEDS_CLUSTER)
+
+
+def _more_rights(run: Run) -> str:
+    """One line in place of an entry for each control that a run in one namespace can't evaluate."""
+    count = sum(map(_needs_cluster, run.controls))
+    controls = f" ({wording.count(count, 'control')})" if count else ""
+    return f"Cluster-wide rights would add nodes, zones, DNS, control plane{controls}."
 
 
 def _header(run: Run) -> Text:
@@ -84,6 +97,7 @@ def _header(run: Run) -> Text:
     facts = [
         " ".join(part for part in what if part),
         wording.count(len(cluster.nodes), "node") if cluster.nodes else "",
+        f"namespace {cluster.namespace}" if cluster.namespace else "",
         f"profile {run.profile.name}" if run.profile.name else "",
         f"timings {run.timings}" if run.timings else "",
     ]
@@ -156,7 +170,9 @@ def _controls(paper: Paper, run: Run, *, advice: bool) -> None:
         counts = [(tally.count(verdict), STYLES[verdict]) for verdict in wording.VERDICTS]
         layers.add_row(wording.layer(name), *(Text(str(n), style) if n else Text("·", "dim") for n, style in counts))
     paper.print("", layers, sep="\n")
-    if wrong := [control for control in wording.wrong(run) if control.reason != NOT_REACHED]:
+    if wrong := [
+        control for control in wording.wrong(run) if control.reason != NOT_REACHED and not _needs_cluster(control)
+    ]:
         paper.print("", _listed([(control, wording.counting(control)) for control in wrong]), sep="\n")
     if given := wording.advice(run.controls):
         paper.print()
@@ -198,6 +214,8 @@ def _faults(paper: Paper, run: Run) -> None:
     """What each fault was, how long the longest outage was, and below that what was hit."""
     lines = _entries()
     for e in run.experiments:
+        if _needs_cluster(e):
+            continue
         said = shorten(wording.decisive(e), LONGEST, placeholder=" …")  # the control that wanted the fault has it all
         title = f"{e.title or e.name}{' (simulated)' if e.simulated else ''}"
         lines.add_row(Text(word(e.verdict), STYLES[e.verdict]), Text(one_line(e.fault), "bold"), f"{title}: {said}")

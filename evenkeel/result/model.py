@@ -28,6 +28,8 @@ from evenkeel.result.matrix import Matrix as Matrix
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
+NEEDS_CLUSTER = "needs access beyond one namespace"
+"""How the reason of an `unknown` ends if the run was confined to a namespace, and that is why."""
 NOT_REACHED = "not judged: the run ended before this control"
 """The reason of every control until it is judged."""
 
@@ -79,6 +81,12 @@ class Cluster(Struct, kw_only=True, frozen=True):
     distribution: str = ""
     version: Annotated[str, Meta(description="the API server's version")] = ""
     nodes: list[Node] = []
+    namespace: Annotated[str, Meta(description="the only namespace that the run covered; empty: all")] = ""
+
+    @property
+    def label(self) -> str:
+        """The name, followed by the namespace if the run covered only one. Runs compare only under the same label."""
+        return f"{self.name}/{self.namespace}" if self.namespace else self.name
 
 
 class Profile(Struct, kw_only=True, frozen=True):

@@ -22,6 +22,11 @@ PORTION = 500  # objects that are removed by one request
 MOST_PORTIONS = 1_000
 
 
+def namespace(cluster: Cluster) -> str:
+    """Return where a run keeps its Lease and probe pods. A namespace that it is confined to is used as it is."""
+    return cluster.confined_to or NAMESPACE
+
+
 def make(rest: Rest, patience_s: float = 60.0) -> None:
     """Make the namespace unless it is there; one that is being deleted is waited for. Raises `RestError`."""
     own_namespace.make(rest, NAMESPACE, "restricted", patience_s)

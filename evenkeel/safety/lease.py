@@ -3,6 +3,7 @@
 Taken before the first change, renewed while the run lives, deleted at its end (and by the watchdog, when the run
 dies). A Lease whose holder has not renewed it for its duration is free. Whether that is so is not left to two clocks: a
 Lease that looks old, or renewed in the future, is watched for longer than a living holder takes to renew it.
+A run that is confined to a namespace keeps its Lease there.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from datetime import UTC, datetime
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import VersionedLease
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource
+from evenkeel.safety import ground
 from evenkeel.safety.ground import NAMESPACE, made_by_a_run
 from evenkeel.safety.undo import undoes
 from evenkeel.waiting import attempts
@@ -27,7 +29,7 @@ RENEW_S = 10.0
 WATCHED_S = 1.5 * RENEW_S  # before an old Lease is taken: its holder's clock, or this one's, may be wrong
 LOOK_S = 0.5
 LEAVING = "leaving-"  # how the holder begins that removes the namespace after the last experiment
-_PATH = resource("coordination.k8s.io/v1/leases", NAMESPACE)
+_LEASES = "coordination.k8s.io/v1/leases"
 
 
 class LeaseBusyError(Exception):
@@ -37,8 +39,10 @@ class LeaseBusyError(Exception):
 class RunLease:
     """Holds the Lease from `take` until `release`, between two experiments as well."""
 
-    def __init__(self, rest: Rest, holder: str) -> None:
+    def __init__(self, rest: Rest, holder: str, namespace: str = NAMESPACE) -> None:
         self._rest = rest
+        self._namespace = namespace
+        self._path = resource(_LEASES, namespace, NAME)
         self._holder = holder
         self._since = _now()
         self._ended = threading.Event()
@@ -53,14 +57,14 @@ class RunLease:
         """Take it, or renew it where this run has it. Raises `LeaseBusyError` when another run holds it, `RestError`
         when the API refuses."""
         try:
-            self._write("POST", _PATH)
+            self._write("POST", resource(_LEASES, self._namespace))
         except RestError as error:
             if error.status != 409:
                 raise
-            lease = self._rest.get(f"{_PATH}/{NAME}", VersionedLease)
+            lease = self._rest.get(self._path, VersionedLease)
             if lease.spec.holder_identity not in (None, "", self._holder):
                 refuse_if_held(self._rest, lease)
-            self._write("PUT", f"{_PATH}/{NAME}", lease.metadata.resource_version)
+            self._write("PUT", self._path, lease.metadata.resource_version)
         if self._renewing is None or not self._renewing.is_alive():
             self._renewing = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
             self._renewing.start()
@@ -73,11 +77,11 @@ class RunLease:
         """Whether this run may go on renewing it. An API that does not answer changes nothing: it may be what is
         broken."""
         try:
-            lease = self._rest.get(f"{_PATH}/{NAME}", VersionedLease, timeout_s=2.0)
+            lease = self._rest.get(self._path, VersionedLease, timeout_s=2.0)
             if lease.spec.holder_identity != self._holder:
-                logger.warning("%s/%s is held by %s now", NAMESPACE, NAME, lease.spec.holder_identity)
+                logger.warning("%s/%s is held by %s now", self._namespace, NAME, lease.spec.holder_identity)
                 return False  # this process was paused for longer than its Lease lasts
-            self._write("PUT", f"{_PATH}/{NAME}", lease.metadata.resource_version, timeout_s=2.0)
+            self._write("PUT", self._path, lease.metadata.resource_version, timeout_s=2.0)
         except RestError as error:
             logger.debug("not renewed: %s", error)
         return True
@@ -94,7 +98,7 @@ class RunLease:
             "acquireTime": self._since,
             "renewTime": _now(),
         }
-        metadata = {"name": NAME, "namespace": NAMESPACE, **({"resourceVersion": version} if version else {})}
+        metadata = {"name": NAME, "namespace": self._namespace, **({"resourceVersion": version} if version else {})}
         body = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
         self._rest.request(method, path, body=body, timeout_s=timeout_s)
 
@@ -104,7 +108,10 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
     duration = lease.spec.lease_duration_seconds or DURATION_S
     if abs(_age_s(lease)) >= duration:
         for _ in attempts(WATCHED_S, LOOK_S):
-            if rest.get(f"{_PATH}/{NAME}", VersionedLease).spec.renew_time != lease.spec.renew_time:
+            if (
+                rest.get(resource(_LEASES, lease.namespace or NAMESPACE, NAME), VersionedLease).spec.renew_time
+                != lease.spec.renew_time
+            ):
                 break
         else:
             return
@@ -115,11 +122,32 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
     )
 
 
-def refuse_if_busy(rest: Rest) -> None:
+def refuse_if_busy(rest: Rest, namespace: str = NAMESPACE) -> None:
     """Raises `LeaseBusyError` when another run is at work. Changes nothing. Raises `RestError`."""
-    lease = _held(rest)
+    lease = _held(rest, namespace)
     if lease is not None and not _leaving(lease):
         refuse_if_held(rest, lease)
+
+
+def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
+    """Keep cluster-wide runs and runs in one namespace apart, if this account may list the Leases of all namespaces.
+
+    `namespace` is where this run has its own Lease.
+
+    Raises:
+        LeaseBusyError: A run of the other sort is in progress.
+        RestError: The API failed for another reason than missing rights.
+    """
+    try:
+        leases = rest.items(f"/apis/{_LEASES}", VersionedLease, {"fieldSelector": f"metadata.name={NAME}"})
+    except RestError as error:
+        if error.status in (403, 404):
+            return
+        raise
+    for lease in leases:
+        overlaps = lease.namespace != namespace and NAMESPACE in (lease.namespace, namespace)
+        if lease.name == NAME and overlaps and lease.spec.holder_identity and not _leaving(lease):
+            refuse_if_held(rest, lease)
 
 
 def wait_until_left(rest: Rest) -> None:
@@ -136,9 +164,9 @@ def held(rest: Rest, holder: str) -> bool:
     return lease is not None and lease.spec.holder_identity == holder
 
 
-def _held(rest: Rest) -> VersionedLease | None:
+def _held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
     """None when it is not there, or nobody's."""
-    lease = rest.find(f"{_PATH}/{NAME}", VersionedLease)
+    lease = rest.find(resource(_LEASES, namespace, NAME), VersionedLease)
     return lease if lease is not None and lease.spec.holder_identity else None
 
 
@@ -161,9 +189,10 @@ def _now() -> str:
 def release(cluster: Cluster, holder: str) -> None:
     """Give the Lease back for a run that is gone."""
     rest = Rest.of(cluster)
-    lease = _held(rest)
+    namespace = ground.namespace(cluster)
+    lease = _held(rest, namespace)
     if lease is not None and lease.spec.holder_identity == holder:
-        rest.delete_this(f"{_PATH}/{NAME}", lease.metadata.uid)
+        rest.delete_this(resource(_LEASES, namespace, NAME), lease.metadata.uid)
 
 
 @undoes

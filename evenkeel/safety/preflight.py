@@ -170,7 +170,7 @@ class _Review(msgspec.Struct):
     status: _Allowed = msgspec.field(default_factory=_Allowed)
 
 
-def permissions(rest: Rest, needed: Iterable[Permission]) -> list[Refusal]:
+def permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
     """Ask the API about every permission before anything is changed, not halfway. Raises `RestError`."""
     refusals: list[Refusal] = []
     for permission in dict.fromkeys(needed):
@@ -189,6 +189,8 @@ def permissions(rest: Rest, needed: Iterable[Permission]) -> list[Refusal]:
             return [*refusals, Refusal("SelfSubjectAccessReview", str(error), advice)]
         if not allowed:
             advice = "apply what `evenkeel chaos role` prints (deploy/rbac/disruptor.yaml)"
+            if confined_to:
+                advice = f"ask for the role `edit`, or what `evenkeel chaos role -n {confined_to}` prints"
             refusals.append(Refusal("the kubeconfig's user", f"may not {permission}", advice))
     return refusals
 

@@ -19,6 +19,7 @@ from evenkeel.kube.kinds import ALL
 from evenkeel.kube.loose import mappings, text
 from evenkeel.kube.objects.base import Kind, Object
 from evenkeel.limits import CLUSTER_MIB, CLUSTER_S, EVIDENCE_S, MIB, OBJECTS, SHORT_PAGES, LimitError, within
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot import evidence as beyond
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
@@ -72,14 +73,15 @@ def read(
 ) -> Snapshot:
     """Read every kind, or only `kinds`: whoever needs another one then finds it unreadable. A kind that can't be listed
     is marked with the reason; the others are read all the same. Without `evidence` controls that want more than objects
-    find none, as on manifests.
+    find none, as on manifests. If `facts` name a namespace, namespaced kinds are listed only there.
     """
     there = [kind for kind in ALL if not kind.manifests_only]
     wanted = [kind for kind in there if kinds is None or kind.model in kinds]
     groups = _groups(client) if wanted else None
     together = Taken()
+    namespace = facts.get("namespace", "")
     with gc_pause.paused():
-        lists = waiting.side_by_side(lambda kind: listed(client, kind, groups, together), wanted, PARALLEL)
+        lists = waiting.side_by_side(lambda kind: listed(client, kind, groups, together, namespace), wanted, PARALLEL)
     listings = dict.fromkeys(there, Listing(unreadable="they were not asked for"))
     listings.update(zip(wanted, lists, strict=True))
     problems = [problem for listing in listings.values() for problem in listing.problems]
@@ -120,7 +122,9 @@ def _groups(client: Client) -> dict[str, list[str]] | None:
         return None
 
 
-def listed(client: Client, kind: Kind, groups: dict[str, list[str]] | None, together: Taken) -> Listing:
+def listed(
+    client: Client, kind: Kind, groups: dict[str, list[str]] | None, together: Taken, namespace: str = ""
+) -> Listing:
     """One kind. `together` is what has been read of all kinds so far."""
     try:
         versions = kind.versions
@@ -128,7 +132,7 @@ def listed(client: Client, kind: Kind, groups: dict[str, list[str]] | None, toge
             served = groups.get(kind.group, [])
             versions = tuple(v for v in versions if v in served)
         for version in versions:
-            listing = _pages(client, kind, version, Taken(together))
+            listing = _pages(client, kind, version, Taken(together), namespace)
             if listing is not None:  # a group may serve a version for some of its kinds only
                 return listing
         # of an optional system that simply means that there is nothing of it
@@ -142,9 +146,11 @@ def listed(client: Client, kind: Kind, groups: dict[str, list[str]] | None, toge
         return Listing(unreadable=f"its answer is no list of objects: {error}")
 
 
-def _pages(client: Client, kind: Kind, version: str, taken: Taken) -> Listing | None:
+def _pages(client: Client, kind: Kind, version: str, taken: Taken, namespace: str) -> Listing | None:
     """All of a kind's objects; None where this version of the API has no such kind."""
     prefix = f"/apis/{kind.group}/{version}" if kind.group else f"/api/{version}"
+    if namespace and kind.namespaced:
+        prefix += f"/namespaces/{namespace}"
     accept = raw.METADATA if kind.metadata_only else raw.JSON
     decoder = msgspec.json.Decoder(raw.Page[kind.model])  # type: ignore[name-defined]
     found = Listing()
@@ -160,6 +166,8 @@ def _pages(client: Client, kind: Kind, version: str, taken: Taken) -> Listing | 
         if response.status == 410 and restarts < RESTARTS:
             restarts, token, found = restarts + 1, "", Listing()
             continue
+        if response.status == 403 and namespace and not kind.namespaced:
+            return Listing(unreadable=f"{raw.refusal(response)}; this {NEEDS_CLUSTER}")
         if response.status != 200:
             return Listing(unreadable=raw.refusal(response))
         found.taken = found.taken or raw.taken(response)

@@ -23,6 +23,7 @@ from evenkeel.snapshot.redaction import Redaction
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 SCHEMA: Literal["evenkeel.snapshot/v1"] = "evenkeel.snapshot/v1"
+NAMESPACE_SCHEMA = "evenkeel.namespace-snapshot/v1"  # so that no older version takes it for a whole cluster
 GZIP = b"\x1f\x8b"
 SMALL, PACKED_TIMES = 16, 100
 """MiB that any file may unpack to, and how many times as long as it is a larger one may become. Snapshots of the
@@ -68,6 +69,7 @@ def save(snapshot: Snapshot, path: Path, evidence: tuple[str, ...] = (), known: 
         if snapshot.objects.get(kind.model)
     }
     content = Saved(
+        schema=NAMESPACE_SCHEMA if snapshot.namespace else SCHEMA,
         taken=snapshot.taken,
         cluster=snapshot.cluster,
         objects=objects,
@@ -103,7 +105,7 @@ def load(path: Path) -> Snapshot:
         saved = msgspec.json.decode(content, type=Saved)
     except (msgspec.DecodeError, RecursionError) as error:
         raise SavedError(f"{path}: not a snapshot made by `evenkeel snapshot save`: {error}") from error
-    if saved.schema != SCHEMA:
+    if saved.schema not in (SCHEMA, NAMESPACE_SCHEMA):
         raise SavedError(f"{path}: schema {saved.schema!r}; this version reads {SCHEMA!r}")
     if sum(map(len, saved.objects.values())) > OBJECTS.value:
         raise SavedError(str(OBJECTS.passed(f"{path}: it holds more than")))

@@ -13,6 +13,7 @@ from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.profile import Profile
+from evenkeel.result.model import NEEDS_CLUSTER
 
 T = TypeVar("T", bound=Object)
 S = TypeVar("S")
@@ -77,6 +78,7 @@ class Snapshot:
         self.problems = list(problems)
         self.others = list(others)  # objects of kinds no control reads: only their kind and name are known
         self.cluster = dict(cluster or {})
+        self.namespace = str(self.cluster.get("namespace") or "")  # the only one that was read; empty: all
         self._bits: dict[type[Object], int] = {}  # one for each kind: a set for each kept value costs too much
         self._reads = 0
         self._ask = ask
@@ -90,13 +92,34 @@ class Snapshot:
             raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}")
         return cast("Sequence[T]", self.objects.get(model, ()))
 
+    def require_cluster(self) -> None:
+        """Raise `Unreadable` if only one namespace was read. Call it before relying on what other namespaces hold."""
+        if self.namespace:
+            raise Unreadable(NEEDS_CLUSTER)
+
+    def confined(self, namespace: str) -> Snapshot:
+        """Return what reading only this namespace, and the cluster-scoped kinds, would have given."""
+        kept = ("", namespace)
+        return Snapshot(
+            {model: [each for each in objects if each.namespace in kept] for model, objects in self.objects.items()},
+            source=self.source,
+            taken=self.taken,
+            unreadable=self.unreadable,
+            problems=[problem for problem in self.problems if problem.namespace in kept],
+            cluster=self.cluster | {"namespace": namespace},
+        )
+
     def named(self, model: type[T], namespace: str, name: str) -> T | None:
         """The object of this name, if there is one; a cluster-scoped kind has the namespace "". Raises like `of`."""
+        if self.namespace and namespace not in ("", self.namespace):
+            self.require_cluster()
         by_name: Mapping[tuple[str, str], T] = self.derive(_by_name, model)
         return by_name.get((namespace, name))
 
     def within(self, model: type[T], namespace: str) -> Sequence[T]:
         """The objects of a kind in one namespace. Raises like `of`."""
+        if namespace != self.namespace:
+            self.require_cluster()
         return cast("Sequence[T]", self.derive(_by_namespace, model).get(namespace, ()))
 
     def derive(self, build: Callable[..., V], about: object = None) -> V:
@@ -139,6 +162,7 @@ class Snapshot:
 
         Raises `NoCluster` on manifests, `Unreadable` with the reason when the cluster would not say.
         """
+        self.require_cluster()
         if evidence not in self._answers:
             if self._ask is None:
                 raise NoCluster("needs a live cluster")

@@ -11,6 +11,7 @@ from evenkeel.audit.nouns import Entries, Expect, GatewayPolicies, Profile, cont
     "Every gateway has two Ready replicas on different nodes, and a disruption budget",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="All traffic from outside goes through the gateway: when it fails, no service can be reached.",
     remedy="Run two or more replicas, spread over nodes (topologySpreadConstraints), with a PodDisruptionBudget.",
     source="S4-6, S0-32",
@@ -32,6 +33,7 @@ def test_gateways_are_redundant(entries: Entries, profile: Profile, expect: Expe
     "The gateway is the only way into the cluster: no other Service or port is exposed",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Requests that bypass the gateway also bypass its authentication, rate limits, health checks and metrics.",
     remedy="Make it a ClusterIP Service and route to it from the gateway; or list it in the profile's access.entries.",
     source="S0-32, S4-4",
@@ -59,6 +61,7 @@ def test_one_entry(entries: Entries, expect: Expect) -> None:
     "Every route from outside has authentication, a rate limit, a timeout, retries and a circuit breaker",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Without these policies each service must protect itself, or an overload makes it fail.",
     remedy="Attach the gateway's policies or plugins to the route. Remove policies that you don't want, or that "
     "something else provides, from the profile's access.gateway_policies.",

@@ -14,6 +14,7 @@ from evenkeel.snapshot.views import indexes
     "The mesh's control plane runs at least two replicas, with a disruption budget",
     severity="high",
     advice=True,
+    cluster_wide=True,
     reason="While istiod is down, proxies keep their old configuration, and new pods get neither configuration nor "
     "certificates.",
     remedy="Set the pilot's hpaSpec.minReplicas (values.pilot.autoscaleMin) to 2, and keep its PodDisruptionBudget.",
@@ -41,6 +42,7 @@ def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, e
     "Every gateway of the mesh runs at least two replicas, with a disruption budget",
     severity="high",
     advice=True,
+    cluster_wide=True,
     reason="All traffic into (or out of) the mesh goes through its gateway: with one pod, every drain causes an "
     "outage.",
     remedy="Set the gateway's hpaSpec.minReplicas (or replicas) to 2 or more, and keep its PodDisruptionBudget.",
@@ -81,6 +83,7 @@ PROXY = "istio-proxy"
     "Every meshed pod has its sidecar, which starts before the application and stops after it",
     severity="medium",
     live=True,
+    cluster_wide=True,
     reason="A pod without its sidecar is not in the mesh. If the sidecar starts too late or stops too early, requests "
     "fail at each start and stop.",
     remedy="Restart pods that are older than the injection; use native sidecars (ENABLE_NATIVE_SIDECARS), or "

@@ -20,6 +20,7 @@ _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
     "Mutual TLS is required in the whole mesh",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Where it is not STRICT, anyone in the network can call a service in plain text, without an identity.",
     remedy="Create a PeerAuthentication named default with mode STRICT and without a selector in the mesh's root "
     "namespace; or set the profile's mesh.mtls to namespace, and create one in each namespace.",
@@ -65,6 +66,7 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
     "ACC-30",
     "The principals that AuthorizationPolicies name exist",
     severity="medium",
+    cluster_wide=True,
     reason="If a policy allows only a caller that doesn't exist, its workload refuses all requests.",
     remedy="Name the caller's namespace and service account: cluster.local/ns/NAMESPACE/sa/ACCOUNT.",
     source="S3-19",

@@ -26,6 +26,7 @@ from evenkeel.kube.objects.istio import (
     "ACC-25",
     "Each host has one VirtualService and one DestinationRule, or several that Istio can merge",
     severity="medium",
+    cluster_wide=True,
     reason="If two rules for one host conflict, Istio silently ignores parts of them.",
     remedy="Merge them into one object for the host; move settings for a subset into that subset's trafficPolicy.",
     source="S3-9",

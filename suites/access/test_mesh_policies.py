@@ -17,6 +17,7 @@ MOST_EJECTED = 10  # percent of the endpoints, where nothing is said
     "Every subset that gets traffic has at least two Ready pods",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="If a subset has only one pod, all its requests fail when that pod fails.",
     remedy="Correct the subset's labels, or run two or more pods of every version that gets traffic.",
     source="S3-2",
@@ -47,6 +48,7 @@ def test_subsets_have_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None
     "Every service of the mesh has outlier detection that can eject one of its endpoints in time",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Without outlier detection, an endpoint that only returns errors keeps getting requests until its "
     "readiness probe fails.",
     remedy="Set trafficPolicy.outlierDetection in the host's DestinationRule, with a maxEjectionPercent of at least "
@@ -119,6 +121,7 @@ def _of(subset: Subset | None, labels: dict[str, str]) -> bool:
     "Every service of the mesh has limits on connections or requests",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Without limits, callers open more and more connections to a slow service, until both fail.",
     remedy="Set trafficPolicy.connectionPool: tcp.maxConnections, http.http1MaxPendingRequests or http2MaxRequests.",
     source="S3-8, S4-22, S4-24",

@@ -19,6 +19,7 @@ from evenkeel.snapshot.views.operators import maker
     "ACC-22",
     "The hosts and subsets that VirtualServices name exist",
     severity="high",
+    cluster_wide=True,
     reason="Requests to a host that doesn't exist, or to a subset that no DestinationRule defines, fail with 503.",
     remedy="Correct the host (a short name means the VirtualService's namespace), or add the Service, the "
     "ServiceEntry, or the subset to the host's DestinationRule.",
@@ -139,6 +140,7 @@ def _weigh(subject: VirtualService | Route, path: str, weights: list[int], alone
     "Every route of the mesh has a timeout and limits its retries",
     severity="medium",
     advice=True,
+    cluster_wide=True,
     reason="Without a timeout, callers of a service that hangs wait until they hang too. Too many retries overload it.",
     remedy="Set timeout, and retries with few attempts and a perTryTimeout below it, on every HTTP route.",
     source="S4-21, S4-9",

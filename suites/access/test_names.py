@@ -20,6 +20,7 @@ CODES = {1: "FORMERR", 2: "SERVFAIL", 3: "NXDOMAIN", 5: "REFUSED"}
     "Every pod of the cluster's DNS answers correctly and in time",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="Services find each other by name: if DNS is slow or fails, so does every call between them.",
     remedy="Look at the pod's log and CPU (is it throttled?), at the forward plugin's upstreams, and at its Corefile.",
     source="S0-28",

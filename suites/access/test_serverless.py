@@ -14,6 +14,7 @@ from evenkeel.profile import among
     "ACC-40",
     "Knative's activator, autoscaler, controller and webhook have two replicas, and can be drained",
     severity="high",
+    cluster_wide=True,
     reason="The activator holds requests for services that are scaled to zero. If its only pod fails, all these "
     "requests fail.",
     remedy="Set high-availability.replicas to 2 in KnativeServing (or the HPAs' minReplicas), and the "

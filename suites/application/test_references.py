@@ -70,6 +70,7 @@ MADE_BY_KUBERNETES = frozenset({"kube-root-ca.crt"})
     "APP-35",
     "Nothing is configured with the address of a pod or a node",
     severity="medium",
+    cluster_wide=True,
     reason="A replaced pod or node gets a new address. Whatever was configured with the old one keeps failing, even "
     "after the replacement is Ready.",
     remedy="Use the name of a Service; for a server outside the cluster, make an ExternalName Service, or a Service "

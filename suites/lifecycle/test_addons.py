@@ -13,6 +13,7 @@ from evenkeel.kube.objects.extension import APIService, CustomResourceDefinition
     "Removed add-ons left no webhook, API or custom resource that blocks the cluster",
     severity="medium",
     live=True,
+    cluster_wide=True,
     reason="A webhook without a server blocks the creation of objects; an aggregated API without one blocks the "
     "deletion of namespaces.",
     remedy="Delete the webhook configuration or APIService; remove the custom objects, then the finalizer of the "

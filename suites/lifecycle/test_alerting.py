@@ -21,6 +21,7 @@ WORDS = {
     "LCM-14",
     "Alert rules are valid, compare error ratios, and cover the loss of availability",
     severity="medium",
+    cluster_wide=True,
     reason="A rule with an invalid expression, or on a metric that doesn't exist, never fires. One on the absolute "
     "number of errors fires too late for small services.",
     remedy="Correct the expression; divide errors by all requests; add alerts on NotReady nodes, etcd's leader, 5xx "

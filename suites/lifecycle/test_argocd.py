@@ -12,6 +12,7 @@ from evenkeel.kube.objects.delivery import ArgoApplication
     "LCM-01",
     "Argo CD syncs a fixed revision automatically, and reverts manual changes",
     severity="medium",
+    cluster_wide=True,
     reason="Without automated sync the cluster drifts from Git. A revision that moves, such as a branch, delivers "
     "changes that nobody released.",
     remedy="Set syncPolicy.automated with prune and selfHeal, and targetRevision to a tag, commit or chart version.",
@@ -73,6 +74,7 @@ def _settled(application: ArgoApplication, expect: Expect) -> None:
     "Argo CD itself is highly available",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="While its repository server or Redis is down, Argo CD can't deliver, repair or roll back anything.",
     remedy="Install its HA manifests (two servers, two repository servers, Redis with Sentinel), and set "
     "ARGOCD_CONTROLLER_REPLICAS to the number of controllers.",

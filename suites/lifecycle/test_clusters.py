@@ -27,6 +27,7 @@ GRACE = 5  # leases long: the hub's own patience (pkg/registration/hub/lease)
     "The multi-cluster hub is redundant, its clusters are available, and it holds no credentials for them",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="When the hub fails, nothing is delivered or moved between clusters. If it holds credentials, an attacker "
     "on the hub controls every cluster.",
     remedy="Run the hub with three control-plane nodes; check the klusterlet of missing clusters; let clusters pull "

@@ -17,6 +17,7 @@ MOVING = ("", "starting", "rendering", "generatingPolicy", "runningWorkflow")
     "LCM-03",
     "KubeVela's controller is redundant, its Applications run, critical ones in at least two clusters",
     severity="high",
+    cluster_wide=True,
     reason="Without its controller nothing is delivered or repaired. An application in a single cluster is lost with "
     "that cluster.",
     remedy="Set replicaCount 2 (leader election stays on), and name two clusters in the topology policy.",
@@ -74,6 +75,7 @@ def _runs(application: VelaApplication, profile: Profile, expect: Expect) -> Non
     "KubeVela's controller uses no more CPU and memory than expected for its Applications",
     severity="medium",
     live=True,
+    cluster_wide=True,
     reason="A controller that uses more than expected may be throttled or killed, most likely during large deliveries.",
     remedy="Check the number of Applications and of revisions kept, and look for failing workflows; shard the "
     "controller.",

@@ -13,6 +13,7 @@ from evenkeel.snapshot.views.software import Software, plain, running
     "A log agent is Ready on every node",
     severity="high",
     live=True,
+    cluster_wide=True,
     reason="Without an agent, a node's logs are lost when its pods are deleted.",
     remedy="Let the agent's DaemonSet tolerate all taints, also those of control-plane nodes; check its pods that are "
     "not Ready.",
@@ -40,6 +41,7 @@ def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Pr
     "LCM-10",
     "The log pipeline loses nothing in a restart: it has position files, buffers on disk and an output",
     severity="medium",
+    cluster_wide=True,
     reason="Agents often restart during a failure, when much is logged. Records that were only in memory are then "
     "missing for the analysis.",
     remedy="Set pos_file (DB) and a file buffer on a hostPath, add an output, run two aggregators.",

@@ -22,6 +22,7 @@ ASKS = "prometheus.io/scrape"
     "LCM-12",
     "Prometheus and Alertmanager are redundant, and every alert reaches every Alertmanager",
     severity="high",
+    cluster_wide=True,
     reason="If a failure also takes down the only Prometheus or Alertmanager, nobody is alerted.",
     remedy="Run two Prometheus, and three Alertmanagers as one cluster; send alerts to all of them, not to a load "
     "balancer.",
@@ -105,6 +106,7 @@ def _plainly_tells(software: Software, managers: int, expect: Expect) -> None:
     "LCM-13",
     "Every ServiceMonitor and PodMonitor selects a target, and a Prometheus selects the monitor",
     severity="medium",
+    cluster_wide=True,
     reason="A monitor that selects nothing, or that no Prometheus selects, causes no error: its data is just missing.",
     remedy="Give the Service the labels and the port name that the monitor selects, and the monitor the labels that "
     "Prometheus selects.",
@@ -163,6 +165,7 @@ def _finds_targets(monitor: monitoring.Monitor, services: Services, expect: Expe
     "Everything that should be monitored is scraped, and every target is up",
     severity="medium",
     live=True,
+    cluster_wide=True,
     reason="A component that Prometheus no longer scrapes raises no alert when it fails.",
     remedy="Look at Prometheus' target page for the error of each target, and for monitors without targets.",
     source="S4-25, S3-16",

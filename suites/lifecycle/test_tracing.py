@@ -23,6 +23,7 @@ FLEETING = frozenset({"memory", "mem", "badger", "h2"})
     "LCM-15",
     "Traces are collected redundantly and kept on storage that outlives the collector",
     severity="medium",
+    cluster_wide=True,
     reason="Traces that are only in the collector's memory are lost when it restarts, often in the very failure that "
     "they would explain.",
     remedy="Run two collectors; for Jaeger use strategy production (or streaming) with Elasticsearch or Cassandra.",

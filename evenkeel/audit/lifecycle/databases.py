@@ -158,6 +158,7 @@ def _saved(snapshot: Snapshot) -> set[str]:
             words += [container.image, *container.words]
         if not job.spec.suspend and _BACKUP.search(" ".join(words)):
             found.add(job.namespace)
+    snapshot.require_cluster()  # backups may be made from another namespace
     for schedule in snapshot.of(VeleroSchedule):
         if schedule.spec.get("paused") is not True:
             found |= set(texts(schedule.spec, "template.includedNamespaces")) or {"*"}

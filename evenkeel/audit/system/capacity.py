@@ -104,6 +104,7 @@ def _whole(value: str | int | float, what: str) -> int:
 
 def load(snapshot: Snapshot) -> Load:
     """The room left on every node that accepts new pods. Use `snapshot.derive(load)`."""
+    snapshot.require_cluster()  # pods of every namespace take capacity
     found: dict[str, Room] = {}
     for node in snapshot.of(Node):
         if node.ready and not node.spec.unschedulable:

@@ -15,21 +15,23 @@ import threading
 import time
 from base64 import b64encode
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from evenkeel.chaos.clients import ways
+from evenkeel.chaos.clients.places import Place
 from evenkeel.chaos.faults import own_pods
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.clusters.nodes.images import NodeWithImages
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import ANSWER_S, Rest, RestError, resource
 from evenkeel.prober import inside
 from evenkeel.prober.config import Target
 from evenkeel.prober.inside import LogError
 from evenkeel.prober.sample import Recording, Sample, by_target
-from evenkeel.safety.ground import CONFIG_MAPS, NAMESPACE
+from evenkeel.safety import ground
+from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import allow
 from evenkeel.safety.undo import undoes
 from evenkeel.waiting import attempts
@@ -45,9 +47,9 @@ SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 
 ACCOUNT_WITHIN_S = 10.0  # a namespace just made has no service account yet
 REMEDY = (
-    f"exempt the namespace {NAMESPACE} from the policy that is named, or measure nothing from inside: `inside: []` in "
-    "the profile"
+    "exempt the namespace {} from the policy that is named, or measure nothing from inside: `inside: []` in the profile"
 )
+CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
 LOOK_S = 0.3
 READ_BACK_S = 20.0  # for the node of a client to answer again, once all is healthy
 AGAIN, WHOLE = 50, 1_000_000  # lines that are read once more with each look; more than any log has
@@ -56,7 +58,7 @@ AGAIN, WHOLE = 50, 1_000_000  # lines that are read once more with each look; mo
 class Client:
     """Reads from `start` to `read_back`; `recording` may be asked at any time."""
 
-    def __init__(self, rest: Rest, run: str, place: NodeWithImages, targets: Sequence[Target], file: Path) -> None:
+    def __init__(self, rest: Rest, run: str, place: Place, targets: Sequence[Target], file: Path) -> None:
         """`file`: where its samples are kept afterwards."""
         self.node, self.file, self.targets = place.name, file, targets
         self.doubt = ""  # why not all of its log is there
@@ -75,7 +77,7 @@ class Client:
         place = self._place
         address = f"[{place.address}]" if ":" in place.address else place.address
         here = [msgspec.structs.replace(one, url=one.url.replace(ways.NODE, address)) for one in self.targets]
-        files = {"prober": b64encode(inside.program(place.status.node_info.architecture)).decode()}
+        files = {"prober": b64encode(inside.program(place.architecture)).decode()}
         requests = {"requests": b64encode(b"".join(map(inside.entry, here))).decode()}
         confidential = any(one.from_profile for one in here)
         source = {"secret": {"secretName": self.pod}} if confidential else {"configMap": {"name": self.pod}}
@@ -90,26 +92,39 @@ class Client:
             image=place.image,
             command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, here)],
         )
-        self._rest.post(CONFIG_MAPS, program)
+        if place.pull_secrets:
+            pod["spec"]["imagePullSecrets"] = [{"name": name} for name in place.pull_secrets]
+        self._rest.post(resource("configmaps", place.namespace), program)
         if confidential:
             secret = {"apiVersion": "v1", "kind": "Secret", "metadata": program["metadata"], "data": requests}
-            self._rest.post(resource("secrets", NAMESPACE), secret)
+            self._rest.post(resource("secrets", place.namespace), secret)
         for _ in attempts(ACCOUNT_WITHIN_S, every_s=0.2):
             try:
-                self._rest.post(own_pods.PATH, pod)
+                self._rest.post(resource("pods", place.namespace), pod)
                 return
             except RestError as error:
                 refused = error
-                if "serviceaccount" not in str(error):
+                if "must specify limits.cpu" in str(error):  # a ResourceQuota demands it
+                    pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] = CPU_LIMIT
+                elif "serviceaccount" not in str(error):
                     break
         if refused.status in (400, 403, 422):
-            raise RestError(f"the cluster refuses a pod that probes from inside: {refused}. To go on, {REMEDY}")
+            remedy = REMEDY.format(place.namespace)
+            raise RestError(f"the cluster refuses a pod that probes from inside: {refused}. To go on, {remedy}")
         raise refused
 
     def found(self) -> Pod | None:
         """Its pod as it is now. Raises `RestError`."""
-        ours = self._rest.items(own_pods.PATH, Pod, {"labelSelector": f"{LABEL}={self._run}"})
+        ours = self._rest.items(resource("pods", self._place.namespace), Pod, {"labelSelector": f"{LABEL}={self._run}"})
         return next((pod for pod in ours if pod.name == self.pod), None)
+
+    def fits_node(self) -> bool:
+        """Return whether the program is known to run there. One for another architecture is briefly Running too."""
+        if not self._place.guessed:
+            return True
+        with suppress(RestError, LogError):
+            self.look()
+        return bool(self._lines)
 
     def start(self) -> None:
         self._thread.start()
@@ -131,7 +146,7 @@ class Client:
         `LogError`."""
         asked = time.monotonic()
         missed = math.ceil((asked - self.until) / inside.INTERVAL_S) if self._lines else 0
-        path = resource("pods", NAMESPACE, self.pod, "log")
+        path = resource("pods", self._place.namespace, self.pod, "log")
         text = self._rest.request("GET", path, {"tailLines": lines or missed + AGAIN}, timeout_s=ANSWER_S)
         answered = time.monotonic()
         found = inside.read(text.decode(errors="replace"), self._key)
@@ -186,11 +201,14 @@ class Client:
 def remove(cluster: Cluster, run: str) -> None:
     """End a run's clients without grace, and remove their program; gone already is fine."""
     rest, ours = Rest.of(cluster), {"labelSelector": f"{LABEL}={run}"}
-    rest.delete(own_pods.PATH, ours, {"gracePeriodSeconds": 0}, timeout_s=30.0)
-    rest.delete(CONFIG_MAPS, ours, timeout_s=30.0)
+    namespace = ground.namespace(cluster)
+    rest.delete(resource("pods", namespace), ours, {"gracePeriodSeconds": 0}, timeout_s=30.0)
+    rest.delete(resource("configmaps", namespace), ours, timeout_s=30.0)
 
 
 @undoes
 def remove_requests(cluster: Cluster, run: str) -> None:
     """Delete the Secrets with the requests of a run's clients, if there are any."""
-    Rest.of(cluster).delete(resource("secrets", NAMESPACE), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0)
+    Rest.of(cluster).delete(
+        resource("secrets", ground.namespace(cluster)), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0
+    )

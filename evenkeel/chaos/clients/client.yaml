@@ -19,6 +19,7 @@ spec:
   containers:
     - name: main
       image: $image
+      imagePullPolicy: IfNotPresent
       command: $command
       volumeMounts:
         - {name: program, mountPath: /evenkeel, readOnly: true}

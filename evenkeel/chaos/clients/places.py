@@ -4,12 +4,62 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+import msgspec
+
+from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.nodes.images import NodeWithImages
-from evenkeel.kube.rest import Rest
+from evenkeel.kube.loose import mappings, text
+from evenkeel.kube.rest import Rest, resource
 from evenkeel.prober import inside
+from evenkeel.safety.ground import NAMESPACE
+
+MOST_GUESSED_NODES = 4  # each wrong guess costs a pod start
 
 
-def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[NodeWithImages]:
+class Place(msgspec.Struct, frozen=True):
+    """Where a probe pod may run: a node, an image that the node has, and the namespace for the pod."""
+
+    name: str
+    address: str
+    architecture: str
+    image: str
+    namespace: str = NAMESPACE
+    pull_secrets: tuple[str, ...] = ()
+    guessed: bool = False  # whether the architecture is a guess
+
+
+def candidates(scene: Scene, avoided: Collection[str], near: str = "") -> list[Place]:
+    """Return the places to try, best first: see `find`.
+
+    A run in one namespace can't read nodes. It takes the nodes and images of the application's pods, and tries each
+    architecture in turn.
+
+    Raises:
+        RestError: Nodes or pods can't be listed.
+    """
+    namespace = scene.cluster.confined_to
+    if not namespace:
+        return find(scene.rest, avoided, near)
+    ready = {pod.name for pod in scene.app_pods() if pod.ready and pod.spec.node_name not in avoided}
+    pods = scene.rest.items(resource("pods", namespace), dict)  # the typed Pod has no imagePullSecrets
+    by_node = {text(pod, "spec.nodeName"): pod for pod in pods if text(pod, "metadata.name") in ready}
+    nodes = sorted(by_node, key=lambda node: (node != near, node))[:MOST_GUESSED_NODES]
+    return [
+        Place(
+            name=node,
+            address=text(by_node[node], "status.hostIP"),
+            architecture=architecture,
+            image=by_node[node]["spec"]["containers"][0]["image"],
+            namespace=namespace,
+            pull_secrets=tuple(text(secret, "name") for secret in mappings(by_node[node], "spec.imagePullSecrets")),
+            guessed=True,
+        )
+        for architecture in inside.architectures()
+        for node in nodes
+    ]
+
+
+def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[Place]:
     """In order of preference: `near` first, for a fault that leaves nodes alone; workers before masters; the second in
     another zone. None that is `avoided`, because what happens to it would look like an outage. Raises `RestError`."""
     known = inside.architectures()
@@ -23,4 +73,5 @@ def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[NodeWithI
         and node.image
     ]
     nodes.sort(key=lambda node: (node.name != near, node.control_plane, node.spec.unschedulable, node.name))
-    return nodes[:1] + sorted(nodes[1:], key=lambda node: (node.control_plane, node.zone == nodes[0].zone))
+    ordered = nodes[:1] + sorted(nodes[1:], key=lambda node: (node.control_plane, node.zone == nodes[0].zone))
+    return [Place(node.name, node.address, node.status.node_info.architecture, node.image) for node in ordered]

@@ -23,7 +23,7 @@ from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.prober.config import Target
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal
+from evenkeel.safety.preflight import APP, Permission, Refusal
 from evenkeel.safety.undo import Undo
 
 Evidence = Mapping[str, Any]
@@ -153,6 +153,11 @@ class Fault(ABC):
     foreseen_by: ClassVar[tuple[str, ...]] = ()  # controls of the audits that must find it before anything is broken
     warned_by: ClassVar[tuple[str, ...]] = ()  # controls of the audits that must find it before it takes effect
     seen_by: ClassVar[tuple[str, ...]] = ()  # controls of the audits that must find it once it has
+
+    @property
+    def namespaced(self) -> bool:
+        """Whether it stays within the application's namespace. A fault that declares no permissions may do anything."""
+        return not self.needs and {permission.namespace for permission in self.permissions} == {APP}
 
     @property
     def path(self) -> Path:

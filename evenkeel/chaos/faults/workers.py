@@ -70,8 +70,9 @@ class MastersHit(NodesHit):
 
 def busiest(scene: Scene) -> Victim:
     """The worker with the most Ready pods of the application. Raises `NoVictimError`, `RestError`."""
-    workers = {n.name for n in scene.nodes() if not n.control_plane}
-    counted = Counter(p.spec.node_name for p in scene.app_pods() if p.ready and p.spec.node_name in workers)
+    hosts = [pod.spec.node_name for pod in scene.app_pods() if pod.ready]
+    workers = set(hosts) if scene.cluster.confined_to else {n.name for n in scene.nodes() if not n.control_plane}
+    counted = Counter(host for host in hosts if host in workers)
     if not counted:
         raise NoVictimError(f"no worker runs a Ready pod of {scene.app}: what its loss does could not be seen")
     node = min(counted, key=lambda node: (-counted[node], node))

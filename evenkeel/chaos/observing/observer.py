@@ -148,7 +148,7 @@ class Observer:
         nodes = CachedList(rest, "/api/v1/nodes", Node)
         slices = CachedList(rest, resource("discovery.k8s.io/v1/endpointslices", scene.app_namespace), EndpointSlice)
         static = CachedList(rest, resource("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
-        return [
+        watched = [
             Watched(LEASES, self._leases, 0.2),
             Watched(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
             Watched(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
@@ -157,6 +157,7 @@ class Observer:
                 STATIC_PODS, lambda: {f"static/{p.name}": StaticPod(p.restarts, p.ready) for p in static.read()}, 1.0
             ),
         ]
+        return [one for one in watched if not scene.cluster.confined_to or one.name in (ENDPOINTS, PODS)]
 
     def _leases(self) -> Mapping[str, Any]:
         elections = self._elections.look()

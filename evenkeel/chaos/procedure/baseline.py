@@ -8,15 +8,15 @@ from collections.abc import Sequence
 from evenkeel.chaos.trial import Trial
 from evenkeel.prober.outage import WHY, Interval, steady
 from evenkeel.prober.sample import FAILED, Recording, Sample
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.safety import ground
 from evenkeel.waiting import attempts
 
 PATIENCE_S = 40.0  # how long to wait for it
 LOOK_S = 0.2
 NEWEST_S = 1.0  # an older answer does not say that all is well now
 UNREACHED = (
-    f"If a NetworkPolicy keeps namespace {NAMESPACE} out, let it in; what can't be reached from inside is left out by "
-    "`inside` in the profile"
+    "If a NetworkPolicy keeps the probe pods in namespace {} out, let them in; what can't be reached from inside is "
+    "left out by `inside` in the profile"
 )
 
 
@@ -72,7 +72,7 @@ def _missed(trial: Trial) -> str:
     return (
         f"no baseline: timed out after {PATIENCE_S:g} s waiting for {trial.experiment.baseline_s:g} s without a failed "
         f"probe; nothing was changed ({'; '.join(said) or 'no probe was sent'})"
-        + (f". {UNREACHED}" if unreached else "")
+        + (f". {UNREACHED.format(ground.namespace(trial.scene.cluster))}" if unreached else "")
     )
 
 

@@ -15,6 +15,7 @@ from evenkeel.kube.rest import RestError
 from evenkeel.prober import inside
 from evenkeel.prober.config import TIMEOUT_S, Target
 from evenkeel.prober.sample import Recording, keep
+from evenkeel.safety import ground
 from evenkeel.safety.undo import way_back
 from evenkeel.waiting import attempts
 
@@ -41,7 +42,7 @@ def check(trial: Trial) -> None:
         raise ProbeError(f"at most {inside.MOST} probes can be sent from inside; shorten the profile's `probes`")
     if _expected(trial) and any(target.application == trial.scene.app for target in trial.defined.inside):
         raise ProbeError("--app-expect does not apply to the profile's probes; give them an `expect_text`")
-    if not places.find(trial.scene.rest, *_nodes(trial)):
+    if not places.candidates(trial.scene, *_nodes(trial)):
         raise ProbeError(NO_NODE)
 
 
@@ -67,7 +68,7 @@ def start(trial: Trial, lasts_s: float) -> None:
         reached = {target.application for target in probed}
         trial.unprobed += [f"no Service leads to {one}" for one in scene.applications if str(one) not in reached]
     avoided, near = _nodes(trial)
-    candidates = places.find(rest, avoided, near)
+    candidates = places.candidates(scene, avoided, near)
     if not candidates:
         of = ", ".join(inside.architectures())
         trial.unprobed.append(f"no node can have a client: each is hit by the fault, not Ready, or not one of {of}")
@@ -83,7 +84,8 @@ def start(trial: Trial, lasts_s: float) -> None:
     failed: list[str] = []
     while candidates and len(trial.clients) < WANTED:
         missing = WANTED - len(trial.clients)
-        tried, candidates = candidates[:missing], candidates[missing:]
+        nodes = list(dict.fromkeys(place.name for place in candidates))[:missing]
+        tried = [next(place for place in candidates if place.name == node) for node in nodes]
         made = [
             Client(rest, trial.id, place, probed, trial.samples_path.with_name(f"{trial.id}-{place.name}.samples"))
             for place in tried
@@ -96,9 +98,12 @@ def start(trial: Trial, lasts_s: float) -> None:
             else:
                 one.start()
                 trial.clients.append(one)
+        occupied = {one.node for one in trial.clients}
+        candidates = [place for place in candidates if place not in tried and place.name not in occupied]
     if not trial.clients:
         said = "; ".join(failed)
-        raise RestError(f"no pod that probes from inside could be started: {said}. To go on, {client.REMEDY}")
+        remedy = client.REMEDY.format(ground.namespace(scene.cluster))
+        raise RestError(f"no pod that probes from inside could be started: {said}. To go on, {remedy}")
 
 
 def hit(fault: Fault, victim: Victim) -> frozenset[str]:
@@ -127,7 +132,7 @@ def _await(one: Client) -> str:
     state = ""
     for _ in attempts(RUNS_WITHIN_S, LOOK_S):
         found = one.found()
-        if found is not None and found.status.phase == "Running":
+        if found is not None and found.status.phase == "Running" and one.fits_node():
             return ""
         state = own_pods.state(found)
         if found is None or found.finished:

@@ -46,16 +46,20 @@ def look_back(trial: Trial) -> None:
         healing=trial.healing,
         healed=trial.healed,
     )
-    trial.checks.append(
-        acknowledged_writes.check(
-            trial.scene.rest,
-            trial.id,
-            samples["api-write"],
-            injected=trial.injected,
-            healed=trial.healed,
-            forgotten=Interval(trial.injected, trial.in_place) if trial.fault.forgets else None,
+    if namespace := trial.scene.cluster.confined_to:
+        message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
+        trial.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, judged=False))
+    else:
+        trial.checks.append(
+            acknowledged_writes.check(
+                trial.scene.rest,
+                trial.id,
+                samples["api-write"],
+                injected=trial.injected,
+                healed=trial.healed,
+                forgotten=Interval(trial.injected, trial.in_place) if trial.fault.forgets else None,
+            )
         )
-    )
     try:
         trial.checks += trial.fault.examine(trial.scene, trial.victim, after)
     except ClusterError as error:

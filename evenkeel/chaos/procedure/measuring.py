@@ -18,7 +18,7 @@ from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.data.system import DataError
 from evenkeel.data.writer import Writer
-from evenkeel.kube.rest import RestError
+from evenkeel.kube.rest import RestError, resource
 from evenkeel.prober.config import REFERENCE, Config, Target
 from evenkeel.prober.prober import Prober, ProberError
 from evenkeel.safety.ground import CONFIG_MAPS, RUN_LABEL
@@ -26,6 +26,7 @@ from evenkeel.safety.ground import CONFIG_MAPS, RUN_LABEL
 LONGEST_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
 UNASKED_RATE = 30.0  # writes a second to the system that a fault names, where the user names none
 READ = "/api/v1/namespaces/kube-system?resourceVersion=0"
+NO_ITEMS = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
 WRITE_EVERY_S = 0.1  # half as often as the others: each write costs every member of etcd a sync, and is removed again
 APP = "/healthz"
 
@@ -77,9 +78,11 @@ def targets(trial: Trial) -> list[Target]:
     """
     scene = trial.scene
     entrances = scene.cluster.entrances()
+    namespace = scene.cluster.confined_to
+    read = resource("pods", namespace) + NO_ITEMS if namespace else READ
     found = [
-        scene.api_target(READ, name="api-read", kind="api-read"),
-        scene.api_target(READ, name="api-read-reused", kind="api-read", reuse=True),
+        scene.api_target(read, name="api-read", kind="api-read"),
+        scene.api_target(read, name="api-read-reused", kind="api-read", reuse=True),
         scene.api_target(
             CONFIG_MAPS,
             name="api-write",
@@ -91,6 +94,8 @@ def targets(trial: Trial) -> list[Target]:
             interval_s=WRITE_EVERY_S,
         ),
     ]
+    if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
+        found = [target for target in found if target.kind != "api-write"]
     found += [*defined.from_options(scene, trial.settings), *trial.defined.outside]
     if entrances.control:
         found.append(Target(name=REFERENCE, kind=REFERENCE, url=entrances.control))

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
+import msgspec
+
 from evenkeel.chaos import watch
 from evenkeel.chaos.application import FORMS, Application, is_there, resolved
 from evenkeel.chaos.clients import client, defined
@@ -19,6 +21,7 @@ from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.profile import Profile
+from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import ground, preflight
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.journal import JournalError
@@ -82,6 +85,7 @@ def refuse_all(settings: Settings) -> None:
     """Raises `RefusedError` for what would refuse every experiment with these settings; changes nothing."""
     cluster = settings.open_cluster()
     refusals = not_permitted(settings, settings.load_profile(), cluster)
+    refusals += _foreign(settings.applications, cluster.confined_to)
     with suppress(RestError):  # who may not look is told by each experiment
         refusals += _no_application(Rest.of(cluster), settings.applications[0])
     if refusals:
@@ -91,6 +95,8 @@ def refuse_all(settings: Settings) -> None:
 def check(trial: Trial) -> None:
     """Every reason not to start. Raises `NotBegunError`; changes nothing."""
     cluster, scene, fault = trial.scene.cluster, trial.scene, trial.fault
+    if reason := beyond_namespace(scene, fault):
+        raise NotBegunError(reason)
     needed = fault.needs | fault.also_needs.get(trial.experiment.target, frozenset())
     for capability in sorted(needed - cluster.capabilities):
         trial.not_applicable = f"{fault.id} needs {capability}: {cluster.why_not(capability)}"
@@ -99,15 +105,20 @@ def check(trial: Trial) -> None:
     try:
         refusals = not_permitted(trial.settings, trial.profile, cluster)
         refusals += preflight.deliberate(fault.id, fault.exceeds, beyond)
-        refusals += preflight.permissions(scene.rest, permissions(scene, fault))
+        refusals += preflight.permissions(scene.rest, permissions(scene, fault), cluster.confined_to)
         refusals += _no_application(scene.rest, scene.applications[0])
         if not refusals:
             trial.not_applicable = fault.absent(scene)
-            refusals = [] if trial.not_applicable else preflight.settled(scene.rest, trial.experiment.patience_s)
+            if not trial.not_applicable and not cluster.confined_to:
+                refusals = preflight.settled(scene.rest, trial.experiment.patience_s)
         if not refusals and not trial.not_applicable:
             refusals = _define_probes(trial)
-    except (RestError, defined.ProbeError) as error:
+    except defined.ProbeError as error:
         raise NotBegunError(str(error)) from error
+    except RestError as error:
+        narrower = error.status == 403 and fault.namespaced and not cluster.confined_to
+        hint = f". With rights in one namespace only, add -n {scene.app_namespace}" if narrower else ""
+        raise NotBegunError(f"{error}{hint}") from error
     if refusals:
         raise NotBegunError(str(preflight.RefusedError(refusals)))
     if trial.not_applicable:
@@ -124,25 +135,45 @@ def _define_probes(trial: Trial) -> list[preflight.Refusal]:
     trial.defined = defined.from_profile(scene, trial.profile)
     defined.from_options(scene, trial.settings)
     clients.check(trial)
-    return preflight.permissions(scene.rest, client.SECRET_PERMISSIONS) if trial.defined.inside else []
+    needed = [msgspec.structs.replace(p, namespace=ground.namespace(scene.cluster)) for p in client.SECRET_PERMISSIONS]
+    return preflight.permissions(scene.rest, needed, scene.cluster.confined_to) if trial.defined.inside else []
+
+
+def beyond_namespace(scene: Scene, fault: Fault) -> str:
+    """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
+    if scene.cluster.confined_to and not fault.namespaced:
+        return f"refused: this run is confined to {scene.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
+    refusals = _foreign(scene.applications, scene.cluster.confined_to)
+    return str(preflight.RefusedError(refusals)) if refusals else ""
+
+
+def _foreign(applications: Sequence[Application], confined_to: str) -> list[preflight.Refusal]:
+    return [
+        preflight.Refusal(str(one), f"is outside namespace {confined_to}", f"give --app {confined_to}/NAME")
+        for one in applications
+        if confined_to not in ("", one.namespace)
+    ]
 
 
 def permissions(scene: Scene, fault: Fault) -> list[Permission]:
     """Everything that an experiment with this fault will do to the API. Raises `RestError`."""
     return [
-        *ground.permissions(scene.rest),
-        *own(scene.applications, has_clients=bool(scene.inside)),
+        *(() if scene.cluster.confined_to else ground.permissions(scene.rest)),
+        *own(scene.applications, has_clients=bool(scene.inside), confined_to=scene.cluster.confined_to),
         *(NODE_PODS if scene.cluster.by_pods and fault.needs else ()),
         *(p.within(scene.app_namespace) for p in fault.permissions),
     ]
 
 
-def own(applications: Sequence[Application], *, has_clients: bool = True) -> list[Permission]:
+def own(applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = "") -> list[Permission]:
     """What an experiment needs whatever its fault is."""
     found = list(OWN)
     for one in applications:
         of_each = (*OF_APPLICATIONS, *(FROM_INSIDE if has_clients else ()))
         found += [*one.permissions, *(p.within(one.namespace) for p in of_each)]
+    if confined_to:  # what is otherwise in Evenkeel's namespace moves there, and the rest of the cluster is not read
+        kept = (ground.NAMESPACE, confined_to)
+        found = [msgspec.structs.replace(p, namespace=confined_to) for p in found if p.namespace in kept]
     return list(dict.fromkeys(found))
 
 
@@ -169,8 +200,9 @@ def guard(trial: Trial) -> None:
         trial.watch.guard.begin()
         journal = trial.watch.journal
         trial.watch.claim(rest)
-        writes = way_back(ground.remove_writes, "remove what the prober wrote", cluster, {"run": trial.id})
-        journal.record("", writes)
+        if not cluster.confined_to:
+            writes = way_back(ground.remove_writes, "remove what the prober wrote", cluster, {"run": trial.id})
+            journal.record("", writes)
         if trial.fault.needs:
             cluster.open_nodes([])  # says what refuses a privileged pod, before anything is broken
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:

@@ -49,9 +49,10 @@ def _drained(node: str, members: Sequence[Member], count: int, snapshot: Snapsho
         volume, local = claimed(member, snapshot)
         if local:
             return stuck(lost, causes.on_the_node(member, volume))
-    if node and all(id(member.pod) in stranded(snapshot, [node]) for member in members):
+    if node and not snapshot.namespace and all(id(member.pod) in stranded(snapshot, [node]) for member in members):
         return stuck(lost, causes.no_room(first))
     if any(_keeps_some(budget, snapshot) for m in members if m.workload is not None for budget in m.workload.budgets):
+        snapshot.require_cluster()  # harmless only if the replacements fit
         return NOTHING
     why = causes.alone(first) if count == 1 else causes.unguarded(first)
     return out(min(map(after_eviction_s, members)), lost, why)

@@ -19,7 +19,7 @@ def render(run: Run) -> str:
     owners = points.owners(run)
     for point in points.of(run):
         thing = point.thing
-        texts = (run.id, run.started, run.cluster.name, thing.kind.value, thing.name, thing.part, point.verdict.value)
+        texts = (run.id, run.started, run.cluster.label, thing.kind.value, thing.name, thing.part, point.verdict.value)
         seconds = "" if point.seconds is None else f"{point.seconds:.6g}"
         writer.writerow([*map(cell, texts), seconds, cell(point.title), cell(owners.get(thing, ""))])
     return out.getvalue()

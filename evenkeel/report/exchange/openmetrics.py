@@ -27,7 +27,7 @@ def render(*runs: Run) -> str:
         for name, told, samples in _families(run):
             lines = families.setdefault(f"# HELP evenkeel_{name} {told}\n# TYPE evenkeel_{name} gauge", {})
             for labels, value in samples:
-                named = {"cluster": run.cluster.name, **labels}
+                named = {"cluster": run.cluster.label, **labels}
                 said = ",".join(f'{label}="{_escaped(text)}"' for label, text in named.items())
                 lines[f"evenkeel_{name}{{{said}}} {value:.15g}"] = None
     return "\n".join([line for head, lines in families.items() if lines for line in (head, *lines)] + ["# EOF\n"])

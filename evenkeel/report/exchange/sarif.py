@@ -42,7 +42,7 @@ def render(run: Run) -> str:
         "runs": [
             {
                 "tool": {"driver": {"name": "Evenkeel", "version": run.tool.version or "unknown", "rules": rules}},
-                "automationDetails": {"id": f"evenkeel/{run.cluster.name}/{run.id}"},
+                "automationDetails": {"id": f"evenkeel/{run.cluster.label}/{run.id}"},
                 "invocations": [_invocation(run)],
                 "columnKind": "unicodeCodePoints",
                 "results": results[:MOST],

@@ -69,6 +69,7 @@ def component_of(pod: Pod) -> str:
 
 def _pods_by_component(snapshot: Snapshot) -> dict[str, list[Pod]]:
     found: dict[str, list[Pod]] = defaultdict(list)
+    snapshot.require_cluster()
     for pod in snapshot.of(Pod):
         if pod.namespace == NAMESPACE and (component := component_of(pod)):
             found[component].append(pod)

@@ -37,10 +37,11 @@ def near(budget: PodDisruptionBudget, index: ByLabels[T]) -> Sequence[T]:
 
 def autoscalers(snapshot: Snapshot) -> dict[Key, HorizontalPodAutoscaler | ScaledObject]:
     """By target. KEDA's own HorizontalPodAutoscaler says less than the ScaledObject it was made from."""
-    every: list[HorizontalPodAutoscaler | ScaledObject] = [
-        *snapshot.of(HorizontalPodAutoscaler),
-        *snapshot.of(ScaledObject),
-    ]
+    every: list[HorizontalPodAutoscaler | ScaledObject] = [*snapshot.of(HorizontalPodAutoscaler)]
+    # A namespace's roles rarely cover KEDA. Each active ScaledObject owns an autoscaler, so their absence shows anyway.
+    hidden = snapshot.namespace and ScaledObject in snapshot.unreadable
+    if not hidden or any(each.controller for each in every):
+        every += snapshot.of(ScaledObject)
     return {(each.namespace, each.target.kind, each.target.name): each for each in every}
 
 

@@ -153,13 +153,15 @@ class Workloads(View):
     """The workloads of a snapshot. Those in namespaces outside the profile's scope are left to the SYS controls."""
 
     def everywhere(self) -> Sequence[Workload]:
-        """Every workload that no other workload made, in every namespace."""
+        """Every workload that no other workload made, in every namespace. Raises `Unreadable` if only one was read."""
+        self.snapshot.require_cluster()
         return self.snapshot.derive(all_workloads)
 
     @remembered
     def all(self) -> Sequence[Workload]:
         """Every workload in scope, Jobs and DaemonSets too. Helm's hooks and tests are not part of a running system."""
-        return [w for w in self.everywhere() if self.profile.in_scope(w.namespace) and HELMS_HOOK not in w.annotations]
+        every = self.snapshot.derive(all_workloads)
+        return [w for w in every if self.profile.in_scope(w.namespace) and HELMS_HOOK not in w.annotations]
 
     @remembered
     def of_tenants(self) -> Sequence[Workload]:

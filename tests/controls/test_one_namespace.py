@@ -1,0 +1,35 @@
+"""The audit of the whole cluster is the oracle for the audit of one namespace, over every case of every control."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from evenkeel.audit import catalogue, verdict
+from evenkeel.audit.control import Control
+from evenkeel.audit.nouns import given
+from evenkeel.audit.waivers import Waivers
+from evenkeel.profile import Profile
+from evenkeel.snapshot.snapshot import Snapshot
+from tests.controls.test_mutants import CASES, NOON, _profile, recorded
+
+
+def evaluate(control: Control, snapshot: Snapshot, profile: Profile) -> verdict.Outcome:
+    return verdict.judge(control, snapshot, given(snapshot, profile, waivers=Waivers()))
+
+
+@pytest.mark.parametrize("control_id", sorted({case.control for case in CASES}))
+def test_reading_one_namespace_neither_hides_nor_invents_a_finding(control_id: str) -> None:
+    control = catalogue.controls()[control_id]
+    for case in (case for case in CASES if case.control == control_id):
+        whole = Snapshot(recorded(case, control).objects, source="saved", taken=case.says.taken or NOON)
+        for namespace in {each.namespace for objects in whole.objects.values() for each in objects} - {""}:
+            profile = _profile(case.says.profile, msgspec.json.encode(case.says.settings)).for_namespace(namespace)
+            confined = evaluate(control, whole.confined(namespace), profile)
+            if confined.verdict == "unknown":
+                continue
+            expected = {(finding.object, finding.path) for finding in evaluate(control, whole, profile).findings}
+            actual = {(finding.object, finding.path) for finding in confined.findings}
+            assert actual <= expected, (case.place, namespace)
+            hidden = [name for name, _ in expected - actual if f" {namespace}/" in f"{name}/"]
+            assert not hidden, (case.place, namespace)
