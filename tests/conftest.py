@@ -23,7 +23,15 @@ def lab_required() -> bool:
     return os.environ.get("CI") == "true" or os.environ.get("EVENKEEL_REQUIRE_LAB", "0") not in ("", "0")
 
 
-MEASURING = ("prober", "chaos", "lies/measurement", "lies/observers", "lies/guard", "lies/heal", "portability")
+MEASURING = (
+    "prober",
+    "chaos",
+    "lies/measurement",
+    "lies/observers",
+    "lies/guard",
+    "lies/heal",
+    "portability/test_without_linux.py",
+)
 """Folders below tests/ in which whole experiments run, and seconds are compared with the clock."""
 
 watch = disturbance.Watch()

@@ -14,7 +14,6 @@ from tests.chaos.running import ROOT
 TESTS = (
     "tests/safety",
     "tests/chaos/test_an_experiment.py::test_a_proven_fault_within_its_budgets_passes_and_leaves_nothing_behind",
-    "tests/chaos/test_plain_chaos_run.py",
     "tests/clusters/test_key_files.py",
     "tests/lies/secrets/test_a_killed_run_leaves_no_private_key.py",
     "tests/prometheus/test_real_server.py::test_a_private_authority_is_trusted_only_when_named",

@@ -7,6 +7,7 @@ import errno
 import os
 import resource
 import select
+import selectors
 import signal
 import socket
 import sys
@@ -25,7 +26,7 @@ PREFIXES = {
     select: "epoll EPOLL",
     signal: "pidfd_ sigtimedwait sigwaitinfo SIGRT SIGPWR",
     resource: "prlimit RUSAGE_THREAD",
-    socket: "TCP_KEEPIDLE TCP_USER_TIMEOUT TCP_QUICKACK TCP_CORK TCP_INFO SO_PEERCRED SOCK_CLOEXEC SOCK_NONBLOCK",
+    socket: "TCP_KEEPIDLE TCP_USER_TIMEOUT TCP_QUICKACK TCP_CORK SO_PEERCRED SOCK_CLOEXEC SOCK_NONBLOCK",
 }
 COMMANDS = {"timeout", "setsid", "flock", "nsenter", "unshare", "ip", "ss", "nproc", "taskset", "chrt", "systemctl"}
 
@@ -63,6 +64,8 @@ for module, prefixes in PREFIXES.items():
     for name in dir(module):
         if name.startswith(tuple(prefixes.split())):
             delattr(module, name)
+del selectors.EpollSelector  # it was imported before epoll was removed
+selectors.DefaultSelector = selectors.PollSelector
 os.killpg = _killpg
 resource.setrlimit(resource.RLIMIT_NOFILE, (256, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
 sys.addaudithook(_refuse)

@@ -47,8 +47,8 @@ def test_an_entry_is_on_disk_when_record_returns(
     real = os.fsync
 
     def fsync(file: int) -> None:
-        if Path(f"/proc/self/fd/{file}").is_file():
-            synced.append(Path(f"/proc/self/fd/{file}").read_bytes())
+        if os.path.samestat(os.fstat(file), journal.path.stat()):
+            synced.append(journal.path.read_bytes())
         real(file)
 
     monkeypatch.setattr(os, "fsync", fsync)
