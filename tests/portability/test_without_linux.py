@@ -13,7 +13,7 @@ import psutil
 import pytest
 
 from evenkeel.waiting import attempts
-from tests.chaos.running import HUNG_S, ROOT
+from tests.chaos.running import HUNG_S, KILLED, ROOT
 from tests.lies.guard import conftest as guard
 
 api, quick, run = guard.api, guard.quick, guard.run
@@ -44,9 +44,10 @@ def test_the_imitation_lacks_what_macos_lacks(use: str) -> None:
 
 def test_a_whole_experiment_passes(run: guard.Start, process_log: Path) -> None:
     runner = run()
-    runner.until_broken()
-    assert runner.prober.rlimit(psutil.RLIMIT_NOFILE)[0] > 256
+    file_limits: list[int] = []
+    runner.api.meanwhile[KILLED] = lambda: file_limits.extend(runner.prober.rlimit(psutil.RLIMIT_NOFILE))
     assert runner.ended() == 0, runner.said
+    assert min(file_limits) > 256
     assert runner.undone()
     assert "evenkeel.prober" in process_log.read_text()
     assert "evenkeel.safety.watchdog" in process_log.read_text()

@@ -64,6 +64,8 @@ for module, prefixes in PREFIXES.items():
     for name in dir(module):
         if name.startswith(tuple(prefixes.split())):
             delattr(module, name)
+    if hasattr(module, "__all__"):  # gevent copies these names
+        module.__all__ = [name for name in module.__all__ if hasattr(module, name)]
 del selectors.EpollSelector  # it was imported before epoll was removed
 selectors.DefaultSelector = selectors.PollSelector
 os.killpg = _killpg
