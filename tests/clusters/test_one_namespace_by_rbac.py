@@ -187,3 +187,12 @@ def test_a_teams_run_excludes_its_namespace_and_cluster_wide_runs_only(team: Pat
     lease.refuse_if_overlapping(as_admin, "bank")
     lease.release(cluster, "the team")
     lease.refuse_if_busy(as_admin, "shop")
+
+
+def test_a_run_leaves_faults_and_load_tests_beyond_the_namespace_unknown(team: Path, tmp_path: Path) -> None:
+    options = f"--context test -n shop --app web --allow-disruption --run-dir {tmp_path}/run"
+    done = evenkeel(team, f"run {options} --controls REC-04,REC-19,ELA-05,SYS-01")
+    assert done.returncode == 0, done.stdout + done.stderr
+    run = json.loads((tmp_path / "run/run.json").read_text())
+    assert set(verdicts(run).values()) == {"unknown"}
+    assert all("beyond one namespace" in control["reason"] for control in run["controls"]), done.stdout
