@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -22,8 +22,9 @@ from evenkeel.chaos.faults.workers import busiest
 from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.rest import Rest
+from evenkeel.kube.rest import Rest, RestError
 from evenkeel.safety import leftovers
+from evenkeel.safety.journal import Journal
 from evenkeel.safety.state import journal_paths
 from evenkeel.waiting import attempts
 from tests.cloud.ec2 import Ec2, served
@@ -51,6 +52,15 @@ class Instance:
 
     def wait_for(self, state: str) -> None:
         assert any(self.ec2.state(self.id) == state for _ in attempts(200, 0.3)), f"{self.id} is not {state}"
+
+    def delete_if_not_ready(self) -> bool:
+        """Delete the Node if it is not Ready, as a cloud controller manager does. Return whether it is deleted."""
+        with suppress(RestError):
+            node = self.rest.find(self.path, Node)
+            if node is None or not node.ready:
+                self.rest.delete(self.path)
+                return True
+        return False
 
     def register(self, provider_id: str) -> None:
         """Create the Node anew, as a kubelet with --provider-id does: the field can't be changed."""
@@ -88,10 +98,14 @@ def power_cut(instance: Instance, folder: Path) -> Iterator[subprocess.Popen[byt
                 assert run.poll() is None, run.communicate()
                 time.sleep(0.3)
             lab.power_off(instance.name)
-            instance.rest.delete(instance.path)
+            assert any(instance.delete_if_not_ready() for _ in attempts(120, 0.3))
             yield run
         finally:
             run.kill()
+
+
+def rolled_back() -> bool:
+    return not any(entry.fault for path in journal_paths() for entry in Journal(path).pending())
 
 
 def result_of(run: subprocess.Popen[bytes]) -> Any:
@@ -101,6 +115,7 @@ def result_of(run: subprocess.Popen[bytes]) -> Any:
 def test_a_terminated_instance_with_a_ready_replacement_has_recovered(instance: Instance, tmp_path: Path) -> None:
     with power_cut(instance, tmp_path) as run:
         instance.ec2.terminate(instance.id)
+        assert any(rolled_back() for _ in attempts(450, 0.5))  # so that the run has to wait for the replacement
         replacement = instance.ec2.launch()
         instance.register(replacement)
         instance.lab.rebuild(instance.name)
