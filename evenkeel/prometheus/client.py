@@ -49,6 +49,7 @@ class AlertRule(msgspec.Struct, frozen=True):
 
     name: str
     health: str
+    firing: bool = False
 
 
 class Prometheus:
@@ -96,7 +97,9 @@ class Prometheus:
         with self._translating_errors("the list of rules"):
             groups = self._get("rules", {"type": "alert"})["groups"]
             rules = [rule for group in groups for rule in group["rules"] if rule["type"] == "alerting"]
-            return [AlertRule(rule["name"], rule.get("health") or "unknown") for rule in rules]
+            return [
+                AlertRule(rule["name"], rule.get("health") or "unknown", rule["state"] == "firing") for rule in rules
+            ]
 
     def active_targets(self) -> list[dict[str, Any]]:
         """Return the scrape targets as the `activeTargets` of /api/v1/targets lists them."""

@@ -141,7 +141,7 @@ def test_what_is_no_complete_result_is_an_error_and_not_empty(server: Prometheus
 
 
 def test_alerting_rules_come_with_their_health(server: Prometheus) -> None:
-    assert server.alert_rules() == [AlertRule("Always", "ok"), AlertRule("Broken", "err")]
+    assert server.alert_rules() == [AlertRule("Always", "ok", firing=True), AlertRule("Broken", "err")]
 
 
 @pytest.mark.parametrize("absolute", [True, False])

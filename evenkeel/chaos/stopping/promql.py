@@ -41,10 +41,10 @@ def alert_firing(prometheus: Prometheus, pattern: str) -> str:
     Raises:
         PrometheusError: A query failed, no alerting rule matches, or Prometheus fails to evaluate one that does.
     """
-    firing = {sample.labels.get("alertname", "") for sample in prometheus.instant('ALERTS{alertstate="firing"}')}
-    if names := sorted(name for name in firing if fnmatchcase(name, pattern)):
-        return f"{few(names)} is firing"
+    # The series ALERTS would do, but Prometheus does not write it during its first evaluations after a restart.
     rules = [rule for rule in prometheus.alert_rules() if fnmatchcase(rule.name, pattern)]
+    if firing := sorted({rule.name for rule in rules if rule.firing}):
+        return f"{few(firing)} is firing"
     if not rules:
         raise PrometheusError(f"{prometheus.address} has no alerting rule of this name")
     if broken := [rule.name for rule in rules if rule.health != "ok"]:

@@ -17,7 +17,9 @@ from evenkeel.safety.undo import Undo
 
 
 def test_a_lab_that_was_taken_down_has_nothing_left(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    second = SimpleNamespace(name="lab", identity="second", disposable=True, remember=lambda reference: None)
+    second = SimpleNamespace(
+        name="lab", identity="second", acts_as="", disposable=True, remember=lambda reference: None
+    )
     monkeypatch.setattr(clusters, "open_cluster", lambda *_: second)
     journal = Journal(tmp_path / "run.jsonl")
     first = {"provider": "lab", "kubeconfig": "", "context": "", "identity": "first"}
