@@ -11,7 +11,7 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.interrupt import Interrupted, ending_in_order
 from evenkeel.chaos.procedure import ending, injection, measuring, preparation, recovery, stop_conditions
-from evenkeel.chaos.result import UNKNOWN, Check, Result
+from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import ClusterError
@@ -32,7 +32,8 @@ def run(experiment: Experiment, settings: Settings, fault: Fault) -> Result:
         return first
     progress.report(f"{first.starvation}; trying once more")
     second, _ = _attempt(experiment, settings, fault)
-    if second.injected is None:
+    # The first fault may have moved pods apart. A pass would then be that of another, better cluster.
+    if second.injected is None or (second.verdict == PASS and second.blast_radius != first.blast_radius):
         first.checks.append(Check(name="retry", verdict=UNKNOWN, message=second.reason, judged=False))
         return first
     second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, judged=False))
@@ -85,7 +86,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         progress.report("evaluating")
         result = verdict.conclude(trial)
     built_in = fault.id in catalogue.every()  # the actions of a user's own file may not be repeatable
-    return result, built_in and not trial.troubles and not result.stopped
+    return result, built_in and trial.recovered and not trial.troubles and not result.stopped
 
 
 def _disrupt(trial: Trial) -> None:

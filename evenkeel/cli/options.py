@@ -76,6 +76,7 @@ def described(name: str, *names: str, **more: Any) -> Any:
 def group(*names: str, **more: Any) -> Group:
     """Options of the suites that are passed on as they were given."""
     kinds: dict[str, Any] = {name: type(OPTIONS[name].default) for name in names}
+    kinds = {name: list[str] if kind is list else kind for name, kind in kinds.items()}
     return {name: (Annotated[kind, described(name, **more)], OPTIONS[name].default) for name, kind in kinds.items()}
 
 

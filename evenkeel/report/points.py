@@ -102,6 +102,8 @@ def _faults(run: Run) -> Iterator[Point]:
         if not experiment.proof.proven:
             continue  # what was measured is the recovery from something else, or from nothing
         for (kind, what), figure in comparison.figures(experiment, run).items():
+            if figure.cut_short:
+                continue  # it shows when the fault was rolled back, not how long a recovery takes
             if kind != "step" and figure.seconds is not None and figure.verdict is not Verdict.UNKNOWN:
                 thing = Thing(Kind.RECOVERY, name, what)
                 times[thing].append(figure.seconds)

@@ -35,7 +35,11 @@ class RefusedError(Exception):
     """Preflight failed. `refusals` are the reasons; nothing was changed."""
 
     def __init__(self, refusals: Sequence[Refusal]) -> None:
-        super().__init__("refused: " + " | ".join(map(str, refusals)))
+        values: dict[tuple[str, str], list[str]] = {}
+        for refusal in refusals:  # a dozen missing permissions have one remedy
+            values.setdefault((refusal.object, refusal.next), []).append(refusal.value)
+        merged = [Refusal(subject, ", ".join(each), remedy) for (subject, remedy), each in values.items()]
+        super().__init__("refused: " + " | ".join(map(str, merged)))
         self.refusals = list(refusals)
 
 

@@ -10,12 +10,14 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from typer.testing import CliRunner
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result, unix
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
 from evenkeel.chaos.stopping.monitor import Condition, Monitor
+from evenkeel.cli import chaos
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Recording, Sample
@@ -87,6 +89,18 @@ def test_a_condition_without_a_prometheus_refuses_the_fault(api: FakeApi, settin
     result = runner.run("pod-kill", replace(settings, stop_on_alert=["*"]))
     assert "no Prometheus is known" in result.reason
     assert api.changed == []
+
+
+def test_the_dry_run_evaluates_every_condition_of_the_command_line(settings: Settings) -> None:
+    cluster = ["--kubeconfig", settings.kubeconfig, "--context", "fake", "--profile", "lab"]
+    conditions = ["--stop-on-query", "first", "--stop-on-query", "second", "--stop-on-alert", "Third"]
+    with serving() as prometheus:
+        prometheus.answers["time()"] = [0, "0"]
+        options = [*cluster, *conditions, "--prometheus-url", prometheus.url]
+        result = CliRunner().invoke(chaos.app, ["run", "pod-kill", "--dry-run", *options])
+    assert result.exit_code == 5, result.output
+    for name in ("query first", "query second", "alert Third"):
+        assert f"{name} could not be evaluated" in result.stdout
 
 
 def test_a_limit_on_the_outage_of_an_unprobed_application_refuses_the_fault(settings: Settings) -> None:
