@@ -48,6 +48,7 @@ def _settings(cluster: str, kubeconfig: Path | None, context: str, run_dir: Path
     from evenkeel.chaos.settings import Settings
 
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
+    logging.getLogger("urllib3").setLevel(logging.ERROR)  # its warnings quote responses, which may echo credentials
     with refusing(ValueError):
         provider = clusters.select(cluster, kubeconfig, context, fallback="lab")
     return Settings(

@@ -148,8 +148,8 @@ def of_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[Member]:
     if not pods:
         return []
     made, owners = snapshot.derive(_workloads), snapshot.derive(indexes.owners)
-    # Pods name their nodes, so a namespace without the right to list nodes lacks only the zones.
-    zones = {} if snapshot.namespace and Node in snapshot.unreadable else snapshot.derive(zones_of_nodes)
+    # Pods name their nodes, so an account without the right to list nodes lacks only the zones.
+    zones = {} if Node in snapshot.unreadable else snapshot.derive(zones_of_nodes)
     members = []
     for pod in pods:
         key, node = owners.get(id(pod)), pod.spec.node_name

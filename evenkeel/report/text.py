@@ -67,6 +67,8 @@ def render(run: Run, *, width: int = 100, color: bool = False, advice: bool = Fa
     paper.print(_header(run))
     if run.matrix is not None and run.matrix.rows:
         _matrix(paper, run.matrix, run.controls, narrow=width < WIDE)
+    elif run.matrix is not None and run.matrix.reason:
+        paper.print("", matrix.headline(run.matrix), sep="\n")
     if run.earlier is not None:
         paper.print("", wording.since(run.earlier), sep="\n")
     if not brief:

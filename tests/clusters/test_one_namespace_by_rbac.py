@@ -196,3 +196,11 @@ def test_a_run_leaves_faults_and_load_tests_beyond_the_namespace_unknown(team: P
     run = json.loads((tmp_path / "run/run.json").read_text())
     assert set(verdicts(run).values()) == {"unknown"}
     assert all("beyond one namespace" in control["reason"] for control in run["controls"]), done.stdout
+
+
+def test_a_viewer_of_all_namespaces_gets_a_matrix_without_listing_nodes(server: ApiServer, tmp_path: Path) -> None:
+    server.kubectl("create", "clusterrolebinding", "viewer", "--clusterrole=system:aggregate-to-view", "--user=viewer")
+    viewer = server.write_kubeconfig(tmp_path / "viewer", {"token": server.token, "as": "viewer"})
+    cells = effects(audit(viewer))["bank/vault"]
+    assert cells["zone"] == "unknown"
+    assert "ok" not in (cells["pod"], cells["node"])

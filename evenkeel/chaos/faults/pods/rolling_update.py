@@ -119,7 +119,15 @@ class RollingUpdate(Fault):
         return [
             Step("acted", begun, "revision-pod-created", "the first pod of the new revision was created"),
             Step("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
-            Step("recovered", done, event, _DONE[target], looks=by, since=wanted, judged=False),
+            Step(
+                "acted" if target == BAD else "recovered",
+                done,
+                event,
+                _DONE[target],
+                looks=by,
+                since=wanted,
+                judged=False,
+            ),
         ]
 
     def claims(self, seen: Observation) -> list[Check]:
@@ -137,7 +145,7 @@ class RollingUpdate(Fault):
 
 _DONE = {
     GOOD: "every replica is of the new revision and Ready",
-    BAD: "the bad revision has pods, and all others go on",
+    BAD: "the bad revision has pods",
     ROLLBACK: "every replica is of the old revision again, none of the bad one is left",
 }
 
