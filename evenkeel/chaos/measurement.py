@@ -6,12 +6,14 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from evenkeel.chaos import access
+from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Hole, Latency, Target, Verdict, Window
 from evenkeel.chaos.trial import Trial
 from evenkeel.prober import config
 from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
 from evenkeel.prober.latency import latency, timeline
 from evenkeel.prober.outage import GOOD_RUN, NO_ACCESS, RESOLUTION_S, Interval, Outage, doubtful, outage, stalls
+from evenkeel.prober.partial import PartialOutage, longest_partial_outage
 from evenkeel.prober.sample import Recording, Sample
 
 ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
@@ -59,6 +61,11 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
     kind, fault = target.kind, trial.fault
     budget = None if kind in ONLY_WATCHED or kind in fault.stops else trial.profile.budget(fault.id, kind)
     verdict = _verdict(found, budget, stops=kind in fault.stops)
+    partial = longest_partial_outage(found.windows, target.interval_s)
+    if partial.seconds <= found.longest or "failed-percent" in trial.profile.budgets.get(fault.id, {}):
+        partial = PartialOutage()  # it adds nothing, or the profile limits the share of failures instead
+    if budget is not None and partial.seconds > budget:
+        verdict = FAIL
     reason = _doubt(found, budget) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = trial.profile.budget_by_default(fault.id, kind)
@@ -85,6 +92,8 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
         total_outage_s=round(found.total, 3),
         error_bar_s=round(found.error_bar, 3),
         at_least_s=round(found.at_least, 3),
+        partial_outage_s=round(partial.seconds, 3),
+        partial_share=round(partial.share, 3),
         cut_short=cut_short,
         windows=[
             Window(
@@ -111,6 +120,8 @@ def _cut_short(trial: Trial, target: config.Target, samples: Sequence[Sample], m
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
     if not measured.windows:
         return False
+    if trial.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_S:
+        return True
     latest = [sample for sample in samples if sample.outcome.judged][-GOOD_RUN:]
     if not any(sample.ok for sample in latest):
         return True

@@ -39,8 +39,11 @@ def unix(text: str) -> float:
 
 def outage_text(target: Target) -> str:
     """Return the longest outage of `target` with its error bar, or as a lower bound if it was cut short."""
+    bound = "at least " if target.cut_short else ""
+    if target.partial_outage_s:
+        return f"{bound}{target.partial_outage_s:.1f} s for {target.partial_share:.0%} of the requests"
     if target.cut_short:
-        return f"at least {target.longest_outage_s:.1f} s"
+        return f"{bound}{target.longest_outage_s:.1f} s"
     return f"{target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}"
 
 

@@ -68,6 +68,8 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             measuring.afterglow(trial)
             trial.read_cpu_usage()
         except Interrupted as interrupted:
+            trial.interrupted = True
+            trial.cut_short = True
             trial.troubles.append(f"interrupted by {interrupted}")
         except preparation.NotBegunError as refused:
             trial.refused.append(str(refused))

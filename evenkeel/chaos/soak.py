@@ -96,9 +96,9 @@ def summary(seed: int, among: Sequence[Pick], results: Sequence[Result], ended: 
     for result in results:
         for target in result.targets:
             known = worst.get(target.kind)
-            if target.budget_s is not None and (known is None or target.longest_outage_s > known.seconds):
+            if target.budget_s is not None and (known is None or target.affected_s > known.seconds):
                 worst[target.kind] = Worst(
-                    seconds=target.longest_outage_s,
+                    seconds=target.affected_s,
                     experiment=f"{result.fault} {result.name}",
                     cut_short=target.cut_short,
                 )

@@ -12,12 +12,13 @@ from itertools import pairwise
 import msgspec
 from msgspec.structs import replace
 
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
 from evenkeel.clusters.pressure import CpuUsage
 
 MIN_OTHER_SHARE = 0.2  # on an idle machine, interrupts and the container engine account for less
 MIN_WAITING_SHARE = 0.3
 MIN_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
+SPORADIC_SHARE = 0.25  # of the requests, which can time out for as long as the machine is starved
 MIN_SLOWDOWN = 2.0
 STALL_S = 2.0  # a probe's timeout and a failed health check, which any delay can add to a recovery
 
@@ -79,9 +80,10 @@ def account_for(result: Result, measured: Contention) -> None:
 def _target(target: Target, measured: Contention) -> Target:
     if target.verdict != FAIL or target.budget_s is None or target.cut_short:
         return target
-    if not measured.explains(target.longest_outage_s, target.budget_s):
+    sporadic = target.partial_share < SPORADIC_SHARE
+    if not measured.explains(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
         return target
-    reason = f"out for {target.longest_outage_s:.2f} s, limit {target.budget_s:g} s"
+    reason = f"out for {outage_text(target)}, limit {target.budget_s:g} s"
     return replace(target, verdict=UNKNOWN, reason=reason)
 
 

@@ -72,6 +72,7 @@ class Trial(msgspec.Struct):
     healthy: float = NEVER
     probed_until: float = NEVER
     cut_short: bool = False  # the prober or a stop condition ended the observation before the recovery
+    interrupted: bool = False  # by a signal, so nobody waited for the recovery
     recovered: bool = False  # without the rollback, as far as the fault lets anything recover
     cpu_usage: list[CpuUsage | None] = []  # read between the phases
     monitor: Monitor = msgspec.field(default_factory=Monitor)

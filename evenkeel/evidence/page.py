@@ -75,7 +75,7 @@ def _tested(runs: Iterable[Run]) -> list[Tested]:
 def _worst(experiments: Iterable[Experiment]) -> Target | None:
     """Of what had a limit."""
     limited = [target for each in experiments for target in each.targets if target.budget_s is not None]
-    return max(limited, key=lambda target: (target.verdict is Verdict.FAIL, target.longest_outage_s), default=None)
+    return max(limited, key=lambda target: (target.verdict is Verdict.FAIL, target.affected_s), default=None)
 
 
 def _unknown(run: Run) -> list[tuple[str, str, str]]:

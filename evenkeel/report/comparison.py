@@ -143,7 +143,7 @@ def figures(experiment: Experiment, run: Run) -> dict[tuple[str, str], Figure]:
         return {}
     found = {
         ("outage", f"{t.name} out"): Figure(
-            seconds=t.longest_outage_s,
+            seconds=t.affected_s,
             error_s=t.error_bar_s,
             budget_s=t.budget_s,
             verdict=t.verdict,

@@ -9,11 +9,10 @@ from itertools import groupby
 
 from evenkeel.report import wording
 from evenkeel.result.matrix import OF_LEADERS, Cell, Effect, Row
-from evenkeel.result.model import BUCKET_S, Bucket, Experiment, Target, Verdict
+from evenkeel.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Experiment, Target, Verdict
 
 BLIP_S = 1.0  # the matrix calls a disturbance of this length `ok`
 MIN_FAILURES = 3  # fewer have no meaningful share or duration
-EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
 TOTAL_SHARE = 0.9  # the first and last bucket of a total outage contain successes too
 TOTAL_S = 5.0  # partial failures do not produce so long a time without a success by chance
 DURATION_FACTOR = 1.5

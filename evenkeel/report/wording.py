@@ -218,16 +218,18 @@ def against_budget(experiment: Experiment) -> str:
     judged = [t for t in experiment.targets if t.budget_s is not None]
     if not judged:
         return "no target with a budget"
-    worst = max(judged, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.longest_outage_s))
+    worst = max(judged, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
     if not worst.longest_outage_s and not worst.holes:
         return "no outage" if len(judged) > 1 else f"{printable(worst.name)}: no outage"
-    error_bar = "" if worst.cut_short else f" (± {duration(worst.error_bar_s)})"
+    error_bar = "" if worst.cut_short or worst.partial_outage_s else f" (± {duration(worst.error_bar_s)})"
     return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{allowance(worst)}"
 
 
 def longest_outage(target: Target) -> str:
     """Return the longest outage of `target`, with "at least" before it if it did not end by a recovery."""
-    return f"{'at least ' if target.cut_short else ''}{duration(target.longest_outage_s)}"
+    bound = "at least " if target.cut_short else ""
+    share = f" ({target.partial_share:.0%} of requests)" if target.partial_outage_s else ""
+    return f"{bound}{duration(target.affected_s)}{share}"
 
 
 def outcome(experiment: Experiment) -> str:

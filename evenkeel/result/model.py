@@ -34,6 +34,7 @@ NOT_REACHED = "not judged: the run ended before this control"
 """The reason of every control until it is judged."""
 
 BUCKET_S = 0.25
+EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
 
 Count = Annotated[int, Meta(ge=0)]
 
@@ -251,6 +252,11 @@ class Target(Struct, kw_only=True, frozen=True):
     at_least_s: Annotated[
         float | None, Meta(description="it surely lasted this long; above the budget the verdict is `fail`")
     ] = None
+    partial_outage_s: Annotated[
+        float,
+        Meta(description="the longest time in which requests kept failing between successes; it has the same limit"),
+    ] = 0.0
+    partial_share: Annotated[float, Meta(description="the share of the requests that failed in that time")] = 0.0
     cut_short: Annotated[
         bool,
         Meta(description="true: requests still failed at the rollback or at the end, so the outage is a lower bound"),
@@ -260,6 +266,11 @@ class Target(Struct, kw_only=True, frozen=True):
     latency: Latency = Latency()
     samples: Annotated[str | None, Meta(description="file with one record a probe, relative to run.json")] = None
     timeline: list[Bucket] = []
+
+    @property
+    def affected_s(self) -> float:
+        """The length of the longest outage, total or partial."""
+        return max(self.longest_outage_s, self.partial_outage_s)
 
 
 class Check(Struct, kw_only=True, frozen=True):

@@ -63,6 +63,7 @@ class FakeApi:
         self.meanwhile: dict[str, Callable[[], None]] = {}  # done once, while "GET /path" waits for its answer
         self.deaf = False  # accepts the deletion of a pod and does nothing
         self.app_outage_s = 0.0  # after a pod was killed
+        self.app_fails: Callable[[], bool] = lambda: True  # whether a request fails during that time
         self.loses_writes = False  # acknowledges one write in ten without keeping it
         self.disruptions_allowed = 1
         self.replaces_pods = True
@@ -135,7 +136,8 @@ class FakeApi:
             return 503, {"message": "down"}
         self.asked.add((method, path))
         if method == "GET" and path in ("/healthz", "/readyz", "/version"):
-            return (503, {}) if path == "/healthz" and time.monotonic() < self.app_back else (200, {})
+            failing = path == "/healthz" and time.monotonic() < self.app_back and self.app_fails()
+            return (503, {}) if failing else (200, {})
         if path.endswith("selfsubjectaccessreviews"):
             asked = body["spec"]["resourceAttributes"]
             return 201, {"status": {"allowed": f"{asked['verb']} {asked['resource']}" not in self.forbidden}}

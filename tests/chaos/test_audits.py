@@ -171,3 +171,18 @@ def test_no_control_of_the_audits_is_forgotten() -> None:
     asked = {c.id for c in audits.controls()}
     meant = {c.id for c in catalogue.controls().values() if c.layer in AUDITS}
     assert meant - asked == {"LCM-25"}  # about waivers: it judges the run
+
+
+@pytest.mark.parametrize(("restarts_before", "blamed"), [(3, False), (0, True)])
+def test_a_crash_loop_is_the_faults_only_if_it_began_after_it(restarts_before: int, blamed: bool) -> None:
+    def audit(restarts: int, state: dict[str, Any]) -> Opinion:
+        owner = {"kind": "ReplicaSet", "name": "broken-1", "controller": True}
+        manifest = {
+            "metadata": {"name": "broken-1-x", "namespace": "other", "ownerReferences": [owner]},
+            "spec": {"containers": [{"name": "main"}]},
+            "status": {"containerStatuses": [{"name": "main", "restartCount": restarts, "state": state}]},
+        }
+        return audits.of(Snapshot({Pod: [msgspec.convert(manifest, Pod)]}, source="live"), profiles.load("kubeadm"))
+
+    new = audits.left(audit(restarts_before, {}), audit(4, {"waiting": {"reason": "CrashLoopBackOff"}}))
+    assert any("APP-30" in finding for finding in new) == blamed

@@ -32,6 +32,7 @@ from evenkeel.kube.client import connect
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.profile import Profile
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.snapshot import live
@@ -68,6 +69,7 @@ class Opinion(msgspec.Struct, frozen=True, kw_only=True):
     judged: int  # controls that could
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
     nodes: Sequence[Node] = ()
+    crashing: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
 
     @property
     def complete(self) -> bool:
@@ -81,12 +83,14 @@ def of(snapshot: Snapshot, profile: Profile) -> Opinion:
     outcomes = [verdict.judge(control, snapshot, values) for control in controls()]
     unknown = {o.control.id for o in outcomes if o.verdict == UNKNOWN}
     findings = {_said(o.control, finding) for o in outcomes for finding in o.findings if not _ours(finding)}
+    pods = () if Pod in snapshot.unreadable else snapshot.of(Pod)
     return Opinion(
         findings=frozenset(findings),
         unknown=frozenset(unknown),
         judged=sum(o.verdict != UNKNOWN for o in outcomes),
         unread={by_model(model).plural: why for model, why in snapshot.unreadable.items()},
         nodes=() if Node in snapshot.unreadable else snapshot.of(Node),
+        crashing=frozenset(_stable_name(pod) for pod in pods if pod.restarts and not pod.ready),
     )
 
 
@@ -104,10 +108,13 @@ def _ours(finding: Finding) -> bool:
 
 def _said(control: Control, finding: Finding) -> Said:
     subject = finding.subject
-    owner = subject.controller if isinstance(subject, Object) else None
-    if owner is None:
-        return Said(control.id, finding.object, finding.path)
-    return Said(control.id, f"{subject.kind} of {owner.kind} {subject.namespace}/{owner.name}", finding.path)
+    owned = isinstance(subject, Object) and subject.controller is not None
+    return Said(control.id, _stable_name(subject) if owned else finding.object, finding.path)
+
+
+def _stable_name(subject: Object) -> str:
+    owner = subject.controller
+    return f"{subject.kind} of {owner.kind} {subject.namespace}/{owner.name}" if owner else subject.reference
 
 
 def left(before: Opinion, after: Opinion) -> list[str]:
@@ -125,6 +132,8 @@ def undated(before: Opinion, after: Opinion) -> list[str]:
 
 def _new(before: Opinion, after: Opinion) -> list[Said]:
     found = sorted((one for one in after.findings - before.findings if not _inherited(one, before, after)), key=str)
+    # A crash loop alternates between states that have different findings.
+    found = [one for one in found if one.object not in before.crashing]
     return [said for said in found if (said.control, said.path.rpartition(".")[2]) != MEANT]
 
 

@@ -39,7 +39,8 @@ def most(seen: Sequence[Target]) -> Target:
     """The one that counts: a failure before a pass, and the longest outage first. What one client can't say another may
     know, so `unknown` comes last. Pure."""
     order = (UNKNOWN, PASS, FAIL)
-    return max(seen, key=lambda target: (order.index(target.verdict), target.longest_outage_s, target.failed))
+    alarming = [target for target in seen if target.verdict == FAIL or target.cut_short]  # no pass outweighs these
+    return max(alarming or seen, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
 
 
 def remark(trial: Trial) -> list[Check]:

@@ -126,6 +126,8 @@ def _answering_again(trial: Trial, result: Result) -> list[Phase]:
     for target in result.targets:
         if not target.cut_short and target.windows:
             end = max(target.windows, key=lambda window: window.duration_s).end
+            if target.partial_outage_s:
+                end = target.windows[-1].end
             if any(hole.end == end for hole in target.holes) and access.lapse(trial.scene.rest, trial.injected):
                 continue  # nobody saw when, or whether, it recovered
             found.append(
@@ -153,7 +155,7 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
         return UNKNOWN, "; ".join(["the fault is not proven to have happened", *trial.troubles])
     failed = [explain(t) for t in result.targets if t.verdict == FAIL]
     failed += [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == FAIL]
-    if trial.healthy == NEVER and not access.lapse(trial.scene.rest, trial.injected):
+    if trial.healthy == NEVER and not trial.interrupted and not access.lapse(trial.scene.rest, trial.injected):
         failed += trial.troubles or ["not healthy again"]
     if failed:
         return FAIL, "; ".join(failed)
@@ -170,4 +172,4 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
     # one that is over its budget by less than its error bar passes too
     within = all(t.longest_outage_s <= (t.budget_s or 0) for t in judged)
     said = "within every budget" if within else "no outage is proven to exceed its budget"
-    return PASS, f"{said}; {explain(max(judged, key=lambda t: t.longest_outage_s + t.error_bar_s))}"
+    return PASS, f"{said}; {explain(max(judged, key=lambda t: t.affected_s + t.error_bar_s))}"

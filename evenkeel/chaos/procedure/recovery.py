@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
+from itertools import pairwise
 
 from evenkeel.chaos import access, progress
 from evenkeel.chaos.observing.sight import NEVER
@@ -12,7 +13,8 @@ from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.procedure.injection import look_again
 from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.outage import GOOD_RUN
-from evenkeel.prober.sample import Recording, SamplesError
+from evenkeel.prober.sample import Recording, Sample, SamplesError
+from evenkeel.result.model import EPISODE_GAP_S
 from evenkeel.safety.heal import heal as heal_journal
 from evenkeel.safety.journal import RUNNER
 from evenkeel.waiting import attempts
@@ -89,6 +91,7 @@ def wait_healthy(trial: Trial) -> None:
             return
         if trial.clock.now() - began > timeout_s:
             break
+    troubles = troubles or ["probes still fail"]
     trial.troubles.append(f"timed out after {timeout_s:.0f} s waiting for a healthy cluster: {'; '.join(troubles)}")
 
 
@@ -109,9 +112,16 @@ def _answering(trial: Trial, without: Collection[str] = ()) -> bool:
     for recorded in (*_recorded(trial), *clients.heard(trial)):
         for target in recorded.targets:
             judged = [sample for sample in recorded.samples[target.name] if sample.outcome.judged]
-            if target.kind not in without and not all(sample.ok for sample in judged[-2 * GOOD_RUN :]):
+            if target.kind not in without and not _steady(judged):
                 return False
     return True
+
+
+def _steady(samples: Sequence[Sample]) -> bool:
+    """Return whether a target has recovered. After repeated failures, a few successes in a row may be luck."""
+    recent = [sample for sample in samples if sample.scheduled > samples[-1].scheduled - EPISODE_GAP_S]
+    relapses = sum(earlier.ok and not later.ok for earlier, later in pairwise(recent))
+    return relapses <= 1 and all(sample.ok for sample in samples[-2 * GOOD_RUN :])
 
 
 def _api_failed(trial: Trial) -> float:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from evenkeel.prober.outage import outage
+from evenkeel.prober.partial import longest_partial_outage
 from evenkeel.prober.sample import Recording
 
 MIN_SILENCE_S = 3.0  # results from inside the cluster arrive with the delay of a log request
@@ -36,6 +37,9 @@ def exceeded(
             measured = outage(samples, target.interval_s)
             if measured.longest > limit_s:
                 return f"{target.name} has been out for {measured.longest:.1f} s"
+            partial = longest_partial_outage(measured.windows, target.interval_s)
+            if partial.seconds > limit_s:
+                return f"{partial.share:.0%} of the requests to {target.name} have failed for {partial.seconds:.1f} s"
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
             allowed_s = max(MIN_SILENCE_S + target.timeout_s, limit_s - ongoing_s)

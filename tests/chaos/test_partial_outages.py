@@ -1,0 +1,57 @@
+"""A service that keeps failing a share of its requests is out, however short each gap between successes is."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.stopping import outages
+from evenkeel.prober.config import Target
+from evenkeel.prober.outage import outage
+from evenkeel.prober.partial import longest_partial_outage
+from evenkeel.prober.sample import Outcome, Recording, Sample
+from tests.chaos.fake_api import FakeApi
+
+
+def samples(pattern: str) -> list[Sample]:
+    """Return ten probes a second: x failed, and a dot succeeded."""
+    outcomes = [Outcome.STATUS if mark == "x" else Outcome.OK for mark in f"...{pattern}..."]
+    return [Sample(n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
+
+
+@pytest.mark.parametrize(
+    ("pattern", "seconds", "share"),
+    [
+        pytest.param("xxxxxxx..." * 20, 20, 0.7, id="seven of ten"),
+        pytest.param("x........." * 40, 39, 0.1, id="one of ten"),
+        pytest.param(("x" * 40 + "...") * 3, 12, 0.95, id="long outages with short breaks"),
+        pytest.param("xxx" + "." * 40 + "xxx", 0, 0, id="two blips"),
+        pytest.param(("x" + "." * 40) * 10, 0, 0, id="rare failures"),
+        pytest.param(("x" * 10 + "." * 60) * 6, 0, 0, id="separate outages"),
+    ],
+)
+def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str, seconds: float, share: float) -> None:
+    partial = longest_partial_outage(outage(samples(pattern), 0.1).windows, 0.1)
+    assert partial.seconds == pytest.approx(seconds, abs=0.6)
+    assert partial.share == pytest.approx(share, abs=0.02)
+
+
+def test_a_partial_outage_meets_the_stop_condition() -> None:
+    target = Target(name="app", kind="app", url="", interval_s=0.1)
+    recording = Recording(targets=[target], samples={"app": samples("xxxxxxx..." * 4)})
+    assert "of the requests to app have failed" in outages.exceeded([recording], 3, since=0, now=4.5)
+
+
+def test_a_partial_outage_over_the_limit_fails_the_experiment(api: FakeApi, settings: Settings, tmp_path: Path) -> None:
+    profile = tmp_path / "profile.yaml"
+    profile.write_text("extends: lab\nbudgets: {F-01: {app: 2}}\n")
+    api.app_outage_s = 4.0
+    api.app_fails = lambda: time.monotonic() % 0.6 < 0.4
+    result = runner.run("pod-kill", replace(settings, profile=str(profile)))
+    assert [target.verdict for target in result.targets if target.name == "app"] == ["fail"], result.reason
+    assert all(phase.since_injection_s > 3 for phase in result.phases if phase.subject == "app")
