@@ -33,6 +33,7 @@ AUDITS = 4  # layers, the first ones, whose controls only look
 PROPERTY = "evenkeel.control"
 SESSION = pytest.StashKey[Session]()
 CONTROL = pytest.StashKey[Control]()
+INTERRUPTION = pytest.StashKey[KeyboardInterrupt]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -49,8 +50,19 @@ def pytest_configure(config: pytest.Config) -> None:
         config.addinivalue_line("markers", f"set_{name}: a control of the {name} set")
     config.addinivalue_line("markers", "judged_last: a control about the run itself, judged after all others")
     config.stash[SESSION] = Session(config)
-    if not config.getoption("collectonly"):
+    if config.getoption("collectonly"):
+        return
+    try:
         config.stash[SESSION].open()
+    except KeyboardInterrupt as interruption:
+        config.stash[INTERRUPTION] = interruption
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection(session: pytest.Session) -> None:
+    """End a run that was interrupted while it connected. Only now is the recorder there to write its report."""
+    if INTERRUPTION in session.config.stash:
+        raise session.config.stash[INTERRUPTION]
 
 
 class Suite(pytest.Module):

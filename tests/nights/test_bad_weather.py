@@ -164,8 +164,10 @@ def test_a_volume_that_can_only_be_read_is_named(tmp_path: Path) -> None:
 
 
 @contextmanager
-def waiting(tmp_path: Path, *arguments: str) -> Iterator[tuple[subprocess.Popen[str], Event]]:
-    """A night that waits for the list of pods; it comes with the event."""
+def waiting(
+    tmp_path: Path, *arguments: str, path: str = "/api/v1/pods"
+) -> Iterator[tuple[subprocess.Popen[str], Event]]:
+    """A run that waits for the response to `path`, which is sent once the event is set."""
     go_on, asked = Event(), Event()
 
     def late(handler: BaseHTTPRequestHandler) -> None:
@@ -173,7 +175,7 @@ def waiting(tmp_path: Path, *arguments: str) -> Iterator[tuple[subprocess.Popen[
         go_on.wait(LONGEST_S)
         pods(handler)
 
-    with server.serving(tmp_path, {"/pods": late}) as kubeconfig:
+    with server.serving(tmp_path, {path: late}) as kubeconfig:
         options = (*arguments, "--kubeconfig", kubeconfig, "--run-dir", tmp_path / "night")
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
         night = subprocess.Popen(command(*options), cwd=ROOT, **pipes)  # type: ignore[call-overload]
@@ -187,14 +189,21 @@ def waiting(tmp_path: Path, *arguments: str) -> Iterator[tuple[subprocess.Popen[
 
 
 @pytest.mark.parametrize("way", [("audit",), ("run", "--cluster=kubeconfig")], ids=["audit", "run"])
-def test_a_night_that_is_told_to_end_does_not_wait_for_the_server(way: tuple[str, ...], tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("path", "verdict"),
+    [("/version", "UNKNOWN  The run was interrupted."), ("/api/v1/pods", "The run was interrupted; ")],
+    ids=["connecting", "reading"],
+)
+def test_a_run_that_gets_sigterm_writes_its_report_without_waiting_for_the_server(
+    way: tuple[str, ...], path: str, verdict: str, tmp_path: Path
+) -> None:
     """As Kubernetes ends a pod: SIGTERM, and half a minute for the report."""
-    with waiting(tmp_path, *way) as (night, _):
+    with waiting(tmp_path, *way, path=path) as (night, _):
         night.send_signal(signal.SIGTERM)
         said = night.communicate(timeout=LONGEST_S)[0]
     assert night.returncode == 2, said
     assert "ended early by SIGTERM" in said.strip().splitlines()[-1]
-    assert "The run was interrupted; " in said
+    assert verdict in said
     assert json.loads((tmp_path / "night" / "run.json").read_text())["state"] == "interrupted"
     assert (tmp_path / "night" / "report.html").exists()
 

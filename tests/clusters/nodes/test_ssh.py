@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -16,12 +17,13 @@ NODE = Node(name="worker-1", role="worker", address="192.0.2.21", zone="", power
 
 
 @pytest.fixture
-def client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+def client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     ssh = tmp_path / "ssh"
     ssh.write_text('#!/bin/sh\nprintf "%s\\n" "$@"\n')
     ssh.chmod(0o755)
-    return ssh
+    with tempfile.TemporaryDirectory(dir="/tmp") as short:  # `tmp_path` is too long for the path of a socket
+        monkeypatch.setattr(tempfile, "tempdir", short)
+        yield ssh
 
 
 def given(command: str) -> list[str]:
@@ -46,6 +48,15 @@ def test_no_connection_is_shared_where_others_could_use_it(client: Path) -> None
     assert not shared(given(f"{client} {{address}}"))
     folder.rmdir()
     folder.write_text("somebody else was here first")
+    assert not shared(given(f"{client} {{address}}"))
+
+
+def test_no_connection_is_shared_where_the_socket_path_would_be_too_long(
+    client: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    long = tmp_path / ("x" * 60)
+    long.mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(long))
     assert not shared(given(f"{client} {{address}}"))
 
 
