@@ -13,6 +13,8 @@ from typing import TypeVar
 T = TypeVar("T")
 R = TypeVar("R")
 
+SIGNAL_POLL_S = 0.2  # a signal that the kernel delivers to another thread does not wake the main thread
+
 
 def attempts(
     within_s: float,
@@ -55,8 +57,11 @@ def side_by_side(function: Callable[[T], R], over: Sequence[T], threads: int) ->
     for _ in range(min(threads, len(over))):
         Thread(target=work, daemon=True).start()
     try:
-        for ended in wait(results, return_when=FIRST_EXCEPTION).done:
-            ended.result()
+        pending = set(results)
+        while pending:
+            done, pending = wait(pending, timeout=SIGNAL_POLL_S, return_when=FIRST_EXCEPTION)
+            for ended in done:
+                ended.result()
         return [result.result() for result in results]
     finally:
         waiting.clear()

@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
-from evenkeel.waiting import attempts
+import signal
+import threading
+import time
+
+import pytest
+
+from evenkeel.chaos import interrupt
+from evenkeel.waiting import attempts, side_by_side
 
 
 class Time:
@@ -30,3 +37,18 @@ def test_nothing_is_slept_for_once_the_loop_was_left() -> None:
     for _ in attempts(10, 1, lambda: time.now, time.sleep):
         break
     assert time.now == 0
+
+
+def test_a_signal_that_is_delivered_to_a_worker_thread_interrupts_the_wait() -> None:
+    released = threading.Event()
+
+    def block(_: int) -> None:
+        time.sleep(0.3)  # until the main thread waits
+        signal.pthread_kill(threading.get_ident(), signal.SIGTERM)
+        released.wait(30)
+
+    started = time.monotonic()
+    with pytest.raises(interrupt.Interrupted), interrupt.ending_in_order():
+        side_by_side(block, [1], threads=1)
+    released.set()
+    assert time.monotonic() - started < 20
