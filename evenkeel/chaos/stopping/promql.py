@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import math
+import re
 from fnmatch import fnmatchcase
 
-from promql_parser import BinaryExpr, Call, Expr, ParenExpr, parse
+from promql_parser import AggregateExpr, BinaryExpr, Call, Expr, ParenExpr, SubqueryExpr, UnaryExpr, parse
 
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.wording import few
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
+COUNTING = ("absent", "count", "group", "present")  # prefixes of the functions that ignore the values of series
+_TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*""")  # a string or a comment
+_PLACEHOLDER = re.compile(r'"s(\d+)"')
 
 
 def expression_holds(prometheus: Prometheus, query: str) -> str:
@@ -19,19 +23,28 @@ def expression_holds(prometheus: Prometheus, query: str) -> str:
     A comparison holds when it returns a series, as in an alerting rule. Any other expression holds when it is not 0.
 
     Raises:
-        ValueError: The query is not valid PromQL.
+        ValueError: The query is not valid PromQL, or it is neither clearly a comparison nor a value.
         PrometheusError: The query failed, or has no data to work on. A misspelt metric and a lost scrape target both
             give an empty result, which must not be taken for good news.
     """
-    operands = _compared_operands(parse(query))
-    if operands is None:
+    parse(query)  # reports a syntax error in the user's own words
+    literals = _TOKEN.findall(query)
+    # The parser prints strings without their escapes, so it only sees numbered placeholders.
+    expression = parse(_TOKEN.sub(lambda token: _placeholder(token[0], literals), query))
+    inputs = _filter_inputs(expression)
+    if inputs is None and _has_filter(expression):
+        raise ValueError(
+            "it computes a value from the result of a comparison, so a match with the value 0 would be missed; "
+            "compare last, as in `(sum(errors) or vector(0)) > 5`, or use `count(…)` or `bool`"
+        )
+    if inputs is None:
         values = [value for value in _values(prometheus, query) if value]
     else:
         values = [sample.value for sample in prometheus.instant(query)]
     if values:
         return f"its value is {few([f'{value:g}' for value in values])}"
-    for operand in operands or ():
-        _values(prometheus, str(operand).replace("\\", "\\\\"))  # the parser prints strings without their escapes
+    for text in inputs or ():
+        _values(prometheus, _PLACEHOLDER.sub(lambda number: literals[int(number[1])], text))
     return ""
 
 
@@ -52,30 +65,68 @@ def alert_firing(prometheus: Prometheus, pattern: str) -> str:
     return ""
 
 
+def _placeholder(token: str, literals: list[str]) -> str:
+    return "" if token.startswith("#") else f'"s{literals.index(token)}"'
+
+
 def _values(prometheus: Prometheus, query: str) -> list[float]:
     values = [sample.value for sample in prometheus.instant(query) if not math.isnan(sample.value)]
     if not values:
-        raise PrometheusError(f"{query} has no data; if that is normal, write it as `(… or vector(0))`")
+        raise PrometheusError(
+            f"{query} has no data; where that is normal, give the operand a default: `(errors or vector(0)) > 5`"
+        )
     return values
 
 
-def _compared_operands(expression: Expr) -> list[Expr] | None:
-    """Return the operands that need data if `expression` is a filter, or None if it computes a value."""
+def _filter_inputs(expression: Expr) -> list[str] | None:
+    """Return the queries that must have data if `expression` is a filter, or None if it computes a value."""
     if isinstance(expression, ParenExpr):
-        return _compared_operands(expression.expr)
-    if isinstance(expression, Call) and expression.func.name.startswith("absent"):
+        return _filter_inputs(expression.expr)
+    if _is_absent(expression):
         return []
-    if not isinstance(expression, BinaryExpr) or (expression.modifier and expression.modifier.return_bool):
+    if not isinstance(expression, BinaryExpr):
         return None
+    if _is_filter(expression):
+        return _comparison_inputs(expression)
     operator = str(expression.op)
-    if operator in COMPARISONS:
-        return [expression.lhs, expression.rhs]
-    left = _compared_operands(expression.lhs)
-    right = _compared_operands(expression.rhs)
+    left = _filter_inputs(expression.lhs)
+    right = _filter_inputs(expression.rhs)
     if operator == "unless":
         return left
     if operator == "or" and left is not None and right is not None:
         return [*left, *right]
     if operator == "and" and (left is not None or right is not None):
-        return [*([expression.lhs] if left is None else left), *([expression.rhs] if right is None else right)]
+        left = [str(expression.lhs)] if left is None else left
+        right = [str(expression.rhs)] if right is None else right
+        return [*left, *right]
     return None
+
+
+def _comparison_inputs(comparison: BinaryExpr) -> list[str]:
+    operands = [comparison.lhs, comparison.rhs]
+    if any(map(_is_absent, operands)):
+        return []
+    # With `bool` the result is empty only if the labels of the two sides never match, so that it could never hold.
+    start = f"{comparison.lhs} {comparison.op}"
+    return [*map(str, operands), f"{start} bool{str(comparison).removeprefix(start)}"]
+
+
+def _is_absent(expression: Expr) -> bool:
+    return isinstance(expression, Call) and expression.func.name.startswith("absent")
+
+
+def _is_filter(expression: BinaryExpr) -> bool:
+    return str(expression.op) in COMPARISONS and not (expression.modifier and expression.modifier.return_bool)
+
+
+def _has_filter(expression: Expr) -> bool:
+    """Return whether the values of series that a comparison has selected reach the result."""
+    if isinstance(expression, BinaryExpr):
+        if str(expression.op) in COMPARISONS:
+            return _is_filter(expression)
+        return _has_filter(expression.lhs) or (str(expression.op) != "unless" and _has_filter(expression.rhs))
+    if isinstance(expression, Call):
+        return not expression.func.name.startswith(COUNTING) and any(map(_has_filter, expression.args))
+    if isinstance(expression, AggregateExpr):
+        return not str(expression.op).startswith(COUNTING) and _has_filter(expression.expr)
+    return isinstance(expression, ParenExpr | SubqueryExpr | UnaryExpr) and _has_filter(expression.expr)
