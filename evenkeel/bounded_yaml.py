@@ -23,6 +23,7 @@ _Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _FAR = f"[ \\-?:]{{{DEEPEST}}}"
 _BEGINS_FAR, _FAR_RIGHT = re.compile(_FAR), re.compile(f"\n{_FAR}")  # apart: a search for one character is fast
 _OTHER_ENDS = re.compile("[\r\x85\u2028\u2029]")  # of lines, for YAML; they are rare
+_NULL = "tag:yaml.org,2002:null"
 JSON_TIMES = 10
 """How many times as long JSON may be: its parser needs no more memory than the values."""
 
@@ -112,18 +113,51 @@ def broken(path: Path, error: yaml.YAMLError) -> str:
     """What is wrong in a file, and in which line, as `FILE:LINE: broken YAML: …`."""
     mark = getattr(error, "problem_mark", None)
     place = f"{path}:{mark.line + 1}" if mark else str(path)
-    return f"{place}: broken YAML: {getattr(error, 'problem', None) or error}"
+    return f"{place}: broken YAML: {problem(error)}"
+
+
+def problem(error: yaml.YAMLError) -> str:
+    """Describe an error without quoting a value, which may be a secret."""
+    message = str(getattr(error, "problem", None) or error)
+    if message.startswith("could not determine a constructor"):
+        return "a value begins with `!`; put it in quotes"
+    return message
 
 
 def load(text: str) -> Any:
-    """The one document of a text, as `yaml.safe_load` reads it. Raises yaml.YAMLError."""
+    """Return the only document of `text`, or None. Empty documents are skipped.
+
+    Raises:
+        yaml.YAMLError: The text is invalid or too large, or a part of it would be ignored: a second document, or the
+            first of two values with the same key.
+    """
     check(text)
     loader = _Loader(text)
     try:
-        node = loader.get_single_node()
-        if node is None:
+        nodes = []
+        while loader.check_node():
+            if (node := loader.get_node()).tag != _NULL:
+                nodes.append(node)
+        if not nodes:
             return None
-        check_aliases(node)
-        return loader.construct_document(node)
+        if len(nodes) > 1:
+            raise yaml.MarkedYAMLError(problem="it has more than one document", problem_mark=nodes[1].start_mark)
+        check_aliases(nodes[0])
+        _check_keys(nodes[0])
+        return loader.construct_document(nodes[0])
     finally:
         loader.dispose()
+
+
+def _check_keys(node: Any) -> None:
+    if isinstance(node, yaml.SequenceNode):
+        for item in node.value:
+            _check_keys(item)
+    elif isinstance(node, yaml.MappingNode):
+        seen = set()
+        for key, value in node.value:
+            if isinstance(key, yaml.ScalarNode) and key.value != "<<":
+                if key.value in seen:
+                    raise yaml.MarkedYAMLError(problem=f"duplicate key {key.value!r}", problem_mark=key.start_mark)
+                seen.add(key.value)
+            _check_keys(value)

@@ -44,12 +44,14 @@ def impersonation(user: Mapping[str, Any]) -> str:
 
 
 def _identity(server: Mapping[str, Any]) -> str:
-    """A fingerprint of the authority that signs the API server's certificate: a cluster made anew has another one,
-    whatever its name. Where the kubeconfig names no authority, of the server's address."""
-    known = str(server["server"]).encode()
+    """Return a fingerprint of the API server's address and certificate authority.
+
+    Neither suffices: a recreated cluster keeps its address, and clusters behind one gateway share an authority.
+    """
+    known = f"{str(server['server']).rstrip('/')} {server.get('tls-server-name', '')} ".encode()
     with suppress(OSError, ValueError):  # who connects will say so
         if data := server.get("certificate-authority-data"):
-            known = b64decode(data)
+            known += b64decode(data)
         elif authority := server.get("certificate-authority"):
-            known = Path(authority).read_bytes()
+            known += Path(authority).read_bytes()
     return hashlib.sha256(known).hexdigest()[:16]

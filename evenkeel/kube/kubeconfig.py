@@ -24,6 +24,9 @@ SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 Entry = dict[str, Any]
 _PEM_FILES = ("certificate-authority", "client-certificate", "client-key")
+_FILE_FIELDS = frozenset(
+    {"apiVersion", "kind", "preferences", "clusters", "users", "contexts", "current-context", "extensions"}
+)
 _CONTEXT_FIELDS = frozenset({"cluster", "user", "namespace", "extensions"})
 
 
@@ -148,10 +151,11 @@ def _read(file: Path) -> Entry:
     except bounded_yaml.TooMuchError as e:
         raise ClusterError(f"kubeconfig {file} is not read: {e}") from None
     except yaml.YAMLError as e:
-        # the error's own text may show the line, and a token in it
-        raise ClusterError(f"kubeconfig {file} is not YAML: {getattr(e, 'problem', None) or e}") from None
+        raise ClusterError(f"kubeconfig {file} is not YAML: {bounded_yaml.problem(e)}") from None
     if not isinstance(config, dict | None):
         raise ClusterError(f"{file} is not a kubeconfig")
+    if unknown := sorted(map(str, (config or {}).keys() - _FILE_FIELDS)):
+        raise ClusterError(f"kubeconfig {file} has the unknown field `{unknown[0]}`; indent it correctly, or remove it")
     return config or {}
 
 

@@ -28,6 +28,16 @@ exec certificate:
   user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: sh, args: [-c, cat $$FILE], interactiveMode: IfAvailable,
                 env: [{name: FILE, value: config/certificate.json}]}}
   is: ann
+exec plugin that is found in the caller's PATH, not in its own:
+  user: {exec: {<<: *exec, command: cat, env: [{name: PATH, value: /nowhere}]}}
+  is: benchmark
+exec plugin that prints YAML:
+  user:
+    exec:
+      <<: *exec
+      command: printf
+      args: ['apiVersion: client.authentication.k8s.io/v1\nkind: ExecCredential\nstatus:\n  token: %s\n', $ROBOT]
+  is: robot
 exec with impersonation: {user: {exec: *exec, as: viewer}, is: viewer}
 token before exec: {user: {exec: *exec, token: $ROBOT}, is: robot}
 certificate before exec: {user: {exec: *exec, client-certificate: ann.crt, client-key: ann.key}, is: ann}

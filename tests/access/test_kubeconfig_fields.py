@@ -43,6 +43,8 @@ def write(file: Path, user: dict[str, Any], **cluster: Any) -> Path:
         ({}, {"exec": {"apiVersion": VERSION, "command": "true", "cwd": "/"}}, "unknown field `cwd`"),
         ({"insecure-skip-tls-verify": "false"}, {}, "insecure-skip-tls-verify"),
         ({}, {"as": "a\r\nImpersonate-Group: system:masters"}, "control character"),
+        ({}, {"as": " "}, "white space"),
+        ({"proxy-url": "http://bob:12/hunter2@127.0.0.1:1"}, {}, "`proxy-url` must be"),
         ({}, {"token": "hunter2\nmore"}, "control character"),
         ({"server": "http://api.example"}, {"token": "hunter2"}, "unencrypted"),
         ({"server": "https://bob:hunter2/x@api.example"}, {}, "`server`"),
@@ -53,6 +55,35 @@ def test_a_field_that_is_not_honoured_is_an_error(cluster: Any, user: Any, messa
     with pytest.raises(ClusterError, match=f"config, context 'test': .*{message}") as refused:
         connect(open_cluster("kubeconfig", write(tmp_path / "config", user, **cluster)))
     assert "hunter2" not in str(refused.value)
+
+
+@pytest.mark.parametrize(
+    ("appended", "message"),
+    [
+        ("as: viewer", "unknown field `as`"),
+        ("users: []", "duplicate key 'users'"),
+        ("---\nusers: []", "more than one document"),
+        ("preferences: {password: !hunter2 }", "put it in quotes"),
+    ],
+)
+def test_no_part_of_a_file_is_ignored(appended: str, message: str, tmp_path: Path) -> None:
+    file = tmp_path / "config"
+    content = yaml.safe_dump(kubeconfig.document("test", SERVER, {}))
+    file.write_text(f"{content}---\n")
+    assert kubeconfig.contexts(file) == ("test", ["test"])
+    file.write_text(f"{content}{appended}\n")
+    with pytest.raises(ClusterError, match=message) as refused:
+        kubeconfig.contexts(file)
+    assert "hunter2" not in str(refused.value)
+
+
+@pytest.mark.parametrize("other", [{"server": "https://127.0.0.1:1/clusters/b"}, {"tls-server-name": "b.example"}])
+def test_clusters_that_share_an_authority_do_not_share_rollbacks(other: dict[str, str], tmp_path: Path) -> None:
+    authority = {"certificate-authority-data": "Q0E="}
+    reference = open_cluster("kubeconfig", write(tmp_path / "config", {}, **authority)).reference()
+    write(tmp_path / "config", {}, **authority, **other)
+    with pytest.raises(ClusterError, match="leads to another cluster"):
+        reopen(reference)
 
 
 def test_a_hanging_plugin_times_out(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import os
+import shutil
 import subprocess
 from base64 import b64encode
 from datetime import datetime
@@ -14,8 +15,9 @@ from pathlib import Path
 from typing import Any, Literal
 
 import msgspec
+import yaml
 
-from evenkeel import public
+from evenkeel import bounded_yaml, public
 from evenkeel.kube import key_files
 from evenkeel.kube.connection.credentials import Credentials, CredentialsError
 from evenkeel.kube.connection.fields import Exec, Server, pem
@@ -54,9 +56,15 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
     timeout_s = LOGIN_TIMEOUT_S if first and attended else TIMEOUT_S
     directory = Path(os.environ.get(DIRECTORY, "."))
     environment = _environment(plugin, server, interactive)
+    # kubectl searches its own PATH, not the one that the plugin's `env` may set.
+    executable = plugin.command if os.sep in plugin.command else shutil.which(plugin.command)
+    hint = "".join(filter(str.isprintable, " ".join(plugin.install_hint.split())))
+    missing = CredentialsError(f"{name} was not found. {hint or 'Install it, or add it to PATH'}")
+    if executable is None:
+        raise missing
     try:
         done = subprocess.run(
-            [plugin.command, *plugin.args],
+            [executable, *plugin.args],
             env=environment,
             cwd=directory if directory.is_dir() else None,
             stdin=None if interactive else subprocess.DEVNULL,
@@ -66,8 +74,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
             start_new_session=detached,
         )
     except FileNotFoundError:
-        hint = "".join(filter(str.isprintable, " ".join(plugin.install_hint.split())))
-        raise CredentialsError(f"{name} was not found. {hint or 'Install it, or add it to PATH'}") from None
+        raise missing from None
     except OSError as error:
         raise CredentialsError(f"{name} can't be started: {error.strerror}") from None
     except subprocess.TimeoutExpired:
@@ -94,8 +101,18 @@ def _environment(plugin: Exec, server: Server, interactive: bool) -> dict[str, s
     return {**os.environ, **{one.name: one.value or "" for one in plugin.env}, "KUBERNETES_EXEC_INFO": info.decode()}
 
 
+def _decode(stdout: bytes) -> Any:
+    """Decode JSON or YAML, as client-go does."""
+    if stdout.lstrip().startswith(b"{"):
+        return msgspec.json.decode(stdout)
+    try:
+        return bounded_yaml.load(stdout.decode(errors="replace"))
+    except yaml.YAMLError:
+        raise ValueError("it is neither JSON nor YAML") from None  # the parser's message quotes the output
+
+
 def _parse(stdout: bytes, plugin: Exec) -> Credentials:
-    output = msgspec.json.decode(stdout, type=_Output)
+    output = msgspec.convert(_decode(stdout), _Output)
     status = output.status
     if output.api_version != plugin.api_version:
         raise ValueError(f"its apiVersion is {output.api_version}, the kubeconfig's {plugin.api_version}")

@@ -106,6 +106,9 @@ class User(_Fields, frozen=True, rename="kebab"):
             raise ValueError("`as-uid`, `as-groups` and `as-user-extra` need `as`")
         if not all(value.isprintable() for _, value in self.impersonation):
             raise ValueError("a name to impersonate contains a control character")
+        # HTTP strips white space from header values, and an empty Impersonate-User impersonates nobody.
+        if not all(value and value == value.strip() for _, value in self.impersonation):
+            raise ValueError("a name to impersonate is empty, or begins or ends with white space")
 
     @property
     def has_certificate(self) -> bool:

@@ -37,7 +37,9 @@ def choose(url: str, proxy_url: str = "") -> str:
     """
     chosen = proxy_url or _from_environment(url)
     with suppress(ValueError):  # its message may quote a password
-        if not chosen or (urlsplit(chosen).scheme in PORTS and address(chosen)[0]):
+        parts = urlsplit(chosen)
+        misplaced_login = "@" in parts.path + parts.query + parts.fragment  # a password with an unescaped / ? or #
+        if not chosen or (parts.scheme in PORTS and address(chosen)[0] and not misplaced_login):
             return chosen
     origin = "`proxy-url`" if proxy_url else f"${urlsplit(url).scheme.upper()}_PROXY"
     raise ValueError(f"{origin} must be a valid http://, https:// or socks5:// URL")

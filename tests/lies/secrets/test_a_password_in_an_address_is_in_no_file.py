@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel import public
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.auditing import audit
 from evenkeel.load import runner
@@ -60,3 +61,7 @@ def test_of_a_prometheus_that_an_audit_asks(tmp_path: Path) -> None:
     assert done.exit_code == 0
     assert (tmp_path / "run" / "report.html").is_file()
     assert found_in(tmp_path) == []
+
+
+def test_a_password_with_an_unescaped_slash_is_not_taken_for_a_port_and_a_path() -> None:
+    assert public.address("http://bob:12/secret@127.0.0.1:1") == public.HIDDEN
