@@ -9,13 +9,14 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
+from http import HTTPStatus
 
 import msgspec
 
 from evenkeel.kube.objects.access import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.rest import Rest, resource
+from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.preflight import Permission
 
@@ -56,60 +57,73 @@ class AffectedService(msgspec.Struct, frozen=True, order=True):
         return f"{self.kind} {self.namespace}/{self.name} ({count})"
 
 
-def read_affected(rest: Rest, footprints: Sequence[Footprint]) -> list[AffectedService]:
+def read_affected(rest: Rest, footprints: Sequence[Footprint], *, confined: bool = False) -> list[AffectedService]:
     """Return the services of a live cluster that any one of `footprints` covers, sorted by namespace and name.
+
+    A Service without a selector can point to pods of another namespace. It is found unless the run is `confined` to
+    one namespace, or the account may not list the EndpointSlices of all.
 
     Raises:
         RestError: Pods or EndpointSlices could not be listed.
     """
     services: set[AffectedService] = set()
     for namespace in {footprint.namespace for footprint in footprints}:
-        pods_path = "/api/v1/pods"
-        slices_path = "/apis/discovery.k8s.io/v1/endpointslices"
-        if namespace:
-            pods_path = resource("pods", namespace)
-            slices_path = resource("discovery.k8s.io/v1/endpointslices", namespace)
+        pods_path = resource("pods", namespace) if namespace else "/api/v1/pods"
         pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
-        slices = rest.items(slices_path, EndpointSlice, timeout_s=LIST_TIMEOUT_S)
-        services.update(affected(footprints, pods, slices))
+        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined)))
     return sorted(services)
+
+
+def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSlice]:
+    if not (namespace and confined):
+        try:
+            return rest.items("/apis/discovery.k8s.io/v1/endpointslices", EndpointSlice, timeout_s=LIST_TIMEOUT_S)
+        except RestError as error:
+            if not namespace or error.status != HTTPStatus.FORBIDDEN:
+                raise
+    path = resource("discovery.k8s.io/v1/endpointslices", namespace)
+    return rest.items(path, EndpointSlice, timeout_s=LIST_TIMEOUT_S)
 
 
 def affected(
     footprints: Sequence[Footprint], pods: Iterable[Pod], slices: Iterable[EndpointSlice]
 ) -> list[AffectedService]:
-    """Return the services whose Ready pods are all covered by one of `footprints`.
+    """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
 
     A service that has no Ready pod now is left out, because the fault takes nothing from it.
     """
     ready = [pod for pod in pods if pod.ready]
-    groups = _pods_by_service(ready, slices)
+    groups = _pods_by_service_port(ready, slices)
     # A Service that also selects other pods, such as one for metrics, must not hide the loss of a whole workload.
-    represented = {frozenset(pod.metadata.uid for pod in members) for members in groups.values()}
+    represented = {frozenset(pod.metadata.uid for pod in members) for _, members in groups}
     for workload, members in _pods_by_workload(ready).items():
         if frozenset(pod.metadata.uid for pod in members) not in represented:
-            groups[workload] = members
-    return sorted(
-        AffectedService(namespace, name, kind, tuple(sorted(pod.name for pod in members)))
-        for (namespace, name, kind), members in groups.items()
-        if any(footprint.covers(members) for footprint in footprints)
-    )
+            groups.append((workload, members))
+    covered = {key: members for key, members in groups if any(one.covers(members) for one in footprints)}
+    return sorted(AffectedService(*key, tuple(sorted(pod.name for pod in members))) for key, members in covered.items())
 
 
-_Groups = dict[tuple[str, str, str], list[Pod]]  # by namespace, name and kind
+_Key = tuple[str, str, str]  # namespace, name and kind
+_Groups = dict[_Key, list[Pod]]
 
 
-def _pods_by_service(ready: Sequence[Pod], slices: Iterable[EndpointSlice]) -> _Groups:
-    # An endpoint that was written by hand has an address and no reference to its pod.
-    index = {(pod.namespace, key): pod for pod in ready for key in (pod.name, pod.status.pod_ip)}
-    groups: dict[tuple[str, str, str], dict[str, Pod]] = defaultdict(dict)
+def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice]) -> list[tuple[_Key, list[Pod]]]:
+    by_name = {(pod.namespace, pod.name): pod for pod in ready}
+    by_address = {pod.status.pod_ip: pod for pod in ready}
+    groups: dict[tuple[_Key, str], dict[str, Pod]] = defaultdict(dict)
     for endpoint_slice in slices:
         service = endpoint_slice.labels.get(SERVICE_NAME)
-        for endpoint in endpoint_slice.ready:
-            pod = index.get((endpoint_slice.namespace, endpoint))
-            if service and pod is not None:
-                groups[pod.namespace, service, "Service"][pod.name] = pod  # a dual-stack pod is in two slices
-    return {key: list(members.values()) for key, members in groups.items()}
+        ports = [port.name or "" for port in endpoint_slice.ports or ()] or [""]
+        for endpoint in endpoint_slice.endpoints or ():
+            if endpoint.target_ref is None:  # it was written by hand
+                pod = by_address.get(endpoint.name)
+            else:
+                pod = by_name.get((endpoint.target_ref.namespace or endpoint_slice.namespace, endpoint.name))
+            if service and pod is not None and endpoint.conditions.ready is not False:
+                for port in ports:
+                    # A dual-stack pod is in two slices.
+                    groups[(endpoint_slice.namespace, service, "Service"), port][pod.metadata.uid] = pod
+    return [(key, list(members.values())) for (key, _), members in groups.items()]
 
 
 def _pods_by_workload(ready: Sequence[Pod]) -> _Groups:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from evenkeel.kube.objects.access import EndpointSlice
+from evenkeel.kube.objects.access import EndpointPort, EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.safety.blast_radius import Footprint, affected
@@ -88,3 +88,18 @@ def test_a_drain_takes_only_what_the_pdb_allows(allowed: int, expected: list[str
     }
     drain = Footprint(nodes=["a"], budgets=[msgspec.convert(manifest, PodDisruptionBudget)])
     assert names([pod("web-1-x", "a"), pod("web-1-y", "a")], footprints=(drain,)) == expected
+
+
+def test_a_service_of_another_namespace_that_points_to_the_pod_is_listed() -> None:
+    pods = [pod("db-1-x", "a"), pod("db-1-y", "b")]
+    metadata = {"namespace": "edge", "labels": {"kubernetes.io/service-name": "alias"}}
+    for endpoint in ({"addresses": ["ip-db-1-x"]}, {"targetRef": {"namespace": "shop", "name": "db-1-x"}}):
+        alias = msgspec.convert({"metadata": metadata, "endpoints": [endpoint]}, EndpointSlice)
+        assert list(map(str, affected([NODE_A], pods, [alias]))) == ["Service edge/alias (1 Ready pod)"]
+
+
+def test_a_service_is_listed_when_one_of_its_ports_loses_its_last_pod() -> None:
+    pods = [pod("db-1-x", "a"), pod("db-1-y", "b")]
+    both = msgspec.structs.replace(service("db", pods[0]), ports=[EndpointPort(name="sql"), EndpointPort(name="admin")])
+    one = msgspec.structs.replace(service("db", pods[1]), ports=[EndpointPort(name="sql")])
+    assert names(pods, both, one) == ["Service db"]

@@ -31,7 +31,8 @@ class BlastRadius(msgspec.Struct, frozen=True):
 def blast_radius(scene: Scene, fault: Fault, victim: Victim) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
     try:
-        return BlastRadius(read_affected(scene.rest, fault.footprints(scene, victim)))
+        footprints = fault.footprints(scene, victim)
+        return BlastRadius(read_affected(scene.rest, footprints, confined=bool(scene.cluster.confined_to)))
     except ClusterError as error:
         return BlastRadius(error=str(error))
 

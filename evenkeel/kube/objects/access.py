@@ -69,10 +69,15 @@ class Endpoint(Model):
         return self.target_ref.name if self.target_ref else next(iter(self.addresses or ()), "")
 
 
+class EndpointPort(Model):
+    name: str | None = None
+
+
 @Kind("endpointslices", "discovery.k8s.io")
 class EndpointSlice(Object):
     address_type: str = ""
     endpoints: list[Endpoint] | None = None
+    ports: list[EndpointPort] | None = None
 
     @property
     def ready(self) -> frozenset[str]:
