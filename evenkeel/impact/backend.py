@@ -16,6 +16,7 @@ from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
+TIMESTAMP_RESOLUTION_S = 1.0  # a pod that was Ready in the second of its creation still took time to start
 HEARD_S = 1.0
 """Until every node sends to a pod that has become Ready: kube-proxy writes its rules once a second."""
 STARTS_S = 5.0
@@ -53,7 +54,7 @@ class Member:
     def starts_s(self) -> float:
         """From a pod's creation until it serves: as long as its like took here, else what its probes wait for."""
         if self.workload is not None and (seen_s := _usual_start_s(self.workload)) is not None:
-            return seen_s + HEARD_S + (0 if self.probed else LISTENS_S)
+            return max(seen_s, TIMESTAMP_RESOLUTION_S) + HEARD_S + (0 if self.probed else LISTENS_S)
         probes = [(c.startup_probe, c.readiness_probe) for c in self.spec.containers or ()]
         return STARTS_S + max((sum(p.initial_delay_seconds for p in both if p) for both in probes), default=0)
 

@@ -21,6 +21,10 @@ def test_a_service_of_one_pod_is_out_for_as_long_as_such_pods_took_to_start() ->
     assert found.causes[0].controls == ["APP-01"]
 
 
+def test_a_service_of_one_pod_is_out_even_if_it_was_ready_in_the_second_of_its_creation() -> None:
+    assert cell(Loss.POD, *NODES, *web(1), *pods("a", starts_s=0)).effect is Effect.OUT
+
+
 def test_nobody_notices_the_loss_of_one_pod_of_two() -> None:
     assert cell(Loss.POD, *NODES, *web(2), *pods("a", "b")).effect is Effect.OK
 
