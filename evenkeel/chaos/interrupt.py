@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from types import FrameType
 
-SAID = "interrupted; the running experiment was ended and its changes undone"
+SAID = "interrupted; the running experiment was ended early"
 
 
 @contextmanager

@@ -125,10 +125,11 @@ def _cut_short(trial: Trial, target: config.Target, samples: Sequence[Sample], m
     latest = [sample for sample in samples if sample.outcome.judged][-GOOD_RUN:]
     if not any(sample.ok for sample in latest):
         return True
-    if trial.recovered and target.kind not in trial.fault.stops:
-        return False
     if trial.entry is None:
         return False  # nothing was rolled back
+    if trial.recovered and target.kind not in trial.fault.stops:
+        # The recovery may have been concluded from probes that had not all arrived.
+        return any(window.start + ONGOING_S <= trial.healing < window.end for window in measured.windows)
     return any(window.start <= trial.healing <= window.end + ONGOING_S for window in measured.windows)
 
 

@@ -66,7 +66,6 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             recovery.heal(trial)
             recovery.wait_healthy(trial)
             measuring.afterglow(trial)
-            trial.read_cpu_usage()
         except Interrupted as interrupted:
             trial.interrupted = True
             trial.cut_short = True

@@ -166,6 +166,8 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
         for t in result.targets
         if t.verdict == UNKNOWN and (t.budget_s is not None or t.requests == 0)
     ]
+    if result.unprobed and _hit_application(trial):
+        unsure.append("the fault hit an application that was not probed: give it a Service, or pass --app-url")
     if unsure or not judged:
         nothing = "no target had a budget" if result.targets else "nothing was measured"
         return UNKNOWN, "; ".join(unsure) or nothing
@@ -173,3 +175,7 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
     within = all(t.longest_outage_s <= (t.budget_s or 0) for t in judged)
     said = "within every budget" if within else "no outage is proven to exceed its budget"
     return PASS, f"{said}; {explain(max(judged, key=lambda t: t.affected_s + t.error_bar_s))}"
+
+
+def _hit_application(trial: Trial) -> bool:
+    return bool(trial.victim.replicas) or trial.victim.namespace == trial.scene.app_namespace

@@ -148,6 +148,12 @@ def heard(trial: Trial) -> list[Recording]:
     ]
 
 
+def last_known(trial: Trial) -> list[Recording]:
+    """Return the current probes or, while no client's log can be read, the last ones that arrived."""
+    hit_nodes = hit(trial.fault, trial.victim)
+    return heard(trial) or [one.recording() for one in trial.clients if one.node not in hit_nodes]
+
+
 def read_back(trial: Trial, until: float) -> None:
     """All that the clients wrote until then, also what could not be read while the API or a node was away. Raises
     `OSError`."""

@@ -30,6 +30,7 @@ def look_back(trial: Trial) -> None:
         trial.checks.append(_kept(trial.writer, trial.injected, trial.healed))
     trial.probed_until = trial.clock.now()
     trial.probing.stop()
+    trial.read_cpu_usage()  # only now, because entering the nodes can disturb the probes
     clients.read_back(trial, trial.probed_until)
     try:
         samples = trial.probing.recording().samples

@@ -42,12 +42,17 @@ def observe(trial: Trial) -> None:
         if trial.probing.ended_early or access.is_lost(trial.scene):
             trial.cut_short = True  # what is waited for now would prove nothing
             break
-        if elapsed >= least_s and trial.fault.over(trial.observed) and _answering(trial, trial.fault.stops):
+        if elapsed >= least_s and _has_recovered(trial):
             trial.recovered = True
             break
         time.sleep(LOOK_S)
     trial.read_cpu_usage()
     look_again(trial)
+
+
+def _has_recovered(trial: Trial) -> bool:
+    # Clients that fall silent during an outage have not seen it end.
+    return trial.fault.over(trial.observed) and _answering(trial, clients.last_known(trial), trial.fault.stops)
 
 
 def heal(trial: Trial) -> None:
@@ -84,7 +89,7 @@ def wait_healthy(trial: Trial) -> None:
         if access.is_lost(trial.scene):
             return  # the verdict says so
         since = NEVER if troubles else min(since, trial.clock.now())
-        settled = trial.clock.now() - since >= experiment.settle_s and _answering(trial)
+        settled = trial.clock.now() - since >= experiment.settle_s and _answering(trial, clients.heard(trial))
         if settled and trial.clock.now() - _api_failed(trial) >= experiment.reports_s:
             trial.healthy = since
             trial.checks += trial.victim_nodes.checks()
@@ -106,10 +111,10 @@ def _recorded(trial: Trial) -> list[Recording]:
         return []
 
 
-def _answering(trial: Trial, without: Collection[str] = ()) -> bool:
+def _answering(trial: Trial, inside: Sequence[Recording], without: Collection[str] = ()) -> bool:
     """Whether the last probes of every target were good ones; those of the kinds `without` are not asked for. True when
     nobody measures it."""
-    for recorded in (*_recorded(trial), *clients.heard(trial)):
+    for recorded in (*_recorded(trial), *inside):
         for target in recorded.targets:
             judged = [sample for sample in recorded.samples[target.name] if sample.outcome.judged]
             if target.kind not in without and not _steady(judged):

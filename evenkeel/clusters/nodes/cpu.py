@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from evenkeel.clusters import pressure
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
-from evenkeel.waiting import side_by_side
 
 TIMEOUT_S = 10.0
 # In a container's cgroup namespace the root group is the container itself.
@@ -20,13 +19,14 @@ cat /sys/fs/cgroup/cpu.stat 2> /dev/null || echo usage_usec $(( $(cat /sys/fs/cg
 
 def usage(machines: Sequence[Machine]) -> pressure.CpuUsage | None:
     """Return the counters of the shared machine and of each running node, or None if no node reports them."""
-    outputs = side_by_side(_read, machines, threads=8)
+    # One at a time: entering six containers at once stalled etcd for a second on two CPUs, and probes failed.
+    outputs = [_read(machine) for machine in machines]
     nodes_s = {
         machine.name: int(used[1]) / 1e6
         for machine, output in zip(machines, outputs, strict=True)
         if (used := re.search(r"^usage_usec (\d+)$", output, re.MULTILINE))
     }
-    return pressure.usage(next(filter(None, outputs)), nodes_s) if nodes_s else None
+    return pressure.usage(next(filter(None, reversed(outputs))), nodes_s) if nodes_s else None
 
 
 def _read(machine: Machine) -> str:

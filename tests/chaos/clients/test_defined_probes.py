@@ -21,7 +21,9 @@ from evenkeel import profile
 from evenkeel.audit.session import profile_header
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import health
-from evenkeel.chaos.result import Result
+from evenkeel.chaos.procedure import clients
+from evenkeel.chaos.result import Result, unix
+from evenkeel.chaos.run import run
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
@@ -85,6 +87,27 @@ def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
     assert not [path for path in api.objects if "/secrets/" in path]
 
 
+def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
+    api: FakeApi, settings: Settings, inside: Pods, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    api.app_outage_s = 5
+    read_log = inside.log
+
+    def stalling(pod: str, lines: int) -> tuple[int, Any]:
+        stalled = api.app_back - 4 < time.monotonic() < api.app_back
+        return (500, {"message": "the kubelet does not respond"}) if stalled else read_log(pod, lines)
+
+    monkeypatch.setattr(inside, "log", stalling)
+    monkeypatch.setattr(clients, "HEARD_S", 1.0)
+    chosen, fault = runner.find_experiment("pod-kill")
+    with http_server(lambda _: response(500 if time.monotonic() < api.app_back else 201)) as (port, _):
+        service(api, "web", ports=[{"port": port}])
+        result = run(replace(chosen, observe_s=(0.8, 30)), defining(settings, ORDER), fault)
+    assert result.injected, result.reason
+    assert result.healed, result.reason
+    assert unix(result.healed) - unix(result.injected) > 5
+
+
 def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
     api: FakeApi, settings: Settings, inside: Pods
 ) -> None:
@@ -101,6 +124,7 @@ def test_an_application_that_was_not_probed_is_named_and_so_are_unsent_probes(ap
     service(api, "other", selector={"app": "other"})
     result = runner.run("pod-kill", defining(settings, {}, key="reference/other", inside=[]))
     assert result.unprobed == ["Deployment reference/web"]
+    assert result.verdict == "unknown"
     assert "Deployment reference/web was not probed, so this result says nothing about it" in result.reason
     assert "not sent to reference/other" in result_text(result)
 
