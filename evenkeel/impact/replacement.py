@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from math import isinf
+
+from msgspec.structs import replace
 
 from evenkeel.audit.system.capacity import homeless, load, requests
 from evenkeel.audit.system.webhooks import blocks_its_own_pods
 from evenkeel.impact import causes
 from evenkeel.impact.backend import Member
-from evenkeel.impact.estimate import FOR_EVER
+from evenkeel.impact.estimate import FOR_EVER, NOTHING, Estimate, out
 from evenkeel.impact.world import DETACHED_S, World
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
@@ -17,6 +19,7 @@ from evenkeel.result.matrix import Cause
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 ANYWHERE = {"ReadWriteMany", "ReadOnlyMany"}
+SLOW_START_S = 10.0  # a drain starts many pods at once, perhaps on nodes that must pull their images
 
 
 def after_node(member: Member, lost: Collection[str], world: World) -> tuple[float, Cause | None]:
@@ -44,12 +47,24 @@ def after_node(member: Member, lost: Collection[str], world: World) -> tuple[flo
     return seconds, causes.tolerated_long(member, tolerated) if tolerated else None
 
 
-def after_eviction_s(member: Member) -> float:
-    """From when a pod that was told to end stops serving until another one does. A StatefulSet begins the next one when
-    the old one is gone, others at once.
+def after_eviction(members: Sequence[Member], lost: str, cause: Cause) -> Estimate:
+    """Estimate the outage between the graceful deletion of a service's last pods and its first Ready replacement.
+
+    A pod that serves while it terminates can bridge the gap. That is a race, so it is `ok` only with a wide margin.
     """
-    early = 0 if member.kind in ("", "StatefulSet") else member.serves_on_s
-    return max(0.0, member.starts_s - early)
+    gap = out(min(member.starts_s - _overlap_s(member) for member in members), lost, cause)
+    if gap is not NOTHING or any(map(_outlasts_a_slow_start, members)):
+        return gap
+    return replace(out(min(member.starts_s for member in members), lost, cause), possible=True)
+
+
+def _overlap_s(member: Member) -> float:
+    """A StatefulSet creates the replacement when the old pod is gone; other controllers do so at once."""
+    return 0 if member.kind in ("", "StatefulSet") else member.serves_on_s
+
+
+def _outlasts_a_slow_start(member: Member) -> bool:
+    return _overlap_s(member) >= max(2 * member.starts_s, member.starts_s + SLOW_START_S)
 
 
 def refused_by(member: Member, snapshot: Snapshot) -> str:

@@ -129,13 +129,19 @@ def headline(matrix: Matrix) -> str:
         for loss in _TELLING:
             if count := falls[loss, possible]:
                 verb = "may go down" if possible else "goes down" if count == 1 else "go down"
-                return f"{now}If {_IF[loss]}, {_of(count, len(rows))} {verb}."
+                dns = " Cluster DNS goes down too." if _takes_dns_down(matrix, loss) else ""
+                return f"{now}If {_IF[loss]}, {_of(count, len(rows))} {verb}.{dns}"
     if exposed := sum(any(c.dns_out for c in row.cells) for row in rows):
         return f"{now}Cluster DNS can be down, and {_of(exposed, len(rows))} may depend on it."
     unknown = sum(any(c.effect is Effect.UNKNOWN for c in row.cells) for row in rows)
     if unknown:
         return f"{now}What some losses would cost {_of(unknown, len(rows))} is unknown."
     return now + ("No single loss takes a service down." if not down else "")
+
+
+def _takes_dns_down(matrix: Matrix, loss: Loss) -> bool:
+    cells = [cell for row in matrix.rows if row.shared and row.probed_as == "dns" for cell in row.cells]
+    return any(cell.loss is loss and cell.effect in _DOWN and cell.over for cell in cells)
 
 
 def _of(count: int, total: int) -> str:

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.report import matrix
 from evenkeel.result.matrix import Loss
-from tests.impact.clusters import Made, cell, named, node, pods, web
+from tests.impact.clusters import Made, cell, estimated, named, node, pods, web
 
 
 def cluster(*dns_nodes: str, spec: Made | None = None, dns_ready: bool = True) -> list[Made]:
@@ -33,6 +33,12 @@ def cluster(*dns_nodes: str, spec: Made | None = None, dns_ready: bool = True) -
 )
 def test_an_ok_is_qualified_if_the_pods_use_cluster_dns(spec: Made, expected: str) -> None:
     assert matrix.cell(cell(Loss.MASTER, *cluster("m", "m", spec=spec))) == expected
+
+
+def test_the_headline_says_that_dns_goes_down_with_a_service() -> None:
+    objects = [one for one in cluster("a") if (one["kind"], one["metadata"].get("namespace")) != ("Pod", "shop")]
+    headline = matrix.headline(estimated(*objects, *pods("a", "a")))
+    assert headline == "If a node dies, the only service goes down. Cluster DNS goes down too."
 
 
 def test_dns_that_survives_qualifies_nothing() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from evenkeel.result.matrix import Effect, Loss
 from tests.impact.clusters import budget, cell, container, node, pods, web
 
@@ -69,6 +71,15 @@ def test_a_pod_that_serves_on_while_it_ends_is_missed_only_until_the_next_one_is
     # a StatefulSet makes no other pod before the first one is gone
     stateful = [*web(1, "StatefulSet", spec=sleeping), *pods("a", kind="StatefulSet", spec=sleeping)]
     assert cell(Loss.DRAIN, *NODES, *stateful).seconds == 9
+
+
+@pytest.mark.parametrize(("prestop_s", "effect", "possible"), [(3, Effect.OUT, True), (20, Effect.OK, False)])
+def test_a_prestop_hook_bridges_the_eviction_of_the_only_pod_only_with_a_wide_margin(
+    prestop_s: int, effect: Effect, possible: bool
+) -> None:
+    sleeping = {"containers": [container() | {"lifecycle": {"preStop": {"sleep": {"seconds": prestop_s}}}}]}
+    found = cell(Loss.DRAIN, *NODES, *web(1, spec=sleeping), *pods("a", spec=sleeping, starts_s=2))
+    assert (found.effect, found.possible) == (effect, possible)
 
 
 def test_an_update_never_ends_when_its_first_pod_has_no_room_beside_the_old_ones() -> None:

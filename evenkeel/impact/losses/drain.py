@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from evenkeel.impact import causes
 from evenkeel.impact.backend import LISTENS_S, Backend, Member
-from evenkeel.impact.estimate import NOTHING, Estimate, out, part, stuck, worst
-from evenkeel.impact.replacement import after_eviction_s, claimed, stranded
+from evenkeel.impact.estimate import NOTHING, Estimate, part, stuck, worst
+from evenkeel.impact.replacement import after_eviction, claimed, stranded
 from evenkeel.impact.world import World
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import Malformed
@@ -27,7 +27,7 @@ def estimate(backend: Backend, world: World) -> Estimate:
     if snapshot.live:
         return worst(_drained(node, members, count, snapshot) for node, members in backend.by_node.items())
     found = _drained("", backend.members, count, snapshot)
-    return replace(found, possible=count > 1 and found.effect is Effect.OUT)
+    return replace(found, possible=found.possible or (count > 1 and found.effect is Effect.OUT))
 
 
 def _drained(node: str, members: Sequence[Member], count: int, snapshot: Snapshot) -> Estimate:
@@ -55,7 +55,7 @@ def _drained(node: str, members: Sequence[Member], count: int, snapshot: Snapsho
         snapshot.require_cluster()  # harmless only if the replacements fit
         return NOTHING
     why = causes.alone(first) if count == 1 else causes.unguarded(first)
-    return out(min(map(after_eviction_s, members)), lost, why)
+    return after_eviction(members, lost, why)
 
 
 @remembered

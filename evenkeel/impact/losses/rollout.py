@@ -7,7 +7,7 @@ from evenkeel.audit.application.rollout import rollout
 from evenkeel.impact import causes
 from evenkeel.impact.backend import LISTENS_S, Backend, Member
 from evenkeel.impact.estimate import NOTHING, Estimate, out, part, stuck, worst
-from evenkeel.impact.replacement import after_eviction_s, fits
+from evenkeel.impact.replacement import after_eviction, fits
 from evenkeel.impact.world import World
 from evenkeel.kube.quantities import Malformed
 from evenkeel.snapshot.views.workloads import Workload
@@ -29,10 +29,10 @@ def _updated(member: Member, workload: Workload, backend: Backend, world: World)
     own = len(backend.makers[workload])
     if own == count:
         if plan is not None and plan.wrong and plan.unavailable >= plan.replicas:
-            waits = member.starts_s if plan.path == "spec.strategy.type" else after_eviction_s(member)
             harmful = plan.replicas == 1 and singletons.harm(workload)
             why = causes.stops_the_only_one(member, plan) if harmful else causes.stops_all(member, plan.wrong)
-            return out(waits, "", why)
+            recreated = plan.path == "spec.strategy.type"
+            return out(member.starts_s, "", why) if recreated else after_eviction([member], "", why)
         if count == 1 and workload.kind in ("StatefulSet", "DaemonSet"):
             return out(member.starts_s, "", causes.alone(member))
     if workload.kind == "DaemonSet" and backend.local and not backend.checked:
