@@ -129,6 +129,20 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     )
 
 
+def busiest_target(name: str, settings: Settings) -> str:
+    """Return the experiment's target that hits the most Ready pods of the application. This only reads.
+
+    The result is empty, for the default target, if no victim can be chosen: the run then reports why.
+    """
+    chosen, fault = find_experiment(name)
+    scene = preparation.open_trial(chosen, settings, fault).scene
+    replicas = {}
+    for target in fault.targets:
+        with suppress(ClusterError):
+            replicas[target] = fault.choose(scene, target).replicas
+    return max(replicas, key=replicas.__getitem__, default="")
+
+
 def settings_for(cluster: Cluster, **others: Any) -> Settings:
     """The settings that lead to a cluster already open."""
     reference = cluster.reference()

@@ -11,7 +11,7 @@ import msgspec
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.answers import FAILED, NOTHING_JUDGED, answer, print_json, refuse, refusing, say
+from evenkeel.cli.answers import FAILED, NOTHING_JUDGED, answer, print_json, refuse, refusing, say, wrapped
 from evenkeel.cli.breaking import WATCHED, Settings, breaking, exit_by, with_settings
 
 if TYPE_CHECKING:
@@ -80,14 +80,14 @@ def run(
         if dry_run:
             plans = [runner.plan(one, settings, target) for one in ids]
             for plan in plans:
-                typer.echo(msgspec.json.encode(plan).decode() if output == "json" else plan_text(plan))
+                typer.echo(msgspec.json.encode(plan).decode() if output == "json" else wrapped(plan_text(plan)))
             raise typer.Exit(NOTHING_JUDGED if any(plan.refusals for plan in plans) else 0)
         audits = runner.audits_for(settings)
         with interrupt.asked_to_end() as asked:
             for one in ids:
                 results.append(runner.run(one, settings, target, audits))
                 if output == "text":
-                    typer.echo(result_text(results[-1]))
+                    typer.echo(wrapped(result_text(results[-1]), hanging=4))
                 interrupted = asked()
                 if interrupted:
                     say(interrupt.SAID)
@@ -125,7 +125,7 @@ def soak(
         def one(pick: soaking.Pick) -> Result:
             result = runner.run(pick.experiment, settings, pick.target, audits)
             if output == "text":
-                typer.echo(result_text(result))
+                typer.echo(wrapped(result_text(result), hanging=4))
             return result
 
         with interrupt.asked_to_end() as asked:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
-
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.result import Result, outage_text
 from evenkeel.chaos.runner import Plan
@@ -13,13 +11,15 @@ from evenkeel.wording import printable
 
 def result_text(result: Result) -> str:
     """One experiment in a dozen lines."""
-    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}: {result.target}", f"  {bare_reason(result)}"]
-    lines += textwrap.wrap(probed(result), 80, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False)
+    victim = f": {result.target}" if result.target != result.variant else ""
+    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}{victim}", f"  {bare_reason(result)}"]
+    if sentences := probed(result):
+        lines.append(f"  {sentences}")
     lines += [f"  accepted outage: {service}" for service in result.blast_radius]
     if result.proof.what:
         lines.append(f"  {'proven' if result.proof.proven else 'NOT proven'}:")
         lines += [
-            f"    {what}: {value} -> {(result.proof.after or {}).get(what)}"
+            f"    {what}: {value} -> {(result.proof.after or {}).get(what, 'not read')}"
             for what, value in (result.proof.before or {}).items()
         ]
     for target in result.targets:

@@ -21,15 +21,15 @@ from evenkeel.impact.matrix import of as estimate_matrix
 from evenkeel.report import formats, matrix, origin, runs
 from evenkeel.report.measured import Agreement, Measured, measured
 from evenkeel.result import model
-from evenkeel.result.matrix import Cell, Matrix, Row
+from evenkeel.result.matrix import Cell, Loss, Matrix, Row
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.version import own_version
 
 LINE = "{:<9} {:<16} {:<25} {}"
 VERDICTS = {Agreement.CONFIRMED: PASS, Agreement.REFUTED: FAIL, Agreement.INCONCLUSIVE: UNKNOWN}
 REACHABILITY = (
-    "These probes show that the service is reachable, not that it works. Define a real request under `probes` in the "
-    "profile."
+    "These probes show that the service is reachable, not that it works. To test that, define an HTTP request, or a "
+    "TCP request with `expect_text`, under `probes` in the profile."
 )
 
 
@@ -44,10 +44,12 @@ class Outcome:
 
 def plan(service: str, losses: Sequence[str], settings: Settings) -> int:
     """Print what `prove` would do, without changing anything, and return the exit code."""
-    row = _find_row(service, estimate_matrix(settings.read_snapshot(), settings.load_profile()))
+    row = _find_row(service, estimate_matrix(settings.read_snapshot(), settings.load_profile(), service))
+    cells = select_cells(losses, row)
+    settings = aim(settings, row)
     refused = []
-    for cell in select_cells(losses, row):
-        planned = runner.plan(cell.fault, aim(settings, row))
+    for cell in cells:
+        planned = runner.plan(cell.fault, settings, _target(cell, settings))
         typer.echo(wrapped(f"{cell.loss}: estimated {matrix.cell(cell)}\n{plan_text(planned)}\n"))
         if planned.refusals and (losses or not planned.not_applicable):
             refused.append(cell.loss)
@@ -59,7 +61,7 @@ def plan(service: str, losses: Sequence[str], settings: Settings) -> int:
 def prove(service: str, losses: Sequence[str], settings: Settings) -> int:
     """Test the cells of `service` for `losses`, or all of them if none is named, and return the exit code."""
     snapshot = settings.read_snapshot()
-    estimates = estimate_matrix(snapshot, settings.load_profile())
+    estimates = estimate_matrix(snapshot, settings.load_profile(), service)
     row = _find_row(service, estimates)
     cells = select_cells(losses, row)
     settings = aim(settings, row)
@@ -70,7 +72,8 @@ def prove(service: str, losses: Sequence[str], settings: Settings) -> int:
         with interrupt.asked_to_end() as was_interrupted:
             for cell in cells:
                 current = _estimate_again(row, cell, settings) if outcomes else cell
-                outcomes.append(compare(row, current, runner.run(current.fault, settings)))
+                result = runner.run(current.fault, settings, _target(current, settings))
+                outcomes.append(compare(row, current, result))
                 run.experiments.append(outcomes[-1].result)
                 _save(run, directory)
                 if interrupted := was_interrupted():
@@ -159,6 +162,11 @@ def summary(outcomes: Sequence[Outcome]) -> str:
     return wrapped("\n".join(lines))
 
 
+def _target(cell: Cell, settings: Settings) -> str:
+    """The default zone is that of etcd's leader, in which the service may have no pod at all."""
+    return runner.busiest_target(cell.fault, settings) if cell.loss is Loss.ZONE else ""
+
+
 def _agreement(measurement: Measured) -> str:
     if measurement.agreement is Agreement.CONFIRMED and not measurement.functional:
         return "reachability as estimated"
@@ -189,7 +197,7 @@ def _find_row(service: str, estimates: Matrix) -> Row:
 
 def _estimate_again(row: Row, cell: Cell, settings: Settings) -> Cell:
     """Replace `cell` in `row` by a current estimate, because the previous fault has moved pods."""
-    rows = estimate_matrix(settings.read_snapshot(), settings.load_profile()).rows
+    rows = estimate_matrix(settings.read_snapshot(), settings.load_profile(), row.name).rows
     current = next((one for new in rows if new.name == row.name for one in new.cells if one.loss is cell.loss), cell)
     row.cells[row.cells.index(cell)] = current
     return current

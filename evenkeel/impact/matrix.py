@@ -27,13 +27,16 @@ from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 
-def of(snapshot: Snapshot, profile: Profile) -> Matrix:
-    """Every service with what each loss would cost it. Never raises: what can't be read is said to be unknown."""
+def of(snapshot: Snapshot, profile: Profile, preferred: str = "") -> Matrix:
+    """Return every service with what each loss would cost it. Whatever can't be read is unknown; nothing is raised.
+
+    Services with the same pods share a row. It is that of `preferred` (NAMESPACE/NAME), if that is one of them.
+    """
     here = world.of(snapshot, profile)
     shared = list(_shared(here)) if snapshot.live else []
     dns_out = dns.outages(shared)
     try:
-        rows = list(_services(here, dns_out))
+        rows = list(_services(here, dns_out, preferred))
         rows += _unserved(here, rows, dns_out)
     except Unreadable as error:
         return Matrix(reason=str(error))
@@ -41,12 +44,16 @@ def of(snapshot: Snapshot, profile: Profile) -> Matrix:
     return Matrix(rows=rows, assumed=list(here.assumed), reason="" if rows else "there is no workload")
 
 
-def _services(world: World, dns_out: Collection[Loss]) -> Iterator[Row]:
+def _services(world: World, dns_out: Collection[Loss], preferred: str) -> Iterator[Row]:
     """Services that lead to the same pods, as a headless one beside another, are one row."""
     services, scraped = Services(world.snapshot, world.profile), asked.only_scraped(world)
     helpers = world.snapshot.derive(asked.helpers).items()
     seen: set[tuple[str, frozenset[str]]] = set()
-    for service in sorted(services.selecting(), key=lambda s: (s.namespace, s.spec.cluster_ip == "None", s.name)):
+
+    def precedence(service: Service) -> tuple[str, bool, bool, str]:
+        return service.namespace, f"{service.namespace}/{service.name}" != preferred, service.headless, service.name
+
+    for service in sorted(services.selecting(), key=precedence):
         if services.of_one_pod(service) or id(service) in scraped:
             continue
         backend = behind(service, services)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel import profile
+from evenkeel.impact import matrix
 from evenkeel.result.matrix import Effect, Loss
-from tests.impact.clusters import cell, container, estimated, named, node, pods, web
+from tests.impact.clusters import cell, container, estimated, named, node, pods, snapshot, web
 
 NODES = [node("a", "east"), node("b", "west"), node("c", "west")]
 TOLERATES = {
@@ -23,6 +25,13 @@ def test_a_service_of_one_pod_is_out_for_as_long_as_such_pods_took_to_start() ->
 
 def test_a_service_of_one_pod_is_out_even_if_it_was_ready_in_the_second_of_its_creation() -> None:
     assert cell(Loss.POD, *NODES, *web(1), *pods("a", starts_s=0)).effect is Effect.OUT
+
+
+def test_the_row_of_services_with_the_same_pods_is_that_of_the_preferred_one() -> None:
+    objects = snapshot(*NODES, *web(1), *pods("a"), named("Service", "admin", spec={"selector": {"app": "web"}}))
+    for name in ("shop/admin", "shop/web"):
+        rows = matrix.of(objects, profile.load("kubeadm"), name).rows
+        assert [row.name for row in rows if not row.shared] == [name]
 
 
 def test_nobody_notices_the_loss_of_one_pod_of_two() -> None:

@@ -152,7 +152,8 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
     if trial.injected == NEVER:
         return UNKNOWN, "; ".join(trial.troubles) or "nothing was injected"
     if not result.proof.proven:
-        return UNKNOWN, "; ".join(["the fault is not proven to have happened", *trial.troubles])
+        unproven = "was stopped before it was verified" if trial.monitor.trigger else "is not proven to have happened"
+        return UNKNOWN, "; ".join([f"the fault {unproven}", *trial.troubles])
     failed = [explain(t) for t in result.targets if t.verdict == FAIL]
     failed += [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == FAIL]
     if trial.healthy == NEVER and not trial.interrupted and not access.lapse(trial.scene.rest, trial.injected):

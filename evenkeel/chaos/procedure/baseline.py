@@ -68,12 +68,16 @@ def _missed(trial: Trial) -> str:
         recorded = client.recording()
         if wrong := ", ".join(_failing(recorded)) or client.doubt:
             said.append(f"from inside, on {client.node}: {wrong}")
-        unreached = unreached or any(one and not any(s.ok for s in one) for one in recorded.samples.values())
+        unreached = unreached or any(map(_never_responded, recorded.samples.values()))
     return (
         f"no baseline: timed out after {PATIENCE_S:g} s waiting for {trial.experiment.baseline_s:g} s without a failed "
         f"probe; nothing was changed ({'; '.join(said) or 'no probe was sent'})"
         + (f". {UNREACHED.format(ground.namespace(trial.scene.cluster))}" if unreached else "")
     )
+
+
+def _never_responded(samples: Sequence[Sample]) -> bool:
+    return bool(samples) and not any(sample.ok or sample.status for sample in samples)
 
 
 def _failing(recorded: Recording) -> list[str]:

@@ -9,11 +9,14 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos import runner
 from evenkeel.chaos.faults import elections, workers
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import NoVictimError
+from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError, Node
 from evenkeel.kube.objects import cluster as model
 from evenkeel.kube.objects.pod import Pod
@@ -71,6 +74,12 @@ def test_the_leader_s_zone_falls_whatever_runs_there() -> None:
 def test_of_the_others_the_one_with_most_pods_falls() -> None:
     victim = ZoneOutage().choose(stage(cluster(), {"worker-1": 1, "worker-2": 2, "worker-3": 2}), "follower")
     assert victim.name == "zone-c"
+
+
+@pytest.mark.parametrize(("node", "target"), [("worker-2", "leader"), ("worker-3", "follower")])
+def test_prove_hits_the_zone_with_the_pods(node: str, target: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(preparation, "open_trial", lambda *_: SimpleNamespace(scene=stage(cluster(), {node: 3})))
+    assert runner.busiest_target("F-09", Settings()) == target
 
 
 def test_the_only_zone_is_not_taken() -> None:
