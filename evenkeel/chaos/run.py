@@ -60,6 +60,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         try:
             preparation.check(trial)  # permission, health, nobody else at work
             preparation.guard(trial)  # a watchdog that undoes what this process can't
+            trial.read_cpu_usage()  # other work shows best before the fault keeps the cluster busy
             measuring.start(trial)  # returns when there is a baseline
             injection.prepare(trial)  # records the rollback
             _disrupt(trial)

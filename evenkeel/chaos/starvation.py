@@ -13,9 +13,9 @@ import msgspec
 from msgspec.structs import replace
 
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
-from evenkeel.clusters.pressure import CpuUsage
+from evenkeel.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
-MIN_OTHER_SHARE = 0.2  # on an idle machine, interrupts and the container engine account for less
+MIN_OTHER_SHARE = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
 MIN_WAITING_SHARE = 0.3
 MIN_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
 SPORADIC_SHARE = 0.25  # of the requests, which can time out for as long as the machine is starved
@@ -24,15 +24,16 @@ STALL_S = 2.0  # a probe's timeout and a failed health check, which any delay ca
 
 
 class Contention(msgspec.Struct, frozen=True):
-    """The competition for a machine's CPUs during one interval. Both values are between 0 and 1."""
+    """The competition for a machine's CPUs during one interval. All values are between 0 and 1."""
 
     other_share: float  # of the CPU capacity, used by neither the cluster nor Evenkeel
     waiting_share: float  # of the time, in which a runnable process had no CPU
+    overhead_share: float = ENGINE_OVERHEAD  # the part of `other_share` that an idle machine may show too
 
     @property
     def starved(self) -> bool:
         """Whether other work took CPU time that was needed. A cluster that overloads itself is not starved."""
-        return self.other_share >= MIN_OTHER_SHARE and self.waiting_share >= MIN_WAITING_SHARE
+        return self.other_share >= self.overhead_share + MIN_OTHER_SHARE and self.waiting_share >= MIN_WAITING_SHARE
 
     def explains(self, seconds: float, limit_s: float) -> bool:
         """Return whether something that takes up to `limit_s` on an idle machine can have taken `seconds`."""
@@ -64,6 +65,7 @@ def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
     return Contention(
         other_share=min(1.0, other_s / (elapsed_s * after.cpus)),
         waiting_share=min(1.0, (after.waited_s - before.waited_s) / elapsed_s),
+        overhead_share=after.overhead_share,
     )
 
 

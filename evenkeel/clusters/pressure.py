@@ -13,6 +13,8 @@ import msgspec
 CPU = Path("/proc/pressure/cpu")
 STAT = Path("/proc/stat")
 TICKS_PER_S = 100  # USER_HZ, the unit of /proc/stat
+KERNEL_OVERHEAD = 0.05  # interrupts and kernel threads; the most that an idle machine with the lab showed
+ENGINE_OVERHEAD = 0.15  # the same with a container engine and its port proxies
 _SOME = re.compile(r"^some .*\btotal=(\d+)$", re.MULTILINE)  # microseconds since boot
 
 
@@ -38,9 +40,10 @@ class CpuUsage(msgspec.Struct, frozen=True, kw_only=True):
     waited_s: float  # in which a runnable task had no CPU
     busy_s: float  # summed over all CPUs; includes what a hypervisor gave to other guests
     own_s: Mapping[str, float]  # the part used by the cluster and by Evenkeel, by node; Evenkeel is ""
+    overhead_share: float = ENGINE_OVERHEAD  # of the CPU capacity: spent for the cluster, but missing from `own_s`
 
 
-def usage(counters: str, cluster_s: Mapping[str, float]) -> CpuUsage | None:
+def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float = ENGINE_OVERHEAD) -> CpuUsage | None:
     """Return a reading from the text of `STAT` and `CPU`, or None if the kernel does not count pressure.
 
     `cluster_s` is the CPU time of the cluster's parts; that of this process and its children is added.
@@ -59,6 +62,7 @@ def usage(counters: str, cluster_s: Mapping[str, float]) -> CpuUsage | None:
         waited_s=waited + steal / cpus,
         busy_s=user + nice + system + irq + softirq + steal,
         own_s={**cluster_s, "": _runner_s()},
+        overhead_share=overhead_share,
     )
 
 

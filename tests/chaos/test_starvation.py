@@ -5,12 +5,13 @@ from __future__ import annotations
 import itertools
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.chaos import runner, starvation
 from evenkeel.chaos.result import FAIL, Check, Result, Target
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.nodes.verbs import NodeVerbs
-from evenkeel.clusters.pressure import CpuUsage
+from evenkeel.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi
 
 STARVED = starvation.Contention(other_share=0.5, waiting_share=0.9)
@@ -37,6 +38,18 @@ def test_a_machine_is_starved_only_when_other_work_took_cpu_time_that_was_needed
     cluster: float, other: float, waiting: float, starved: bool
 ) -> None:
     measured = starvation.contention([reading(at, cluster=cluster, other=other, waiting=waiting) for at in (10, 20)])
+    assert measured is not None
+    assert measured.starved == starved
+
+
+@pytest.mark.parametrize(
+    ("overhead", "other_share", "starved"),
+    [(KERNEL_OVERHEAD, 0.05, False), (KERNEL_OVERHEAD, 0.12, True), (ENGINE_OVERHEAD, 0.12, False)],
+    ids=["idle lab", "lab beside two busy processes", "idle kind"],
+)
+def test_the_overhead_of_the_cluster_is_not_other_work(overhead: float, other_share: float, starved: bool) -> None:
+    readings = [reading(at, cluster=2 - 2 * other_share, other=2 * other_share) for at in (10, 20)]
+    measured = starvation.contention([replace(one, overhead_share=overhead) for one in readings])
     assert measured is not None
     assert measured.starved == starved
 

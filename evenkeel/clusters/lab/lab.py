@@ -113,7 +113,8 @@ class Lab(Cluster):
 
     def cpu_usage(self) -> pressure.CpuUsage | None:
         try:
-            return pressure.usage(pressure.STAT.read_text() + pressure.CPU.read_text(), {"lab": cgroups.cpu_s()})
+            counters = pressure.STAT.read_text() + pressure.CPU.read_text()
+            return pressure.usage(counters, {"lab": cgroups.cpu_s()}, pressure.KERNEL_OVERHEAD)
         except OSError:  # the kernel does not count it
             return None
 
