@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
+from statistics import median
 
 import msgspec
 from msgspec.structs import replace
@@ -19,6 +20,8 @@ MIN_OTHER_SHARE = 0.05  # above the overhead. Beside a busy lab, two busy proces
 MIN_WAITING_SHARE = 0.3
 MIN_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
 SPORADIC_SHARE = 0.25  # of the requests, which can time out for as long as the machine is starved
+CONGESTED_LATENCY_S = 0.25  # a quarter of a probe's default timeout
+MIN_CONGESTED_BUCKETS = 5  # the first and last responses of any outage may be slow
 MIN_SLOWDOWN = 2.0
 STALL_S = 2.0  # a probe's timeout and a failed health check, which any delay can add to a recovery
 
@@ -80,13 +83,27 @@ def account_for(result: Result, measured: Contention) -> None:
 
 
 def _target(target: Target, measured: Contention) -> Target:
-    if target.verdict != FAIL or target.budget_s is None or target.cut_short:
+    if target.verdict != FAIL or target.budget_s is None:
         return target
-    sporadic = target.partial_share < SPORADIC_SHARE
+    congested = _is_congested(target)
+    if target.cut_short and not congested:
+        return target
+    sporadic = congested or target.partial_share < SPORADIC_SHARE
     if not measured.explains(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
         return target
     reason = f"out for {outage_text(target)}, limit {target.budget_s:g} s"
     return replace(target, verdict=UNKNOWN, reason=reason)
+
+
+def _is_congested(target: Target) -> bool:
+    """Return whether the requests that succeeded between the failed ones were slow too.
+
+    A lack of CPU delays every request, and some beyond their timeout. A dead backend leaves the others fast.
+    """
+    latencies = [bucket.max_latency_s for bucket in target.timeline if bucket.failed and bucket.max_latency_s]
+    if len(latencies) < MIN_CONGESTED_BUCKETS:
+        return False
+    return median(latencies) >= max(CONGESTED_LATENCY_S, MIN_SLOWDOWN * (target.latency.before.p50_s or 0))
 
 
 def _check(check: Check, measured: Contention) -> Check:

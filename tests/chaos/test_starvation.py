@@ -12,6 +12,7 @@ from evenkeel.chaos.result import FAIL, Check, Result, Target
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.nodes.verbs import NodeVerbs
 from evenkeel.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
+from evenkeel.result.model import Bucket
 from tests.chaos.fake_api import PODS, FakeApi
 
 STARVED = starvation.Contention(other_share=0.5, waiting_share=0.9)
@@ -102,3 +103,25 @@ def test_starvation_explains_only_moderate_delays() -> None:
     starvation.account_for(result, STARVED)
     changed = {one.name: one.verdict for one in (*result.checks, *result.targets) if one.verdict != FAIL}
     assert changed == {"late": "unknown", "slow": "unknown", "shared-machine": "unknown"}
+
+
+@pytest.mark.parametrize(
+    ("latency_s", "total_outage_s", "verdict"),
+    [(0.6, 4, "unknown"), (0.02, 4, "fail"), (0.6, 20, "fail")],
+    ids=["all requests are slow", "one backend is dead", "a long total outage"],
+)
+def test_starvation_explains_a_long_partial_outage_only_if_the_successes_were_slow(
+    latency_s: float, total_outage_s: float, verdict: str
+) -> None:
+    target = Target(
+        name="api-write",
+        verdict=FAIL,
+        budget_s=5,
+        longest_outage_s=total_outage_s,
+        partial_outage_s=25,
+        partial_share=0.5,
+        timeline=[Bucket(number / 4, ok=1, failed=1, max_latency_s=latency_s) for number in range(100)],
+    )
+    result = Result(name="test", verdict=FAIL, targets=[target])
+    starvation.account_for(result, STARVED)
+    assert result.targets[0].verdict == verdict
