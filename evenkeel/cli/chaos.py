@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+import sys
 import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -80,14 +81,14 @@ def run(
         if dry_run:
             plans = [runner.plan(one, settings, target) for one in ids]
             for plan in plans:
-                typer.echo(msgspec.json.encode(plan).decode() if output == "json" else wrapped(plan_text(plan)))
+                typer.echo(msgspec.json.encode(plan).decode() if output == "json" else _fitted(plan_text(plan)))
             raise typer.Exit(NOTHING_JUDGED if any(plan.refusals for plan in plans) else 0)
         audits = runner.audits_for(settings)
         with interrupt.asked_to_end() as asked:
             for one in ids:
                 results.append(runner.run(one, settings, target, audits))
                 if output == "text":
-                    typer.echo(wrapped(result_text(results[-1]), hanging=4))
+                    typer.echo(_fitted(result_text(results[-1])))
                 interrupted = asked()
                 if interrupted:
                     say(interrupt.SAID)
@@ -125,7 +126,7 @@ def soak(
         def one(pick: soaking.Pick) -> Result:
             result = runner.run(pick.experiment, settings, pick.target, audits)
             if output == "text":
-                typer.echo(wrapped(result_text(result), hanging=4))
+                typer.echo(_fitted(result_text(result)))
             return result
 
         with interrupt.asked_to_end() as asked:
@@ -252,3 +253,8 @@ def _explain_dismissal(rollbacks: dict[str, str]) -> None:
     for id_, text in rollbacks.items():
         say(f"  {text}:")
         say(f"    evenkeel chaos heal --dismiss {id_}")
+
+
+def _fitted(text: str) -> str:
+    """Wrap `text` on a terminal. In a log, whole lines can be searched."""
+    return wrapped(text, hanging=4) if sys.stdout.isatty() else text

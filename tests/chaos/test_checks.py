@@ -8,13 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from evenkeel.chaos import starvation
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
 from evenkeel.chaos.checks.acknowledged_writes import Written
-from evenkeel.chaos.conclusion import observed
 from evenkeel.chaos.observing.leases import Election
 from evenkeel.chaos.observing.observer import Change, StaticPod
 from evenkeel.chaos.observing.sight import Sight
-from evenkeel.chaos.result import Check
+from evenkeel.chaos.result import Check, Result
+from evenkeel.clusters.pressure import CpuUsage
 from evenkeel.prober.sample import Outcome, Sample
 
 
@@ -32,17 +33,23 @@ def writes(samples: Sequence[Sample], there: Sequence[Written]) -> Check:
     return acknowledged_writes.judge(samples, there, injected=over, healed=over)
 
 
-@pytest.mark.parametrize("waits", [[], [(10.0, 5.0)], [(10.0, 5.0), (10.0, 5.0)]])
-def test_where_nodes_are_machines_of_their_own_nothing_is_said_of_a_shared_one(
-    waits: list[tuple[float, float]],
-) -> None:
-    assert observed.busy(waits) == []
+def cpu(at: float, waited_s: float) -> CpuUsage:
+    return CpuUsage(at=at, cpus=2, waited_s=waited_s, busy_s=0, own_s={})
 
 
-def test_how_short_of_processors_a_shared_machine_was_is_said_and_not_judged() -> None:
-    [said] = observed.busy([(10.0, 5.0), (12.0, 6.0), (20.0, 12.5)])
-    assert "waited for a CPU 75% of the time" in said.message
-    assert (said.verdict, said.judged) == ("pass", False)
+@pytest.mark.parametrize("readings", [[None, None], [cpu(10, 5)], [cpu(10, 5), cpu(10, 5)]])
+def test_without_two_readings_of_a_shared_machine_nothing_is_reported(readings: list[CpuUsage | None]) -> None:
+    assert starvation.contention(readings) is None
+
+
+def test_the_cpu_pressure_of_a_shared_machine_is_reported_and_not_judged() -> None:
+    result = Result(name="test", verdict="pass")
+    contention = starvation.contention([cpu(10, 5), cpu(20, 12.5)])
+    assert contention is not None
+    starvation.account_for(result, contention)
+    [check] = result.checks
+    assert "waited for a CPU 75% of the time" in check.message
+    assert (check.verdict, check.judged) == ("pass", False)
 
 
 def test_all_acknowledged_writes_there_is_a_pass() -> None:

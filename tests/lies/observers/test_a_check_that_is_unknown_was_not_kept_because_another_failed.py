@@ -10,7 +10,8 @@ from evenkeel.chaos.result import Check, Result, Target
 
 def judged(*checks: Check, targets: tuple[Target, ...] = ()) -> Expect:
     expect = Expect()
-    judge(Result(name="pod-kill", verdict="fail", checks=list(checks), targets=list(targets)), expect)
+    healthy = "2026-01-01T00:00:00.000Z"  # a cluster that never recovered is a finding of its own
+    judge(Result(name="pod-kill", verdict="fail", healthy=healthy, checks=list(checks), targets=list(targets)), expect)
     return expect
 
 
