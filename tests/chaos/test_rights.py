@@ -93,6 +93,7 @@ def test_a_fault_uses_every_right_that_it_declares_and_no_other(api: FakeApi, se
     own = [Permission("create", "namespaces"), Permission("delete", "namespaces", name="evenkeel")]
     own += preparation.own(settings.applications, has_clients=False)
     own.append(Permission("list", "leases", "coordination.k8s.io"))  # optional: finds runs in single namespaces
+    own.append(Permission("list", "endpointslices", "discovery.k8s.io"))  # optional: Services of other namespaces
     declared = [*own, *(p.within(settings.applications[0].namespace) for p in catalogue.fault(id_).permissions)]
     declared += blast_radius.PERMISSIONS if role.reaches_other_namespaces(catalogue.fault(id_)) else ()
     assert [str(u) for u in used if not any(covers(d, u) for d in declared)] == []
