@@ -14,7 +14,7 @@ VENV := .venv
 PYTHON_HERE := $(VENV)/bin/python
 UV := $(VENV)/bin/uv
 READY := $(VENV)/.ready
-BOOTSTRAP := evenkeel/clusters/lab/supply/bootstrap.sh
+BOOTSTRAP := evenkeel/lab/artifacts/bootstrap.sh
 
 # Python keeps what it compiled, whatever the environment says: each of the hundreds of starts is a second shorter.
 unexport PYTHONDONTWRITEBYTECODE
@@ -63,17 +63,17 @@ run chaos load: supply_options :=
 # Tests run on the Kubernetes that others download, also where it takes minutes to build.
 test nightly: version := EVENKEEL_KUBERNETES=newest
 supply: $(READY)
-	@$(version) $(PYTHON_HERE) -m evenkeel.clusters.lab.supply $(supply_options)
+	@$(version) $(PYTHON_HERE) -m evenkeel.lab.artifacts $(supply_options)
 
 setup: $(READY) supply
 
 # An autoscaler by any metric, for ELA-03 and ELA-07: ten minutes of building that not everybody wants.
 keda: supply
-	@$(PYTHON_HERE) -m evenkeel.clusters.lab.supply --extra keda
+	@$(PYTHON_HERE) -m evenkeel.lab.artifacts --extra keda
 
 # Building takes minutes, the first time: there is something to see before it, and to do meanwhile.
 meanwhile: $(READY)
-	@$(PYTHON_HERE) -m evenkeel.clusters.lab.supply --status >/dev/null || { \
+	@$(PYTHON_HERE) -m evenkeel.lab.artifacts --status >/dev/null || { \
 	$(VENV)/bin/evenkeel audit --manifests examples/classic-mistakes --output matrix || true; \
 	printf '%s\n' '' 'That was examples/classic-mistakes. For your own, in another terminal (this only reads):' \
 	'    $(VENV)/bin/evenkeel audit                     # the cluster of your kubeconfig' \
@@ -146,7 +146,7 @@ nightly: setup
 clean:
 ifeq ($(CACHE),1)
 	@if [ -x $(VENV)/bin/evenkeel ] && $(VENV)/bin/evenkeel lab status >/dev/null 2>&1; then $(VENV)/bin/evenkeel lab down; fi
-	@if [ -x $(PYTHON_HERE) ]; then $(PYTHON_HERE) -m evenkeel.clusters.lab.supply --remove; fi
+	@if [ -x $(PYTHON_HERE) ]; then $(PYTHON_HERE) -m evenkeel.lab.artifacts --remove; fi
 endif
 	@rm -rf $(VENV) build *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis
 	@find . -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -10,7 +10,7 @@ FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates"
 
 
 class BuildWithContent(build_py):
-    """An editable install finds the folders in the checkout (`evenkeel.content`)."""
+    """An editable install finds the folders in the checkout (`evenkeel.installation.content`)."""
 
     def run(self) -> None:
         super().run()

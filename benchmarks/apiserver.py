@@ -39,7 +39,7 @@ class Server:
 @contextmanager
 def running(flags: Sequence[str] = (), binaries: Path | None = None) -> Iterator[Server]:
     """Run the server with extra kube-apiserver `flags`. The binaries default to the lab's: `make setup` gets them."""
-    from evenkeel.clusters.lab.supply import prepare
+    from evenkeel.lab.artifacts import prepare
 
     binaries = binaries or prepare(lambda text: None).binaries
     with tempfile.TemporaryDirectory(prefix="evenkeel-apiserver-") as folder:

@@ -35,7 +35,7 @@ from evenkeel.report import runs  # noqa: E402
 from evenkeel.report.wording import clock, duration, elapsed, one_line  # noqa: E402
 from evenkeel.result.model import Check, Cluster, Experiment, Profile, Run, Target, Verdict, timestamp  # noqa: E402
 from evenkeel.safety import ground  # noqa: E402
-from evenkeel.waiting import attempts  # noqa: E402
+from evenkeel.timing.waiting import attempts  # noqa: E402
 from tests.lab import condition  # noqa: E402
 
 LEFT = "left-behind"

@@ -18,10 +18,10 @@ import time
 from collections.abc import Callable
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import start, state, stop
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import Topology
-from evenkeel.clusters.lab.supply import prepare
+from evenkeel.lab import start, state, stop
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import Topology
 
 BUDGETS = {"cold": 45.0, "warm": 20.0, "down": 5.0}
 

@@ -41,20 +41,20 @@ from evenkeel import profile as profiles  # noqa: E402
 from evenkeel.chaos import runner  # noqa: E402
 from evenkeel.clusters import reach  # noqa: E402
 from evenkeel.clusters.cluster import ClusterError  # noqa: E402
-from evenkeel.clusters.lab import start, state, stop  # noqa: E402
-from evenkeel.clusters.lab.lab import Lab  # noqa: E402
-from evenkeel.clusters.lab.layout import Topology  # noqa: E402
-from evenkeel.clusters.lab.supply import prepare  # noqa: E402
 from evenkeel.impact import matrix  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
 from evenkeel.kube.kinds import ALL, key  # noqa: E402
-from evenkeel.result.matrix import Loss, Matrix  # noqa: E402
+from evenkeel.lab import start, state, stop  # noqa: E402
+from evenkeel.lab.artifacts import prepare  # noqa: E402
+from evenkeel.lab.lab import Lab  # noqa: E402
+from evenkeel.lab.layout import Topology  # noqa: E402
+from evenkeel.result.matrix import Matrix, Scenario  # noqa: E402
 from evenkeel.safety.state import state_directory  # noqa: E402
 from evenkeel.snapshot import live, saved  # noqa: E402
 from evenkeel.snapshot.snapshot import Snapshot  # noqa: E402
 
 WORKERS = 4  # in three zones: one of them has two
-ORDER = (Loss.POD, Loss.DRAIN, Loss.NODE, Loss.MASTER, Loss.ZONE, Loss.ROLLOUT)
+ORDER = (Scenario.POD, Scenario.DRAIN, Scenario.NODE, Scenario.MASTER, Scenario.ZONE, Scenario.ROLLOUT)
 """An update that can't end is left as it is, so it comes last."""
 RECORD = "measured.json"
 NOTICED_S = 2.0  # until the doors leave a dead node alone: after three checks
@@ -122,7 +122,7 @@ def _say(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
-def _measure(lab: Lab, names: Sequence[str], losses: Sequence[Loss], most: int, at_once: int, into: Path) -> None:
+def _measure(lab: Lab, names: Sequence[str], losses: Sequence[Scenario], most: int, at_once: int, into: Path) -> None:
     """Cause the losses, and write down after each what was seen."""
     into.mkdir(parents=True, exist_ok=True)
     kernel = platform.release().partition("-")[0]
@@ -147,7 +147,7 @@ def _measure(lab: Lab, names: Sequence[str], losses: Sequence[Loss], most: int, 
         runner.leave(runner.settings_for(lab))
 
 
-def _caused(stage: Stage, loss: Loss, found: list[Judged], file: Path, record: page.Record) -> Lost | None:
+def _caused(stage: Stage, loss: Scenario, found: list[Judged], file: Path, record: page.Record) -> Lost | None:
     """One loss; None when every cell that it could test has been tested."""
     stage.make_whole()
     client = connect(stage.lab)

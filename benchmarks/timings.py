@@ -26,11 +26,11 @@ import msgspec
 from evenkeel.chaos import experiment, runner
 from evenkeel.clusters import reach
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import start, state, stop
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import Topology
-from evenkeel.clusters.lab.supply import prepare
 from evenkeel.kube.client import connect
+from evenkeel.lab import start, state, stop
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import Topology
 from evenkeel.report import compared, runs
 from evenkeel.report.comparison import compare
 from evenkeel.result.model import Cluster, Profile, Run, State, Tool, timestamp
@@ -58,7 +58,7 @@ PAGE = """\
 
 Made by `benchmarks/timings.py` from two runs in the lab that ended {when}: {machine}. The clock is the prober's
 (decision [0008](decisions/0008-the-prober-is-the-clock.md)); times are seconds since the fault was injected. *default*
-sets nothing, *fast* is `evenkeel/clusters/lab/timings.py`, where each value says what it is traded against. What is
+sets nothing, *fast* is `evenkeel/lab/timings.py`, where each value says what it is traded against. What is
 **bold** exceeds what the lab's profile allows. Under *where the time went*: who *detected* the fault first, who *acted*
 first, what was *recovered* last.
 

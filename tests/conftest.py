@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
-from evenkeel.clusters.lab.supply import SupplyError
-from evenkeel.clusters.lab.supply.needs import refuse_unless_possible
+from evenkeel.lab.artifacts import ArtifactError
+from evenkeel.lab.artifacts.needs import refuse_unless_possible
 from tests import disturbance
 
 settings.register_profile("shared-machine", deadline=None)  # how long an example takes says more about the neighbours
@@ -67,7 +67,7 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, None, None]:
         if item.get_closest_marker("lab"):
             try:
                 refuse_unless_possible()
-            except SupplyError as reason:
+            except ArtifactError as reason:
                 pytest.skip(str(reason))
         return (yield)
 

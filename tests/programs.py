@@ -11,9 +11,9 @@ from unittest import mock
 
 import pytest
 
-from evenkeel.clusters.lab.supply import SupplyError, conda, debian, prepare
-from evenkeel.clusters.lab.supply.cache import cache_root, filled, key
-from evenkeel.clusters.lab.supply.conda import Package
+from evenkeel.lab.artifacts import ArtifactError, conda, debian, prepare
+from evenkeel.lab.artifacts.cache import cache_root, filled, key
+from evenkeel.lab.artifacts.conda import Package
 
 CACHE = cache_root()  # as it was before a test set another one
 
@@ -72,7 +72,7 @@ def _or_skipped(find: Callable[[], Program], what: str) -> Program:
     try:
         with mock.patch.dict(os.environ, EVENKEEL_CACHE=str(CACHE)):
             return find()
-    except (SupplyError, OSError) as error:
+    except (ArtifactError, OSError) as error:
         reason = f"this machine lacks {what}, and it could not be fetched: {error}"
     if os.environ.get("CI") == "true":
         pytest.fail(reason)
@@ -85,7 +85,7 @@ def _unpacked(root: Path, package: str, file: str) -> Program:
     filled(home, root, print, lambda building: debian.unpack([package], building, print))
     found = next(home.glob(file), None)
     if found is None:
-        raise SupplyError(f"the package {package} has another layout")
+        raise ArtifactError(f"the package {package} has another layout")
     # Some libraries stand a folder deeper, where the programs of the host would look for them.
     places = {str(library.parent) for library in (home / "usr" / "lib").rglob("lib*.so*")}
     return Program(str(found), ":".join(sorted(places)))

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from evenkeel.chaos import interrupt
-from evenkeel.waiting import attempts, side_by_side
+from evenkeel.timing.waiting import attempts, side_by_side
 
 
 class Time:

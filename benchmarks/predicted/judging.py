@@ -12,7 +12,7 @@ from evenkeel.load.runner import PREFIX
 from evenkeel.prober.config import REFERENCE
 from evenkeel.prober.outage import GOOD_RUN, Interval, Window, outage, silent, stalls
 from evenkeel.prober.sample import Sample, read
-from evenkeel.result.matrix import Cell, Effect, Loss, Matrix
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
 
 TOGETHER_S = 3.0  # failures with less between them belong together: where a share of requests fails, others succeed
 FACTOR = 2.0  # within which seconds are right
@@ -32,7 +32,7 @@ class Seen(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 class Lost(msgspec.Struct, frozen=True, kw_only=True):
     """One loss. `what` is named as in a cell: Node worker-1. `trouble`: why nothing counts that was measured."""
 
-    loss: Loss
+    loss: Scenario
     what: str
     rows: Mapping[str, str]  # of the matrix, by the prober's target
     samples: str = ""  # file
@@ -176,15 +176,15 @@ def short(row: str) -> str:
 
 def tests(cell: Cell, lost: Lost) -> bool:
     """Whether the loss is the one that the cell speaks of. Of pods and workloads each service has lost its own."""
-    if lost.loss is Loss.MASTER and cell.loss is Loss.NODE:
+    if lost.loss is Scenario.MASTER and cell.loss is Scenario.NODE:
         return cell.worst == lost.what  # a node like any other for the pods on it
-    return cell.loss is lost.loss and (cell.loss in (Loss.POD, Loss.ROLLOUT) or cell.worst in ("", lost.what))
+    return cell.loss is lost.loss and (cell.loss in (Scenario.POD, Scenario.ROLLOUT) or cell.worst in ("", lost.what))
 
 
-def telling(found: Iterable[Judged]) -> dict[tuple[str, Loss], Judged]:
+def telling(found: Iterable[Judged]) -> dict[tuple[str, Scenario], Judged]:
     """One for each cell, where several losses have tested it: one that was measured before one that was not, one that
     was wrong before one that was right."""
-    kept: dict[tuple[str, Loss], Judged] = {}
+    kept: dict[tuple[str, Scenario], Judged] = {}
     for one in found:
         key = (one.service, one.cell.loss)
         before = kept.get(key)

@@ -14,15 +14,15 @@ from benchmarks.predicted.losses import BY_LOSS, Aimed, zone
 from benchmarks.predicted.stage import PROBED_EVERY_S, Stage
 from evenkeel.chaos import measurement, runner
 from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.interrupt import Interrupted, ending_in_order
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import baseline, ending, injection, measuring, preparation, recovery
-from evenkeel.chaos.trial import Trial
 from evenkeel.prober.config import REFERENCE, Config
 from evenkeel.prober.prober import Prober
 from evenkeel.prober.sample import SamplesError
-from evenkeel.result.matrix import Cell, Effect, Loss, Matrix
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
 
 LONGER = 1.15  # than the longest estimate: whoever is still out then counts as stuck
 SETTLES_S = 10.0
@@ -30,10 +30,10 @@ UPDATED_WITHIN_S = 90.0
 SHARED = {"app": "reference/web"}
 """What the product's experiments always probe, and the row of the matrix that it shows."""
 
-Key = tuple[str, Loss]
+Key = tuple[str, Scenario]
 
 
-def aim(loss: Loss, matrix: Matrix, stage: Stage, done: Collection[Key]) -> Victim | None:
+def aim(loss: Scenario, matrix: Matrix, stage: Stage, done: Collection[Key]) -> Victim | None:
     """What most cells name that no loss has tested yet; None when there is nothing left to test."""
     mark = secrets.token_hex(3)
     rows = [row for row in matrix.rows if row.name in rows_of(loss, stage)]
@@ -42,10 +42,10 @@ def aim(loss: Loss, matrix: Matrix, stage: Stage, done: Collection[Key]) -> Vict
     if not left:
         return None
     match loss:
-        case Loss.POD:
+        case Scenario.POD:
             pods = [_pod(name, cell, stage) for name, cell in left]
             return Victim(kind="Pods", name=",".join(pods), namespace=stage.namespace, mark=mark)
-        case Loss.ROLLOUT:
+        case Scenario.ROLLOUT:
             return Victim(kind="Workloads", name="all", namespace=stage.namespace, mark=mark)
     named = Counter(cell.worst for _, cell in left)
     what = max(_places(loss, stage), key=lambda place: named[place])
@@ -55,22 +55,22 @@ def aim(loss: Loss, matrix: Matrix, stage: Stage, done: Collection[Key]) -> Vict
     return Victim(kind=kind, name=where, node=",".join(zone(stage.lab, where)) if kind == "Zone" else where)
 
 
-def _places(loss: Loss, stage: Stage) -> list[str]:
+def _places(loss: Scenario, stage: Stage) -> list[str]:
     """What may go, named as cells do. The loss of a master is one for itself, and the loss of a node too."""
     nodes = stage.lab.nodes()
-    if loss is Loss.ZONE:
+    if loss is Scenario.ZONE:
         return sorted({f"Zone {node.zone}" for node in nodes})
-    roles = {Loss.NODE: ["worker"], Loss.MASTER: ["control-plane"]}.get(loss, ["worker", "control-plane"])
+    roles = {Scenario.NODE: ["worker"], Scenario.MASTER: ["control-plane"]}.get(loss, ["worker", "control-plane"])
     return [f"Node {node.name}" for role in roles for node in nodes if node.role == role]
 
 
-def rows_of(loss: Loss, stage: Stage) -> Mapping[str, str]:
+def rows_of(loss: Scenario, stage: Stage) -> Mapping[str, str]:
     """The rows of the matrix that this loss hits, by the name of the prober's target."""
     own = {door.name: door.name for door in stage.doors()}
     match loss:
-        case Loss.POD | Loss.ROLLOUT:
+        case Scenario.POD | Scenario.ROLLOUT:
             return own
-        case Loss.DRAIN:
+        case Scenario.DRAIN:
             return {**own, "app": SHARED["app"]}
     return {**own, **SHARED}
 
@@ -82,24 +82,24 @@ def _pod(service: str, cell: Cell, stage: Stage) -> str:
     return stage.pods_of(service)[0]
 
 
-def lose(loss: Loss, victim: Victim, matrix: Matrix, stage: Stage, folder: Path) -> Lost:
+def lose(loss: Scenario, victim: Victim, matrix: Matrix, stage: Stage, folder: Path) -> Lost:
     """Everything is undone when this returns. The prober's samples are in `folder`."""
     rows = rows_of(loss, stage)
     fault = BY_LOSS[loss](victim, stage.doors(), stage.namespace)
     settings = runner.settings_for(stage.lab, accept_outage=True, run_directory=str(folder))
-    trial = preparation.open_trial(_experiment(loss, fault, matrix, rows), settings, fault)
+    run = preparation.open_run(_experiment(loss, fault, matrix, rows), settings, fault)
     lost = Lost(loss=loss, what=f"{victim.kind} {victim.name}", rows=rows, trouble="nothing was measured")
     with ending_in_order():
         try:
-            preparation.check(trial)
-            preparation.guard(trial)
-            _start(trial, fault)
-            injection.prepare(trial)
-            injection.inject(trial)
-            injection.prove(trial)
-            trial.experiment = _from_the_end(trial)
-            recovery.observe(trial)
-            lost = measured(trial, fault, lost)
+            preparation.check(run)
+            preparation.guard(run)
+            _start(run, fault)
+            injection.prepare(run)
+            injection.inject(run)
+            injection.prove(run)
+            run.experiment = _from_the_end(run)
+            recovery.observe(run)
+            lost = measured(run, fault, lost)
         except Interrupted:
             raise
         except Exception as error:
@@ -107,57 +107,57 @@ def lose(loss: Loss, victim: Victim, matrix: Matrix, stage: Stage, folder: Path)
         finally:
             for step in (recovery.heal, ending.tidy):
                 try:
-                    step(trial)
+                    step(run)
                 except Exception as error:
-                    trial.troubles.append(f"{type(error).__name__}: {error}")
+                    run.troubles.append(f"{type(error).__name__}: {error}")
     return lost
 
 
-def _experiment(loss: Loss, fault: Aimed, matrix: Matrix, rows: Mapping[str, str]) -> Experiment:
+def _experiment(loss: Scenario, fault: Aimed, matrix: Matrix, rows: Mapping[str, str]) -> Experiment:
     """Watched until everybody serves again, or for longer than any estimate that has an end."""
     cells = [cell for row in matrix.rows if row.name in rows.values() for cell in row.cells if cell.loss is loss]
     parts = [cell.seconds or 0 for cell in cells if cell.effect is Effect.PART]
     longest = LONGER * max((cell.seconds or 0 for cell in cells), default=0) + SETTLES_S
-    longest += UPDATED_WITHIN_S if loss is Loss.ROLLOUT else 0
+    longest += UPDATED_WITHIN_S if loss is Scenario.ROLLOUT else 0
     least = max(parts, default=0) + SETTLES_S / 2
     return Experiment(name=f"predictions-{loss}", fault=fault.id, target="", observe_s=(least, max(least, longest)))
 
 
-def _start(trial: Trial, fault: Aimed) -> None:
+def _start(run: ExperimentRun, fault: Aimed) -> None:
     """Only the prober, and of what it usually asks only what is judged here: the services need the machine. Raises
     `NotMeasuredError`, `ProberError`."""
-    asked = [one for one in measuring.targets(trial) if one.name in SHARED or one.kind == REFERENCE]
+    asked = [one for one in measuring.targets(run) if one.name in SHARED or one.kind == REFERENCE]
     slower = [msgspec.structs.replace(one, interval_s=PROBED_EVERY_S) for one in asked]
-    trial.prober = Prober(Config(targets=[*slower, *fault.doors], samples=str(trial.samples_path)))
-    trial.prober.start()
-    baseline.find(trial)
+    run.prober = Prober(Config(targets=[*slower, *fault.doors], samples=str(run.samples_path)))
+    run.prober.start()
+    baseline.find(run)
 
 
-def _from_the_end(trial: Trial) -> Experiment:
+def _from_the_end(run: ExperimentRun) -> Experiment:
     """Some losses take a minute to cause: the last service to be hit is watched for as long as the first."""
-    took = trial.in_place - trial.injected
-    least, longest = trial.experiment.observe_s
-    return msgspec.structs.replace(trial.experiment, observe_s=(least + took, longest + took))
+    took = run.in_place - run.injected
+    least, longest = run.experiment.observe_s
+    return msgspec.structs.replace(run.experiment, observe_s=(least + took, longest + took))
 
 
-def measured(trial: Trial, fault: Aimed, lost: Lost) -> Lost:
+def measured(run: ExperimentRun, fault: Aimed, lost: Lost) -> Lost:
     """Ends the measurement before anything is undone. Of a loss that is not proven, and of a prober that ended early,
     nothing counts.
     """
-    trial.probed_until = trial.clock.now()
-    trial.probing.stop()
+    run.probed_until = run.clock.now()
+    run.probing.stop()
     try:
-        recording = trial.probing.recording()
+        recording = run.probing.recording()
     except (OSError, SamplesError) as error:
         return msgspec.structs.replace(lost, trouble=str(error))
-    doubts = measurement.doubts(trial, recording)
-    if trial.proven == NEVER:
-        doubts = ["the loss is not proven to have happened", *trial.troubles]
+    doubts = measurement.doubts(run, recording)
+    if run.proven == NEVER:
+        doubts = ["the loss is not proven to have happened", *run.troubles]
     return msgspec.structs.replace(
         lost,
-        since=trial.injected,
-        until=trial.probed_until,
-        samples=trial.probing.path.name,
+        since=run.injected,
+        until=run.probed_until,
+        samples=run.probing.path.name,
         held=[f"{fault.namespace}/{service}" for service in sorted(fault.held)],
         trouble="; ".join(doubts),
     )

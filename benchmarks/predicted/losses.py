@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any
 
 from benchmarks.predicted.services import LABEL
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.control_plane.master_power_cut import MasterPowerCut
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Victim
@@ -17,15 +18,14 @@ from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.nodes.node_power_cut import NodePowerCut
 from evenkeel.chaos.faults.pods.pod_kill import KILL, PodKill
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import Items
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, name
 from evenkeel.prober.config import Target
-from evenkeel.result.matrix import Loss
-from evenkeel.safety.preflight import Refusal, Scenery
-from evenkeel.waiting import attempts
+from evenkeel.result.matrix import Scenario
+from evenkeel.safety.preflight import ClusterState, Refusal
+from evenkeel.timing.waiting import attempts
 
 APART_S = 1.5  # between two pods that are killed, or workloads that are updated: starts take the machine's processors
 DRAINED_WITHIN_S = 40.0
@@ -40,14 +40,14 @@ class Aimed(Fault):
         self.victim, self.doors, self.namespace = victim, doors, namespace
         self.held: set[str] = set()
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         return self.victim
 
-    def blast(self, scene: Scene, scenery: Scenery, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, cluster_state: ClusterState, victim: Victim) -> list[Refusal]:
         """Services are lost on purpose."""
         return []
 
-    def probes(self, scene: Scene) -> Sequence[Target]:
+    def probes(self, context: ExperimentContext) -> Sequence[Target]:
         return self.doors
 
     def over(self, seen: Observation) -> bool:
@@ -70,26 +70,26 @@ class ZoneDies(Aimed, ZoneOutage):
 class PodsDie(Aimed, PodKill):
     """One pod of each service, one after the other. The victim's names are theirs, with commas between them."""
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        there = {pod.name: pod.metadata.uid for pod in pods(scene.rest, self.namespace)}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        there = {pod.name: pod.metadata.uid for pod in pods(context.rest, self.namespace)}
         return {f"UID of {pod}": there.get(pod, "gone") for pod in victim.name.split(",")}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        there = {pod.name: pod.metadata.uid for pod in pods(scene.rest, self.namespace)}
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        there = {pod.name: pod.metadata.uid for pod in pods(context.rest, self.namespace)}
         for pod in victim.name.split(","):
             one = Victim(kind="Pod", name=pod, namespace=self.namespace, uid=there[pod], target=KILL)
-            _surely(partial(PodKill.inject, self, scene, one))
+            _surely(partial(PodKill.inject, self, context, one))
             time.sleep(APART_S)
 
 
 class NodeDrained(Aimed, NodeDrain):
     """Who lets no pod go does not keep the others from being measured."""
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        cordon(scene.rest, victim.node, unschedulable=True)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        cordon(context.rest, victim.node, unschedulable=True)
         with suppress(ClusterError):
-            evict_all(scene.rest, victim.node, DRAINED_WITHIN_S)
-        self.held = {pod.labels.get(LABEL, "") for pod in evictable(scene.rest, victim.node)}
+            evict_all(context.rest, victim.node, DRAINED_WITHIN_S)
+        self.held = {pod.labels.get(LABEL, "") for pod in evictable(context.rest, victim.node)}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Closed, and no pod there but those that are held."""
@@ -99,39 +99,39 @@ class NodeDrained(Aimed, NodeDrain):
 class AllUpdated(Aimed, RollingUpdate):
     """Every workload gets a template that differs by an annotation, one after the other."""
 
-    def way_back(self, scene: Scene, victim: Victim) -> None:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> None:
         """None: the annotation goes with the namespace."""
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         found: dict[str, list[str]] = {}
-        for pod in pods(scene.rest, self.namespace):
+        for pod in pods(context.rest, self.namespace):
             if pod.controller is not None:
                 found.setdefault(f"pods of {pod.labels.get(LABEL)}", []).append(pod.name + pod.metadata.uid)
         return {who: " ".join(sorted(names)) for who, names in found.items()}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         marked = {"spec": {"template": {"metadata": {"annotations": {"evenkeel.dev/updated": victim.mark}}}}}
-        for path, _ in workloads(scene.rest, self.namespace):
-            _surely(partial(scene.rest.merge, path, marked))
+        for path, _ in workloads(context.rest, self.namespace):
+            _surely(partial(context.rest.merge, path, marked))
             time.sleep(APART_S)
 
     def over(self, seen: Observation) -> bool:
         time.sleep(1.0)  # three lists each time
         self.held = {
             one["spec"]["template"]["metadata"]["labels"][LABEL]
-            for _, one in workloads(seen.scene.rest, self.namespace)
+            for _, one in workloads(seen.context.rest, self.namespace)
             if not updated(one)
         }
         return not self.held
 
 
-BY_LOSS: Mapping[Loss, type[Aimed]] = {
-    Loss.POD: PodsDie,
-    Loss.NODE: NodeDies,
-    Loss.ZONE: ZoneDies,
-    Loss.MASTER: MasterDies,
-    Loss.DRAIN: NodeDrained,
-    Loss.ROLLOUT: AllUpdated,
+BY_LOSS: Mapping[Scenario, type[Aimed]] = {
+    Scenario.POD: PodsDie,
+    Scenario.NODE: NodeDies,
+    Scenario.ZONE: ZoneDies,
+    Scenario.MASTER: MasterDies,
+    Scenario.DRAIN: NodeDrained,
+    Scenario.ROLLOUT: AllUpdated,
 }
 
 

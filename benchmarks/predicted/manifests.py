@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from benchmarks.predicted.services import HOST, LABEL, SERVICES, W1, ZONE, Built, Made, webhooks
-from evenkeel.clusters.lab.supply.versions import IMAGES
+from evenkeel.lab.artifacts.versions import IMAGES
 
 ASKS = "evenkeel.dev/asks"
 Certificate = tuple[bytes, bytes]  # and its key, both PEM

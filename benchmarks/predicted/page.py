@@ -9,7 +9,7 @@ import msgspec
 from benchmarks.predicted.judging import Judged, Lost
 from benchmarks.predicted.services import SERVICES
 from evenkeel.report import matrix as words
-from evenkeel.result.matrix import Effect, Loss
+from evenkeel.result.matrix import Effect, Scenario
 
 CELLS, SECONDS = 0.95, 0.90  # what is aimed at
 
@@ -69,7 +69,7 @@ def page(runs: Sequence[Run]) -> str:
 def _section(run: Run) -> str:
     record, total = run.records[0], run.total
     table = {(one.service, one.cell.loss): one for one in run.cells}
-    losses = [loss for loss in Loss if any(one.cell.loss is loss for one in run.cells)]
+    losses = [loss for loss in Scenario if any(one.cell.loss is loss for one in run.cells)]
     names = list(dict.fromkeys(one.service for one in run.cells))
     right = f"{total.right} of {total.cells} cells are right ({_percent(total.right, total.cells)})"
     near = f"{total.near} of {total.timed} times are ({_percent(total.near, total.timed)})"

@@ -11,12 +11,12 @@ from benchmarks.predicted import losses, manifests
 from benchmarks.predicted.services import LABEL, SERVICES, Built, webhooks
 from evenkeel.chaos.faults.control_plane.own_webhook import CONFIGURATIONS, certify
 from evenkeel.chaos.faults.pods import metrics_gone
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import DOOR_NODE_PORTS
 from evenkeel.kube.objects.base import Items
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, RestError, name
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import DOOR_NODE_PORTS
 from evenkeel.load import keda
 from evenkeel.load.apply import Applier
 from evenkeel.load.runner import PREFIX, remove_namespace
@@ -25,10 +25,10 @@ from evenkeel.safety.guard import Guard
 from evenkeel.safety.guarded import GuardedRest
 from evenkeel.safety.heal import heal
 from evenkeel.safety.journal import RUNNER, Journal
-from evenkeel.safety.preflight import Scenery, health
+from evenkeel.safety.preflight import ClusterState, health
 from evenkeel.safety.state import journal_path
-from evenkeel.safety.undo import way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import rollback
+from evenkeel.timing.waiting import attempts
 
 PROBED_EVERY_S = 0.2
 WHOLE_WITHIN_S = 180.0
@@ -92,7 +92,9 @@ class Stage:
         missing, calm = ["nobody has looked yet"], 0
         for _ in attempts(WHOLE_WITHIN_S, every_s=1.0):
             try:
-                missing = [f"{one.object} {one.value}" for one in health(Scenery.read(self.rest))] or self._missing()
+                missing = [
+                    f"{one.object} {one.value}" for one in health(ClusterState.read(self.rest))
+                ] or self._missing()
             except RestError as error:
                 missing = [str(error)]
             calm = 0 if missing else calm + 1
@@ -147,10 +149,10 @@ def staged(lab: Lab, names: Sequence[str]) -> Iterator[Stage]:
     with Guard(journal) as guard:
         stage = Stage(lab, GuardedRest(Rest.of(lab), guard.check), names, namespace)
         paths = stage.outside()
-        journal.record("", way_back(keda.remove, f"remove {', '.join(paths)}", lab, {"paths": paths}))
-        undo = way_back(remove_namespace, f"remove namespace {namespace}", lab, {"namespace": namespace})
+        journal.record("", rollback(keda.remove, f"remove {', '.join(paths)}", lab, {"paths": paths}))
+        undo = rollback(remove_namespace, f"remove namespace {namespace}", lab, {"namespace": namespace})
         journal.record("", undo)
-        quiet = way_back(metrics_gone.start, "start Prometheus again", lab)
+        quiet = rollback(metrics_gone.start, "start Prometheus again", lab)
         journal.record("", quiet)
         guard.begin()
         lab.stop_monitoring()  # nobody asks it, and it takes a tenth of the machine

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
-from evenkeel.result.matrix import Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Effect, Matrix, Row, Scenario
 
 ADVICE = "advice"
 ANY = ""
@@ -46,5 +46,5 @@ class Weights:
 
 def _unsure(row: Row, confined: bool) -> bool:
     """Whether nobody can tell what its findings cost: it is down already, or a loss could not be estimated."""
-    cells = [cell for cell in row.cells if not confined or cell.loss in (Loss.POD, Loss.NODE)]
+    cells = [cell for cell in row.cells if not confined or cell.loss in (Scenario.POD, Scenario.NODE)]
     return bool(row.down) or any(cell.effect is Effect.UNKNOWN for cell in cells)

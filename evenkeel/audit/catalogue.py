@@ -7,9 +7,9 @@ from functools import cache
 from itertools import groupby
 from pathlib import Path
 
-from evenkeel import content
 from evenkeel.audit import suites
 from evenkeel.audit.control import LAYERS, Control, control_of
+from evenkeel.installation import content
 
 
 @cache

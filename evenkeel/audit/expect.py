@@ -6,7 +6,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any, NoReturn, Protocol
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.base import Object
 from evenkeel.snapshot import places
 from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
@@ -92,7 +92,7 @@ class Expect:
         if ok:
             return True
         about = None if isinstance(subject, str) else subject
-        said = Finding(_name(subject), path, public.value(value), public.text(message), about, same_as)
+        said = Finding(_name(subject), path, redact.value(value), redact.text(message), about, same_as)
         self.findings.append(said)
         return False
 
@@ -105,11 +105,11 @@ class Expect:
     def uncertain(self, subject: Named | str, reason: str) -> None:
         """This object can't be judged; the others can. Without findings the verdict becomes `unknown`."""
         self._count(subject)
-        self.unsure.append(f"{_name(subject)}: {public.text(reason)}")
+        self.unsure.append(f"{_name(subject)}: {redact.text(reason)}")
 
     def note(self, text: str) -> None:
         """Something a reader should know whatever the verdict: what was accepted or not checked."""
-        said = public.text(text)
+        said = redact.text(text)
         if said not in self.notes:
             self.notes.append(said)
 

@@ -16,7 +16,6 @@ from typing import Any
 
 import pytest
 
-from evenkeel import limits
 from evenkeel.audit import catalogue, options, selection, suites, verdict
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control, control_of
 from evenkeel.audit.expect import Expect
@@ -24,6 +23,7 @@ from evenkeel.audit.nouns import NOUNS
 from evenkeel.audit.session import Session
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.inputs import limits
 from evenkeel.profile import Profile
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View

@@ -22,8 +22,8 @@ from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters import detection
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.clusters.provider import Provider
+from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.decode import Problem
-from evenkeel.limits import LimitError
 from evenkeel.profile import Profile
 from evenkeel.snapshot import manifests
 from evenkeel.snapshot.snapshot import Snapshot

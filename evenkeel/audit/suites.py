@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 from types import ModuleType
 
-from evenkeel import content
+from evenkeel.installation import content
 
 FOLDER = content.folder("suites")
 AUDITS = ("system", "application", "access", "lifecycle")

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from evenkeel import public
 from evenkeel.audit.advice import ADVICE, Weights
 from evenkeel.audit.control import SEVERITIES, Control
 from evenkeel.audit.expect import Expect, Finding, NotApplicable
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.ownership import owner
-from evenkeel.limits import LimitError
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable
 
 NOTHING = "there is nothing here to which it applies"
@@ -91,7 +91,7 @@ def conclude(
     """
     collected = expect or Expect()
     findings, unsure = list(collected.findings), list(collected.unsure)
-    said = public.text(str(error))  # a cluster may have written it
+    said = redact.text(str(error))  # a cluster may have written it
     ended = Outcome(control, "unknown", said, judged=collected.judged)
     match error:
         case None:
@@ -122,7 +122,7 @@ def conclude(
     if outcome.open:
         outcome.verdict = "fail"
     elif unsure or unread:
-        outcome.verdict, outcome.reason = "unknown", "; ".join([*unsure, *(public.text(str(each)) for each in unread)])
+        outcome.verdict, outcome.reason = "unknown", "; ".join([*unsure, *(redact.text(str(each)) for each in unread)])
     elif any(finding.waiver is None for finding in findings):
         outcome.verdict = "advice"
     elif findings:

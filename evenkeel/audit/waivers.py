@@ -11,8 +11,8 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml
 from evenkeel.audit.expect import Finding
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube.decode import explain
 from evenkeel.kube.loose import mapping
 from evenkeel.wording import near

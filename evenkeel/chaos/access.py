@@ -8,7 +8,7 @@ import time
 
 import msgspec
 
-from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.rest import Rest
 from evenkeel.prober.prober import Prober
@@ -18,13 +18,13 @@ NOTICED_S = 1.0  # a shorter lapse is only a hole in the samples, which the erro
 GIVE_UP_S = 10.0  # a fault that nobody can observe is rolled back
 
 
-def endpoint(scene: Scene) -> Endpoint:
+def endpoint(context: ExperimentContext) -> Endpoint:
     """Return the API endpoint for the prober, with the latest credentials."""
-    latest = scene.rest.client.endpoint()
-    return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=scene.cluster.curve))
+    latest = context.rest.client.endpoint()
+    return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=context.cluster.curve))
 
 
-def keep_fresh(scene: Scene, prober: Prober) -> None:
+def keep_fresh(context: ExperimentContext, prober: Prober) -> None:
     """Send new credentials to a started prober until it ends.
 
     They are refreshed before they expire. After a 401, the observer's own requests refresh them.
@@ -32,16 +32,16 @@ def keep_fresh(scene: Scene, prober: Prober) -> None:
 
     def feed() -> None:
         while prober.alive:
-            prober.update(endpoint(scene))
-            scene.rest.client.login.refresh_ahead()
+            prober.update(endpoint(context))
+            context.rest.client.login.refresh_ahead()
             time.sleep(POLL_S)
 
     threading.Thread(target=feed, name="prober-credentials", daemon=True).start()
 
 
-def is_lost(scene: Scene) -> bool:
+def is_lost(context: ExperimentContext) -> bool:
     """Return whether there has been no access for so long that waiting would prove nothing."""
-    lapses = scene.rest.client.login.lapses
+    lapses = context.rest.client.login.lapses
     return bool(lapses) and lapses[-1].end == math.inf and time.monotonic() - lapses[-1].start > GIVE_UP_S
 
 

@@ -15,8 +15,8 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.custom_footprint import SCALES, footprints
 from evenkeel.chaos.experiment import Experiment, breaks_by_itself, described
 from evenkeel.chaos.faults import catalogue
@@ -24,15 +24,15 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Victim
 from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube import official
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 CORDONS = frozenset({"cordon_node", "drain_nodes"})
 MENDED = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})
@@ -106,33 +106,33 @@ class Custom(Fault):
     def namespaces(self, victim: Victim) -> Collection[str]:
         return {str(arguments.get("ns", "default")) for action, arguments in self.actions() if action not in CORDONS}
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         called = ", ".join(dict.fromkeys(action for action, _ in self.actions()))
         return Victim(kind="Experiment", name=str(self._document["title"]), why=called or "no actions")
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
-        return footprints(scene.rest, self.actions())
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
+        return footprints(context.rest, self.actions())
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo | None:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo | None:
         scaled: list[Scaled] = []
         closed: list[str] | None = None
         for action, arguments in self.actions():
             if action in SCALES:
                 one = Scaled(SCALES[action], str(arguments.get("ns", "default")), str(arguments["name"]))
-                replicas = scene.rest.get(one.path, Deployment).spec.replicas  # a Scale has it in the same place
+                replicas = context.rest.get(one.path, Deployment).spec.replicas  # a Scale has it in the same place
                 scaled.append(msgspec.structs.replace(one, replicas=replicas or 0))
             elif action in CORDONS:
-                closed = _cordoned(scene)
+                closed = _cordoned(context)
         if not scaled and closed is None:
             return None
         before = {"scaled": msgspec.to_builtins(scaled), "closed": closed}
-        return way_back(restore, "uncordon the nodes and scale the workloads back", scene.cluster, before)
+        return rollback(restore, "uncordon the nodes and scale the workloads back", context.cluster, before)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Nodes that take no pods, and the pods of each namespace that it touches."""
-        found = {"cordoned nodes": ", ".join(_cordoned(scene)) or "none"}
+        found = {"cordoned nodes": ", ".join(_cordoned(context)) or "none"}
         for namespace in sorted(self.namespaces(victim)):
-            pods = scene.rest.items(resource("pods", namespace), Pod)
+            pods = context.rest.items(resource("pods", namespace), Pod)
             names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
             found[f"pods in {namespace}"] = ", ".join(names) or "none"
         return found
@@ -141,19 +141,19 @@ class Custom(Fault):
         """Something became different."""
         return bool(before) and dict(before) != dict(after)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Run the whole experiment and always its rollbacks. Raises `Interrupted` if a signal ended it."""
         from chaoslib.experiment import run_experiment
 
         logging.getLogger("chaostoolkit").setLevel(logging.CRITICAL + 1)  # what it would say is in its journal
-        with official.pointed_at(scene.cluster):
+        with official.pointed_at(context.cluster):
             self._journal = run_experiment(
                 dict(self._document), settings={"runtime": {"rollbacks": {"strategy": "always"}}}
             )
         if self._journal["status"] == "interrupted":
             raise Interrupted("a signal or by Chaos Toolkit")
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Whether its own steady-state hypothesis held, and its actions worked."""
         failed = [
             f"{run['activity']['name']}: {(run.get('exception') or ['no reason is known'])[-1].strip()}"
@@ -166,8 +166,8 @@ class Custom(Fault):
         return [checked("chaos-toolkit", True, f"ended as {self._journal.get('status')}")]
 
 
-def _cordoned(scene: Scene) -> list[str]:
-    return [node.name for node in scene.nodes() if node.spec.unschedulable]
+def _cordoned(context: ExperimentContext) -> list[str]:
+    return [node.name for node in context.nodes() if node.spec.unschedulable]
 
 
 @undoes

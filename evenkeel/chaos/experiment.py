@@ -16,7 +16,8 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml, content
+from evenkeel.inputs import bounded_yaml
+from evenkeel.installation import content
 from evenkeel.wording import near
 
 HERE = content.folder("experiments")

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from evenkeel.chaos import access
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Hole, Latency, Target, Verdict, Window
-from evenkeel.chaos.trial import Trial
 from evenkeel.prober import config
 from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
 from evenkeel.prober.latency import latency, timeline
@@ -19,10 +19,10 @@ from evenkeel.prober.sample import Recording, Sample
 ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
 
 
-def doubts(trial: Trial, recording: Recording) -> list[str]:
+def doubts(run: ExperimentRun, recording: Recording) -> list[str]:
     """Why the recording may be incomplete for all targets."""
-    if trial.probing.ended_early:
-        return [f"the prober ended before the experiment: {trial.probing.ended_early}"]
+    if run.probing.ended_early:
+        return [f"the prober ended before the experiment: {run.probing.ended_early}"]
     if recording.suspended_s is None:
         return ["the samples file is incomplete: its end was removed after the prober had written it"]
     if recording.suspended_s > RESOLUTION_S:
@@ -31,10 +31,10 @@ def doubts(trial: Trial, recording: Recording) -> list[str]:
     return []
 
 
-def targets(trial: Trial, recording: Recording, file: Path) -> list[Target]:
+def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target]:
     """What each target's probes say, from the beginning of the baseline until the prober was told to stop; `file` has
     them all. While the reference target may have been out, nothing else's failure counts."""
-    since, until = trial.steady_since, min(trial.probed_until, trial.clock.now())
+    since, until = run.steady_since, min(run.probed_until, run.clock.now())
     samples = {name: [s for s in one if s.scheduled > since] for name, one in recording.samples.items()}
     own = stalls(samples.values())
 
@@ -53,30 +53,30 @@ def targets(trial: Trial, recording: Recording, file: Path) -> list[Target]:
         if target.service_proxy:  # while the API is out, nothing is known of the service behind it
             excuses = [*excuses, *during_outages_of("api-read", "api-write")]
         seen = outage(samples[target.name], target.interval_s, own=own, reference=excuses, since=since, until=until)
-        found.append(_target(trial, file, target, samples[target.name], seen))
+        found.append(_target(run, file, target, samples[target.name], seen))
     return found
 
 
-def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[Sample], found: Outage) -> Target:
-    kind, fault = target.kind, trial.fault
-    budget = None if kind in ONLY_WATCHED or kind in fault.stops else trial.profile.budget(fault.id, kind)
+def _target(run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], found: Outage) -> Target:
+    kind, fault = target.kind, run.fault
+    budget = None if kind in ONLY_WATCHED or kind in fault.stops else run.profile.budget(fault.id, kind)
     verdict = _verdict(found, budget, stops=kind in fault.stops)
     partial = longest_partial_outage(found.windows, target.interval_s)
-    if partial.seconds <= found.longest or "failed-percent" in trial.profile.budgets.get(fault.id, {}):
+    if partial.seconds <= found.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
         partial = PartialOutage()  # it adds nothing, or the profile limits the share of failures instead
     if budget is not None and partial.seconds > budget:
         verdict = FAIL
     reason = _doubt(found, budget) if verdict == UNKNOWN else ""
     if verdict == FAIL:
-        reason = trial.profile.budget_by_default(fault.id, kind)
-    cut_short = _cut_short(trial, target, samples, found)
+        reason = run.profile.budget_by_default(fault.id, kind)
+    cut_short = _cut_short(run, target, samples, found)
     if cut_short and verdict == PASS and budget is not None:
         verdict = UNKNOWN
         reason = f"out for at least {found.longest:.1f} s, and not seen to recover by itself"
     denied = [hole for hole in found.holes if hole.why in NO_ACCESS and hole.length > access.NOTICED_S]
     if denied and verdict != FAIL:
         verdict, reason = UNKNOWN, f"not measured: {denied[0].why} for {denied[0].length:.1f} s"
-    at = trial.clock.text
+    at = run.clock.text
     return Target(
         name=target.name,
         kind=kind,
@@ -107,30 +107,30 @@ def _target(trial: Trial, file: Path, target: config.Target, samples: Sequence[S
         ],
         holes=[Hole(start=at(h.start), end=at(h.end), why=h.why) for h in found.holes],
         latency=Latency(
-            before=latency(s for s in samples if s.scheduled < trial.injected),
-            during=latency(s for s in samples if trial.injected <= s.scheduled < trial.healed),
-            after=latency(s for s in samples if s.scheduled >= trial.healed),
+            before=latency(s for s in samples if s.scheduled < run.injected),
+            during=latency(s for s in samples if run.injected <= s.scheduled < run.healed),
+            after=latency(s for s in samples if s.scheduled >= run.healed),
         ),
-        samples=file.name if trial.settings.run_directory else None,
-        timeline=timeline(samples, trial.injected),
+        samples=file.name if run.settings.run_directory else None,
+        timeline=timeline(samples, run.injected),
     )
 
 
-def _cut_short(trial: Trial, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
+def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
     if not measured.windows:
         return False
-    if trial.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_S:
+    if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_S:
         return True
     latest = [sample for sample in samples if sample.outcome.judged][-GOOD_RUN:]
     if not any(sample.ok for sample in latest):
         return True
-    if trial.entry is None:
+    if run.entry is None:
         return False  # nothing was rolled back
-    if trial.recovered and target.kind not in trial.fault.stops:
+    if run.recovered and target.kind not in run.fault.stops:
         # The recovery may have been concluded from probes that had not all arrived.
-        return any(window.start + ONGOING_S <= trial.healing < window.end for window in measured.windows)
-    return any(window.start <= trial.healing <= window.end + ONGOING_S for window in measured.windows)
+        return any(window.start + ONGOING_S <= run.healing < window.end for window in measured.windows)
+    return any(window.start <= run.healing <= window.end + ONGOING_S for window in measured.windows)
 
 
 def _verdict(found: Outage, budget: float | None, *, stops: bool) -> Verdict:

@@ -10,8 +10,8 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.result import FAIL, PASS, Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 
@@ -98,14 +98,14 @@ class VictimNodes:
     lost: list[tuple[Node, Node | None]] = field(default_factory=list)  # as of the last poll
     _terminated: list[str] | None = None
 
-    def poll(self, scene: Scene) -> list[str]:
+    def poll(self, context: ExperimentContext) -> list[str]:
         """Read the nodes, and return a message for each missing one, or the error that prevented reading them."""
         if not self.victims:
             return []
         try:
             if self._terminated is None and self.must_return:
-                self._terminated = [name for name in self.victims if scene.cluster.is_terminated(name)]
-            self.lost = lost_nodes(self.before, scene.nodes(), self.victims, self._terminated or ())
+                self._terminated = [name for name in self.victims if context.cluster.is_terminated(name)]
+            self.lost = lost_nodes(self.before, context.nodes(), self.victims, self._terminated or ())
         except ClusterError as error:
             return [str(error)]
         return [check.message for check in self.checks() if check.verdict == FAIL]

@@ -7,13 +7,13 @@ import logging
 from evenkeel.chaos import progress
 from evenkeel.chaos.conclusion import verdict
 from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.interrupt import Interrupted, ending_in_order
 from evenkeel.chaos.procedure import ending, injection, measuring, preparation, recovery, stop_conditions
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.profile import ProfileError
 from evenkeel.snapshot.snapshot import Unreadable
@@ -44,7 +44,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     """Run the experiment once. Return its result, and whether it is safe to run it again."""
     progress.report(f"{experiment.name}: preflight and baseline")
     try:
-        trial = preparation.open_trial(experiment, settings, fault)
+        experiment_run = preparation.open_run(experiment, settings, fault)
     except (ClusterError, Unreadable, ProfileError, ValueError) as error:
         not_started = Result(
             name=experiment.name,
@@ -58,50 +58,50 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         return not_started, False
     with ending_in_order():
         try:
-            preparation.check(trial)  # permission, health, nobody else at work
-            preparation.guard(trial)  # a watchdog that undoes what this process can't
-            trial.read_cpu_usage()  # other work shows best before the fault keeps the cluster busy
-            measuring.start(trial)  # returns when there is a baseline
-            injection.prepare(trial)  # records the rollback
-            _disrupt(trial)
-            recovery.heal(trial)
-            recovery.wait_healthy(trial)
-            measuring.afterglow(trial)
+            preparation.check(experiment_run)  # permission, health, nobody else at work
+            preparation.guard(experiment_run)  # a watchdog that undoes what this process can't
+            experiment_run.read_cpu_usage()  # other work shows best before the fault keeps the cluster busy
+            measuring.start(experiment_run)  # returns when there is a baseline
+            injection.prepare(experiment_run)  # records the rollback
+            _disrupt(experiment_run)
+            recovery.heal(experiment_run)
+            recovery.wait_healthy(experiment_run)
+            measuring.afterglow(experiment_run)
         except Interrupted as interrupted:
-            trial.interrupted = True
-            trial.cut_short = True
-            trial.troubles.append(f"interrupted by {interrupted}")
+            experiment_run.interrupted = True
+            experiment_run.cut_short = True
+            experiment_run.troubles.append(f"interrupted by {interrupted}")
         except preparation.NotBegunError as refused:
-            trial.refused.append(str(refused))
+            experiment_run.refused.append(str(refused))
         except Exception as error:
             logger.info("the experiment ends early", exc_info=True)
-            trial.troubles.append(str(error) or type(error).__name__)
+            experiment_run.troubles.append(str(error) or type(error).__name__)
         for step in (recovery.heal, ending.look_back, ending.tidy):  # each of them, whatever became of the others
             try:
-                step(trial)
+                step(experiment_run)
             except recovery.NotHealedError as error:
-                if str(error) not in trial.troubles:
-                    trial.troubles.append(str(error))
+                if str(error) not in experiment_run.troubles:
+                    experiment_run.troubles.append(str(error))
             except Exception as error:
                 logger.exception("ending the experiment")
-                trial.troubles.append(f"{type(error).__name__}: {error}")
+                experiment_run.troubles.append(f"{type(error).__name__}: {error}")
         progress.report("evaluating")
-        result = verdict.conclude(trial)
+        result = verdict.conclude(experiment_run)
     built_in = fault.id in catalogue.every()  # the actions of a user's own file may not be repeatable
-    return result, built_in and trial.recovered and not trial.troubles and not result.stopped
+    return result, built_in and experiment_run.recovered and not experiment_run.troubles and not result.stopped
 
 
-def _disrupt(trial: Trial) -> None:
+def _disrupt(experiment_run: ExperimentRun) -> None:
     """Inject, verify and observe the fault, until the cluster has recovered or a stop condition triggers."""
 
     def disrupt() -> None:
-        injection.inject(trial)
-        injection.prove(trial)
-        recovery.observe(trial)
+        injection.inject(experiment_run)
+        injection.prove(experiment_run)
+        recovery.observe(experiment_run)
 
-    conditions = stop_conditions.configured(trial)
+    conditions = stop_conditions.configured(experiment_run)
     stop_conditions.require_clear(conditions)
-    trial.monitor.run(conditions, disrupt)
-    if trial.monitor.trigger is not None:
-        trial.cut_short = True
-        progress.report(f"stop condition: {trial.monitor.trigger.message}")
+    experiment_run.monitor.run(conditions, disrupt)
+    if experiment_run.monitor.trigger is not None:
+        experiment_run.cut_short = True
+        progress.report(f"stop condition: {experiment_run.monitor.trigger.message}")

@@ -92,23 +92,23 @@ def audits_for(settings: Settings) -> Audits:
 def plan(name: str, settings: Settings, target: str = "") -> Plan:
     """What would be done to which object; reads only. Raises `UsageError`, `ClusterError`, `ProfileError`."""
     chosen, fault = find_experiment(name, target)
-    trial = preparation.open_trial(chosen, settings, fault)
-    trial.scene.cluster.dry = True
+    experiment_run = preparation.open_run(chosen, settings, fault)
+    experiment_run.context.cluster.dry = True
     refusals: list[str] = []
     radius = consent.BlastRadius()
     would, undo = "", ""
     try:
-        preparation.check(trial)
+        preparation.check(experiment_run)
     except preparation.NotBegunError as error:
         refusals.append(str(error))
-    if not trial.not_applicable and not preparation.beyond_namespace(trial.scene, fault):
+    if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
         try:
-            victim = fault.choose(trial.scene, chosen.target)
+            victim = fault.choose(experiment_run.context, chosen.target)
             would = fault.plan(victim)
-            radius = consent.blast_radius(trial.scene, fault, victim)
-            refusals += [str(r) for r in injection.refusals(trial, victim, radius)]
+            radius = consent.blast_radius(experiment_run.context, fault, victim)
+            refusals += [str(r) for r in injection.refusals(experiment_run, victim, radius)]
             try:
-                back = fault.way_back(trial.scene, victim)
+                back = fault.rollback(experiment_run.context, victim)
                 undo = back.text if back else "not needed, the cluster recovers by itself"
             except RestError:
                 raise  # the API said no: that is a reason not to start
@@ -125,7 +125,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
         undo=undo,
         refusals=refusals,
         blast_radius=radius.describe(),
-        not_applicable=trial.not_applicable,
+        not_applicable=experiment_run.not_applicable,
     )
 
 
@@ -135,11 +135,11 @@ def busiest_target(name: str, settings: Settings) -> str:
     The result is empty, for the default target, if no victim can be chosen: the run then reports why.
     """
     chosen, fault = find_experiment(name)
-    scene = preparation.open_trial(chosen, settings, fault).scene
+    context = preparation.open_run(chosen, settings, fault).context
     replicas = {}
     for target in fault.targets:
         with suppress(ClusterError):
-            replicas[target] = fault.choose(scene, target).replicas
+            replicas[target] = fault.choose(context, target).replicas
     return max(replicas, key=replicas.__getitem__, default="")
 
 

@@ -22,7 +22,7 @@ from evenkeel.safety.heal import Healed, heal
 from evenkeel.safety.journal import RUNNER, Journal
 from evenkeel.safety.lease import RunLease
 from evenkeel.safety.state import StateError, journal_path, journal_paths
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 
 logger = logging.getLogger("evenkeel.watch")
 
@@ -50,9 +50,9 @@ class Watch:
         self.journal.open(RUNNER, cluster.reference())
         self.guard = Guard(self.journal)
         self.guard.start()
-        shared = [way_back(lease.release, "give the Lease back", cluster, {"holder": holder})]
+        shared = [rollback(lease.release, "give the Lease back", cluster, {"holder": holder})]
         if not cluster.confined_to:
-            shared.insert(0, way_back(lease.leave_ground, "remove the namespace of the run", cluster))
+            shared.insert(0, rollback(lease.leave_ground, "remove the namespace of the run", cluster))
         try:
             self._shared = frozenset([self.journal.record("", undo) for undo in shared])  # by all experiments
         except Exception:

@@ -13,10 +13,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel import content
 from evenkeel.audit import suites
 from evenkeel.chaos import interrupt
 from evenkeel.cli.answers import BAD_INPUT
+from evenkeel.installation import content
 from evenkeel.report import recorder
 from evenkeel.result.model import Run
 

@@ -20,13 +20,13 @@ from urllib.parse import quote, unquote
 import msgspec
 import psutil
 
-from evenkeel import public
 from evenkeel.chaos import interrupt
 from evenkeel.cli.answers import say
 from evenkeel.cli.options import given
-from evenkeel.limits import AUDIT_S, MIB
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import AUDIT_S, MIB
 from evenkeel.report import runs
-from evenkeel.result.matrix import Effect, Loss, Matrix
+from evenkeel.result.matrix import Effect, Matrix, Scenario
 from evenkeel.result.model import State, Verdict
 from evenkeel.wording import one_line
 
@@ -71,7 +71,7 @@ class Audited(msgspec.Struct, kw_only=True):
     verdict: Verdict = Verdict.UNKNOWN
     services: int = 0
     down_now: int = 0
-    losses: dict[Loss, Services] = {}
+    losses: dict[Scenario, Services] = {}
 
 
 def folders(base: Path) -> list[tuple[str, Path]]:
@@ -167,7 +167,7 @@ def _audit(member: Member, options: Sequence[str], base: Path) -> Audited:
         trouble = f"its audit was killed by {signal.Signals(-code).name}; too little memory for so many at once?"
     elif not (directory / runs.RUN_FILE).exists():
         trouble = (
-            public.message(one_line(complaints[-1]).removeprefix("ERROR: ")) if complaints else f"exit code {code}"
+            redact.message(one_line(complaints[-1]).removeprefix("ERROR: ")) if complaints else f"exit code {code}"
         )
     else:
         found = read(member.name, directory)

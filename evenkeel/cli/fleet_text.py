@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from evenkeel.cli.fleet_audits import Audited, Services
 from evenkeel.report import table
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.wording import one_line
 
 
@@ -14,7 +14,7 @@ def render(found: Sequence[Audited]) -> str:
     """One row a cluster, those with most services at risk first; then those of which nothing is known, and why."""
     known = sorted((one for one in found if not one.trouble), key=_worst_first)
     unknown = sorted((one for one in found if one.trouble), key=lambda one: one.cluster)
-    losses = [loss for loss in Loss if any(loss in one.losses for one in known)]
+    losses = [loss for loss in Scenario if any(loss in one.losses for one in known)]
     head = ["Loss of a", "services", "down now", *losses, "audited"]
     rows = [
         [

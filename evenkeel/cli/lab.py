@@ -13,11 +13,11 @@ from evenkeel.cli import systems
 from evenkeel.cli.answers import FAILED, answer, print_json, refuse, refusing, say
 from evenkeel.cli.options import Json, one_of
 from evenkeel.clusters.cluster import ClusterError, Unsupported
-from evenkeel.clusters.lab import start, state, stop
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import FRONT_APP_PORT, FRONT_PROMETHEUS_PORT, Topology
-from evenkeel.clusters.lab.supply import SupplyError, prepare
-from evenkeel.clusters.lab.timings import TIMINGS
+from evenkeel.lab import start, state, stop
+from evenkeel.lab.artifacts import ArtifactError, prepare
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import FRONT_APP_PORT, FRONT_PROMETHEUS_PORT, Topology
+from evenkeel.lab.timings import TIMINGS
 
 app = typer.Typer(
     name="lab",
@@ -32,7 +32,7 @@ def setup(
     extra: Annotated[str, typer.Option(metavar="NAME", help="Also prepare images whose names contain this.")] = "",
 ) -> None:
     """Prepare the lab's binaries and images. The first `lab up` does it too. Takes minutes."""
-    from evenkeel.clusters.lab.supply.__main__ import main
+    from evenkeel.lab.artifacts.__main__ import main
 
     raise typer.Exit(main(["--extra", extra] if extra else []))
 
@@ -55,7 +55,7 @@ def up(
         refuse(f"--control-planes {control_planes}: etcd needs an odd number of members; use 1, 3 or 5")
     began = time.monotonic()
     home = state.home()
-    with refusing(ClusterError, code=FAILED), refusing(SupplyError):
+    with refusing(ClusterError, code=FAILED), refusing(ArtifactError):
         supply = prepare(say)
         topology = Topology(control_planes=control_planes, workers=workers, timings=timings)
         start.up(home, topology, supply, say, cold=cold)

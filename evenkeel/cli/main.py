@@ -10,7 +10,7 @@ from typing import Annotated
 import typer
 
 from evenkeel.cli.answers import BAD_INPUT, INTERRUPTED
-from evenkeel.version import own_version
+from evenkeel.installation.version import own_version
 
 MODULES = (
     *("run", "prove", "doctor", "history", "fleet", "metrics", "audit"),

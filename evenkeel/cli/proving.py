@@ -18,12 +18,12 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.cli.answers import FAILED, INTERRUPTED, NOTHING_JUDGED, refuse, refusing, wrapped
 from evenkeel.cli.chaos_text import plan_text
 from evenkeel.impact.matrix import of as estimate_matrix
+from evenkeel.installation.version import own_version
 from evenkeel.report import formats, matrix, origin, runs
 from evenkeel.report.measured import Agreement, Measured, measured
 from evenkeel.result import model
-from evenkeel.result.matrix import Cell, Loss, Matrix, Row
+from evenkeel.result.matrix import Cell, Matrix, Row, Scenario
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.version import own_version
 
 LINE = "{:<9} {:<16} {:<25} {}"
 VERDICTS = {Agreement.CONFIRMED: PASS, Agreement.REFUTED: FAIL, Agreement.INCONCLUSIVE: UNKNOWN}
@@ -164,7 +164,7 @@ def summary(outcomes: Sequence[Outcome]) -> str:
 
 def _target(cell: Cell, settings: Settings) -> str:
     """The default zone is that of etcd's leader, in which the service may have no pod at all."""
-    return runner.busiest_target(cell.fault, settings) if cell.loss is Loss.ZONE else ""
+    return runner.busiest_target(cell.fault, settings) if cell.loss is Scenario.ZONE else ""
 
 
 def _agreement(measurement: Measured) -> str:

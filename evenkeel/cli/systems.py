@@ -10,11 +10,11 @@ import typer
 from evenkeel.cli.answers import FAILED, print_json, refuse, refusing, say
 from evenkeel.cli.options import Json
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems import deploy
-from evenkeel.clusters.lab.systems.catalogue import find, systems, with_needs
-from evenkeel.clusters.lab.systems.system import Addition, System
 from evenkeel.kube.rest import RestError
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems import deploy
+from evenkeel.lab.systems.catalogue import find, systems, with_needs
+from evenkeel.lab.systems.system import Addition, System
 
 app = typer.Typer()
 _MIB = 1 << 20

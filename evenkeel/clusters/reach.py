@@ -10,9 +10,9 @@ from urllib.parse import urlsplit
 import msgspec
 from urllib3.exceptions import HTTPError
 
-from evenkeel import public
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.clusters.namespace import select_namespace
+from evenkeel.confidentiality import redact
 from evenkeel.kube import raw
 from evenkeel.kube.client import Client
 from evenkeel.kube.connection.pool import NotSentError
@@ -40,7 +40,7 @@ def enter(cluster: Cluster, client: Client, namespace: str) -> dict[str, Any]:
 def facts(cluster: Cluster, client: Client) -> dict[str, Any]:
     """What the cluster is, as run.json's header has it. Raises ClusterError when it does not answer within seconds."""
     host = client.host
-    where = f"cluster {cluster.name!r} at {public.address(host)}"
+    where = f"cluster {cluster.name!r} at {redact.address(host)}"
     if not client.proxied:
         _knock(host, where)
     try:

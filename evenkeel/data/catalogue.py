@@ -8,7 +8,7 @@ from functools import cache
 
 from evenkeel.data import systems
 from evenkeel.data.system import TIMEOUT_S, DataError, System, address, plain
-from evenkeel.version import install_hint
+from evenkeel.installation.version import install_hint
 from evenkeel.wording import near
 
 

@@ -19,7 +19,7 @@ from typing import Annotated
 
 import msgspec
 
-from evenkeel import private
+from evenkeel.confidentiality import private_files
 
 FORMAT = "evenkeel.data/v1"
 SUFFIX = ".data.gz"
@@ -130,7 +130,7 @@ class Recorder:
         """With a header a new history begins, without one an existing history goes on. Raises OSError."""
         flags = os.O_WRONLY | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC
         flags |= os.O_CREAT | os.O_EXCL if header else 0
-        self._file = os.open(path, flags, private.FILE)
+        self._file = os.open(path, flags, private_files.FILE)
         self._pending = [_ENCODER.encode(header)] if header else []
         self.flush()
 

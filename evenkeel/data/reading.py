@@ -12,7 +12,7 @@ from evenkeel.data.catalogue import find
 from evenkeel.data.client import REGISTER_S
 from evenkeel.data.history import Asked, Found, Header, Outcome, Read, Reading, Recorder, Said, Wrote
 from evenkeel.data.system import Connection, DataError, Refused, System, plain, within
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 WITHIN_S = 60.0
 """So long the system may take after a fault until it lets itself be read."""

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from typing import ClassVar, TypeVar
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 
 P = TypeVar("P")
 C = TypeVar("C", bound="Connection")
@@ -110,12 +110,12 @@ def address(url: str) -> str:
     try:
         parts = urlsplit(url)
     except ValueError:
-        return public.HIDDEN
+        return redact.HIDDEN
     if "@" in parts.path or not parts.scheme:
-        return public.HIDDEN
-    hosts = [public.address(f"{parts.scheme}://{host}") for host in parts.netloc.rpartition("@")[2].split(",")]
-    if public.HIDDEN in hosts:
-        return public.HIDDEN
+        return redact.HIDDEN
+    hosts = [redact.address(f"{parts.scheme}://{host}") for host in parts.netloc.rpartition("@")[2].split(",")]
+    if redact.HIDDEN in hosts:
+        return redact.HIDDEN
     return f"{parts.scheme}://{','.join(host.partition('://')[2] for host in hosts)}{parts.path}"
 
 
@@ -148,4 +148,4 @@ def shut(file: int) -> None:
 def plain(error: BaseException) -> str:
     """What an error of a client library says, in one line and without credentials."""
     said = re.sub(r"\s+", " ", str(error)).strip()
-    return public.message(f"{type(error).__name__}: {said}" if said else type(error).__name__)
+    return redact.message(f"{type(error).__name__}: {said}" if said else type(error).__name__)

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel import private
+from evenkeel.confidentiality import private_files
 from evenkeel.data.history import SUFFIX
 from evenkeel.data.system import TIMEOUT_S, DataError
 
@@ -50,7 +50,7 @@ class Writer:
 
     def start(self) -> None:
         """Returns when the first write was acknowledged and the others are about to follow. Raises `DataError`."""
-        self.path.parent.mkdir(mode=private.DIRECTORY, parents=True, exist_ok=True)
+        self.path.parent.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
         with tempfile.TemporaryFile() as said:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "evenkeel.data"],

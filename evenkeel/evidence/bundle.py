@@ -15,7 +15,7 @@ from msgspec import Struct
 
 from evenkeel.evidence import page, signature
 from evenkeel.evidence.signature import EvidenceError as EvidenceError
-from evenkeel.limits import MIB, UNPACKED_MIB
+from evenkeel.inputs.limits import MIB, UNPACKED_MIB
 from evenkeel.report import runs
 from evenkeel.result.model import Run, decode
 

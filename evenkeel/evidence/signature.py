@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 
 PURPOSE = "evenkeel-evidence"
 """What the signature is for (OpenSSH's namespace): one made for something else does not count."""
@@ -60,5 +60,5 @@ def _keygen(action: str, *options: str, content: bytes | None = None) -> str:
         raise EvidenceError(f"ssh-keygen did not end within {PATIENCE_S} s") from None
     said = (ended.stdout + ended.stderr).decode(errors="replace")
     if ended.returncode:
-        raise EvidenceError(f"ssh-keygen: {' '.join(public.message(said).split()) or ended.returncode}")
+        raise EvidenceError(f"ssh-keygen: {' '.join(redact.message(said).split()) or ended.returncode}")
     return ended.stdout.decode(errors="replace")

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from msgspec import msgpack
 
-from evenkeel import private
+from evenkeel.confidentiality import private_files
 from evenkeel.history.stores import Store
 from evenkeel.report import points
 from evenkeel.report.points import Point
@@ -103,8 +103,8 @@ def opened(store: Store) -> Iterator[Index]:
 
 def _updated(store: Store, path: Path | None) -> sqlite3.Connection:
     if path is not None:
-        path.parent.mkdir(mode=private.DIRECTORY, parents=True, exist_ok=True)
-        os.close(os.open(path, os.O_RDWR | os.O_CREAT, private.FILE))  # for its owner, as the reports are
+        path.parent.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
+        os.close(os.open(path, os.O_RDWR | os.O_CREAT, private_files.FILE))  # for its owner, as the reports are
     connection = sqlite3.connect(path or ":memory:", timeout=PATIENCE_S, isolation_level=None)
     try:
         with connection:

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from evenkeel import public
-from evenkeel.limits import ANSWER_MIB, MIB
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import ANSWER_MIB, MIB
+from evenkeel.installation.version import install_hint
 from evenkeel.report.runs import RUN_FILE, NoRunError, content
-from evenkeel.version import install_hint
 
 INDEX = ".evenkeel-history.sqlite"
 
@@ -67,7 +67,7 @@ class Bucket:
     def __init__(self, url: str) -> None:
         parts = urlsplit(url)
         self.bucket, self.prefix = parts.netloc, parts.path.lstrip("/")
-        self.name = public.address(url)
+        self.name = redact.address(url)
         if not self.bucket:
             raise StoreError(f"{self.name}: name a bucket, as in s3://bucket/prefix")
         cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "evenkeel"
@@ -115,7 +115,7 @@ class Bucket:
         try:
             yield
         except (BotoCoreError, ClientError) as error:
-            raise StoreError(f"{self.name}: {public.message(str(error))}") from error
+            raise StoreError(f"{self.name}: {redact.message(str(error))}") from error
 
 
 Store = Folder | Bucket

@@ -13,7 +13,7 @@ from evenkeel.history import shift
 from evenkeel.history.index import Entry, Index
 from evenkeel.report import points
 from evenkeel.report.points import NOW, Kind, Point, Thing, Waived
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import Run, Verdict, moment, timestamp
 
 
@@ -74,7 +74,7 @@ class History(Struct, kw_only=True):
         services: dict[str, dict[str, Trend]] = defaultdict(dict)
         for trend in self.of(Kind.LOSS):
             services[trend.thing.name][trend.thing.part] = trend
-        return services, [part for part in (NOW, *Loss) if any(part in row for row in services.values())]
+        return services, [part for part in (NOW, *Scenario) if any(part in row for row in services.values())]
 
     def recoveries(self) -> list[Trend]:
         """Those that took any time."""

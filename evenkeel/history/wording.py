@@ -9,7 +9,7 @@ from evenkeel.history.trends import History, Status, Trend
 from evenkeel.report import matrix
 from evenkeel.report.points import NOW, Kind
 from evenkeel.report.wording import count, duration, one_line
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import State, Verdict
 
 ORDER = (Kind.LOSS, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
@@ -17,7 +17,7 @@ ORDER = (Kind.LOSS, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
 
 def loss(part: str) -> str:
     """Of a part of the failure matrix."""
-    return "down now" if part == NOW else matrix.TITLES[Loss(part)]
+    return "down now" if part == NOW else matrix.TITLES[Scenario(part)]
 
 
 def name(trend: Trend) -> str:

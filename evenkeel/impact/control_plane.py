@@ -12,7 +12,7 @@ from evenkeel.audit.system import balancers
 from evenkeel.impact.causes import of_cluster
 from evenkeel.impact.estimate import NOTHING, Estimate, out, stuck, worst
 from evenkeel.impact.world import World
-from evenkeel.result.matrix import Cause, Loss
+from evenkeel.result.matrix import Cause, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Unreadable
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER, ControlPlane
 
@@ -23,32 +23,32 @@ TAKEOVER_S = 4.0
 """Until another load balancer has the address: VRRP waits for three advertisements, one a second, and a moment more."""
 
 
-def api(loss: Loss, world: World) -> Estimate:
+def api(loss: Scenario, world: World) -> Estimate:
     """Changes need a majority of etcd's members."""
     plane = ControlPlane(world.snapshot, world.profile)
     servers = [pod for pod in plane.pods(API_SERVER) if pod.ready]
     members = [pod for pod in plane.pods(ETCD) if pod.ready] or servers
     zones = _zones(plane, loss)
     match loss:
-        case Loss.POD:
+        case Scenario.POD:
             return out(ELECTION_S, f"Pod {servers[0].name}", _few(1)) if len(servers) == 1 else NOTHING
-        case Loss.ROLLOUT:
+        case Scenario.ROLLOUT:
             raise NotApplicable("the API servers change with an upgrade")
-        case Loss.BALANCER:
+        case Scenario.BALANCER:
             return _balanced(world)
-        case Loss.DRAIN:
+        case Scenario.DRAIN:
             return NOTHING  # static pods stay
-        case Loss.ZONE:
+        case Scenario.ZONE:
             places = Counter(f"Zone {zones.get(pod.spec.node_name, '')}" for pod in members)
         case _:
             places = Counter(f"Node {pod.spec.node_name}" for pod in members)
     return worst(_lost(place, gone, len(members)) for place, gone in places.items())
 
 
-def _zones(plane: ControlPlane, loss: Loss) -> dict[str, str]:
+def _zones(plane: ControlPlane, loss: Scenario) -> dict[str, str]:
     """By control-plane node."""
     zones = {node.name: node.zone for node in plane.nodes}
-    if loss is Loss.ZONE and len(set(zones.values())) < 2:
+    if loss is Scenario.ZONE and len(set(zones.values())) < 2:
         raise NotApplicable("the control-plane nodes are in one zone")
     return zones
 
@@ -84,16 +84,16 @@ def _balanced(world: World) -> Estimate:
     return stuck(f"Load balancer {', '.join(fewest)}".strip(), alone)
 
 
-def controllers(loss: Loss, world: World) -> Estimate:
+def controllers(loss: Scenario, world: World) -> Estimate:
     """Where another controller-manager or scheduler takes over nobody notices: it does so within its Lease."""
-    if loss in (Loss.BALANCER, Loss.ROLLOUT):
+    if loss in (Scenario.BALANCER, Scenario.ROLLOUT):
         raise NotApplicable("it does not change them")
     plane = ControlPlane(world.snapshot, world.profile)
     for component in (CONTROLLER_MANAGER, SCHEDULER):
         nodes = {pod.spec.node_name for pod in plane.pods(component) if pod.ready}
         zones = _zones(plane, loss)
-        places = {zones[node] for node in nodes if node in zones} if loss is Loss.ZONE else nodes
-        if len(places) < 2 and loss not in (Loss.POD, Loss.DRAIN):  # after those it is soon there again
+        places = {zones[node] for node in nodes if node in zones} if loss is Scenario.ZONE else nodes
+        if len(places) < 2 and loss not in (Scenario.POD, Scenario.DRAIN):  # after those it is soon there again
             what = "runs once: while it is gone no lost pod is replaced"
             alone = of_cluster(component, what, "Run three control-plane nodes", "SYS-01", "SYS-02")
             return stuck(f"Node {', '.join(nodes)}".strip(), alone)

@@ -9,7 +9,7 @@ from math import isinf
 
 from msgspec.structs import replace
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.impact import asked, control_plane, dns, leaders, world
 from evenkeel.impact.backend import Backend, behind, of_pods, of_workload
 from evenkeel.impact.estimate import NOTHING, Estimate
@@ -18,7 +18,7 @@ from evenkeel.impact.world import World
 from evenkeel.kube.objects.access import Service
 from evenkeel.kube.ownership import owner
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import OF_LEADERS, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import OF_LEADERS, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
 from evenkeel.snapshot.views.cluster_dns import ClusterDNS
@@ -44,7 +44,7 @@ def of(snapshot: Snapshot, profile: Profile, preferred: str = "") -> Matrix:
     return Matrix(rows=rows, assumed=list(here.assumed), reason="" if rows else "there is no workload")
 
 
-def _services(world: World, dns_out: Collection[Loss], preferred: str) -> Iterator[Row]:
+def _services(world: World, dns_out: Collection[Scenario], preferred: str) -> Iterator[Row]:
     """Services that lead to the same pods, as a headless one beside another, are one row."""
     services, scraped = Services(world.snapshot, world.profile), asked.only_scraped(world)
     helpers = world.snapshot.derive(asked.helpers).items()
@@ -65,7 +65,7 @@ def _services(world: World, dns_out: Collection[Loss], preferred: str) -> Iterat
         yield _row(service, backend, world, f", {helping} more without data" if helping else "", "app", dns_out)
 
 
-def _unserved(world: World, rows: Collection[Row], dns_out: Collection[Loss]) -> Iterator[Row]:
+def _unserved(world: World, rows: Collection[Row], dns_out: Collection[Scenario]) -> Iterator[Row]:
     """Workloads that work without being asked, as consumers of a queue and controllers do."""
     served = {reference for row in rows for reference in row.workloads}
     served |= {helper.reference for helper in world.snapshot.derive(asked.helpers)}
@@ -77,9 +77,9 @@ def _unserved(world: World, rows: Collection[Row], dns_out: Collection[Loss]) ->
 
 
 def _row(
-    it: Service | Workload, backend: Backend, world: World, about: str, probed_as: str, dns_out: Collection[Loss]
+    it: Service | Workload, backend: Backend, world: World, about: str, probed_as: str, dns_out: Collection[Scenario]
 ) -> Row:
-    def estimate(loss: Loss) -> Estimate:
+    def estimate(loss: Scenario) -> Estimate:
         found = ESTIMATES[loss](backend, world)
         # Work that nobody asks for goes on while some pods are left.
         return NOTHING if not probed_as and found.effect is Effect.PART else found
@@ -121,8 +121,8 @@ def _shared(world: World) -> Iterator[Row]:
             yield Row(name="DNS", about=f"0 of {len(pods)} pods", shared=True, probed_as="dns", down="no pod is Ready")
 
 
-def _outside_namespace(loss: Loss) -> Estimate:
-    if loss is Loss.BALANCER:
+def _outside_namespace(loss: Scenario) -> Estimate:
+    if loss is Scenario.BALANCER:
         raise NotApplicable("no service of the namespace has this column")
     raise Unreadable(NEEDS_CLUSTER)
 
@@ -131,7 +131,9 @@ def _pods(count: int) -> str:
     return "1 pod" if count == 1 else f"{count} pods"
 
 
-def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str, namespace: str = NAMESPACE) -> list[Cell]:
+def _cells(
+    estimate: Callable[[Scenario], Estimate], world: World, target: str, namespace: str = NAMESPACE
+) -> list[Cell]:
     """Of the losses that can happen to it. `target`: by which the profile's budgets know it."""
     if world.snapshot.problems:
         estimate = partial(_unless_unread, estimate, world.snapshot, namespace)
@@ -148,14 +150,16 @@ def _cells(estimate: Callable[[Loss], Estimate], world: World, target: str, name
     return cells
 
 
-def _unless_unread(estimate: Callable[[Loss], Estimate], snapshot: Snapshot, namespace: str, loss: Loss) -> Estimate:
+def _unless_unread(
+    estimate: Callable[[Scenario], Estimate], snapshot: Snapshot, namespace: str, loss: Scenario
+) -> Estimate:
     """Raises `Unreadable` instead of calling a loss harmless, if an object that may decide it could not be decoded."""
     snapshot.forget_reads()
     found = estimate(loss)
     if found.effect is Effect.OK:
         for problem in snapshot.unread():
             if problem.namespace in ("", namespace):
-                raise Unreadable(public.text(str(problem)))
+                raise Unreadable(redact.text(str(problem)))
     return found
 
 
@@ -164,7 +168,7 @@ def _unharmed(_: Snapshot, profile: Profile) -> Callable[[str], list[Cell]]:
     return cache(
         lambda target: [
             Cell(loss=loss, fault=FAULTS[loss], effect=Effect.OK, allowed_s=_allowed_s(loss, profile, target))
-            for loss in Loss
+            for loss in Scenario
         ]
     )
 
@@ -185,12 +189,12 @@ def _cell(unharmed: Cell, found: Estimate, world: World) -> Cell:
     )
 
 
-def _allowed_s(loss: Loss, profile: Profile, target: str) -> float | None:
+def _allowed_s(loss: Scenario, profile: Profile, target: str) -> float | None:
     """A system that must choose another leader may take longer, in a zone without power as long as on such a node."""
     if not profile.survives(loss):
         return None
     fault = FAULTS[loss]
     if target in leaders.NAMES:
-        of_leader = OF_LEADERS.get(Loss.NODE if loss is Loss.ZONE else loss)
+        of_leader = OF_LEADERS.get(Scenario.NODE if loss is Scenario.ZONE else loss)
         fault, target = (of_leader, target) if of_leader else (fault, "app")
     return profile.budget(fault, target)

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 import msgspec
 import pytest
 
-from evenkeel import limits
 from evenkeel.audit.advice import Weights
 from evenkeel.audit.plugin import session_of
 from evenkeel.impact import matrix, supposed
+from evenkeel.inputs import limits
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import Matrix, Supposed
 from evenkeel.snapshot.snapshot import Snapshot

@@ -12,10 +12,10 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml
 from evenkeel.audit.application.eviction import DEFAULT_S
 from evenkeel.audit.system.capacity import load, requests
 from evenkeel.impact.world import UNREACHABLE
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.kubernetes_yaml import documents

@@ -13,6 +13,7 @@ from urllib.parse import unquote, urlsplit
 import msgspec
 import urllib3
 
+from evenkeel.inputs.limits import ANSWER_MIB, MIB, LimitError
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.access import Access, ClusterError
 from evenkeel.kube.connection import exec_plugin, fields, proxy
@@ -21,7 +22,6 @@ from evenkeel.kube.connection.endpoint import Endpoint, is_forwarded
 from evenkeel.kube.connection.login import login
 from evenkeel.kube.connection.pool import NotSentError, Pool
 from evenkeel.kube.tls import Tls
-from evenkeel.limits import ANSWER_MIB, MIB, LimitError
 
 UNAUTHORIZED = 401
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.rest import Rest, RestError, name
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 MADE_BY = "evenkeel.dev/made-by-run"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 
 OWNERS = ("owner", "team")
 
@@ -14,5 +14,5 @@ def owner(subject: Any) -> str:
     said = (getattr(subject, "annotations", None) or {}) | (getattr(subject, "labels", None) or {})
     for key, value in said.items():
         if key.endswith(OWNERS) and key.rpartition("/")[2] in OWNERS:
-            return public.text(str(value))
+            return redact.text(str(value))
     return ""

@@ -13,10 +13,10 @@ from urllib.parse import urlencode
 import msgspec
 from urllib3.exceptions import HTTPError
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import ANSWER_S, SHORT_PAGES, LimitError, within
 from evenkeel.kube.client import Answer, Client
 from evenkeel.kube.objects.base import ListMetadata
-from evenkeel.limits import ANSWER_S, SHORT_PAGES, LimitError, within
 
 T = TypeVar("T")
 JSON = "application/json"
@@ -130,7 +130,7 @@ def taken(answer: Answer) -> datetime:
 
 def refusal(answer: Answer) -> str:
     """Why the API said no, in its own words, without a token that it may repeat."""
-    said = public.message(answer.message) or f"HTTP {answer.status}"
+    said = redact.message(answer.message) or f"HTTP {answer.status}"
     return f"no answer for now ({answer.status}): {said}" if answer.status in BUSY else said
 
 

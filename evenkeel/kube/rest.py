@@ -13,10 +13,10 @@ from urllib.parse import quote, urlencode
 import msgspec
 from urllib3.exceptions import HTTPError, ProtocolError, SSLError
 
+from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.access import Access, ClusterError
 from evenkeel.kube.client import Answer, Client, connect
 from evenkeel.kube.objects.base import Items
-from evenkeel.limits import LimitError
 
 T = TypeVar("T")
 TIMEOUT_S = 5.0

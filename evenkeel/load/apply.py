@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.kube.rest import Rest, RestError, name
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 _LATE_KIND_S = 20.0  # how long a kind may take to be served after its definition was applied
 

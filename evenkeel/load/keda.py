@@ -14,7 +14,7 @@ from evenkeel.load.sampler import Workload
 from evenkeel.load.stage import AbsentError, Stage, StageError
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.client import Prometheus
-from evenkeel.safety.undo import undoes, way_back
+from evenkeel.safety.undo import rollback, undoes
 
 METRICS = "/apis/external.metrics.k8s.io/v1beta1"
 METRICS_PORT = 8405  # of the gateway
@@ -58,7 +58,7 @@ def counted(stage: Stage, retries: int = RETRIES) -> None:
 
 
 def _install(stage: Stage) -> None:
-    from evenkeel.clusters.lab.supply.extras import keda
+    from evenkeel.lab.artifacts.extras import keda
 
     if not keda.built():
         raise AbsentError("KEDA is not built on this machine yet: run `make keda`, about ten minutes on 2 cores")
@@ -66,7 +66,7 @@ def _install(stage: Stage) -> None:
     objects = keda.manifests()
     applier = Applier(stage.rest)
     paths = [applier.path(one, keda.NAMESPACE) for one in objects]
-    stage.journal(way_back(remove, "remove KEDA", stage.cluster, {"paths": paths}))
+    stage.journal(rollback(remove, "remove KEDA", stage.cluster, {"paths": paths}))
     applier.apply(objects, keda.NAMESPACE)
     for deployment in ("keda-operator", "keda-metrics-apiserver"):
         stage.wait_ready(Workload(namespace=keda.NAMESPACE, deployment=deployment), 1, _READY_S)

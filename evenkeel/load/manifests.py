@@ -7,9 +7,9 @@ from typing import Any
 
 import yaml
 
-from evenkeel import content
-from evenkeel.clusters.lab.supply.extras import envoy, haproxy, locust
-from evenkeel.clusters.lab.supply.versions import IMAGES
+from evenkeel.installation import content
+from evenkeel.lab.artifacts.extras import envoy, haproxy, locust
+from evenkeel.lab.artifacts.versions import IMAGES
 
 HERE = content.folder("fixtures") / "applications"
 NODE_PORTS = (30081, 30082)  # of Services made for the run

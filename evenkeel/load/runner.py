@@ -10,12 +10,12 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel import private
 from evenkeel.chaos import access, starvation, watch
 from evenkeel.chaos.procedure.preparation import not_permitted
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, timestamp
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.confidentiality import private_files
 from evenkeel.kube import own_namespace
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.rest import Rest, RestError, name, resource
@@ -38,8 +38,8 @@ from evenkeel.safety.journal import JournalError
 from evenkeel.safety.lease import LeaseBusyError
 from evenkeel.safety.preflight import Permission, RefusedError
 from evenkeel.safety.state import state_directory
-from evenkeel.safety.undo import UndoError, undoes, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import UndoError, rollback, undoes
+from evenkeel.timing.waiting import attempts
 
 PREFIX = "evenkeel-load-"
 HEALTHY_WITHIN_S = 30.0
@@ -113,7 +113,7 @@ def _attempt(id_: str, settings: Settings, variant: str) -> tuple[Result, bool]:
             finally:
                 cpu_usage.append(cluster.cpu_usage())
                 recording = stage.stop()
-                private.write(stage.record / f"{play.name}.json", msgspec.json.encode(recording))
+                private_files.write(stage.record / f"{play.name}.json", msgspec.json.encode(recording))
     except AbsentError as error:
         made.verdict, made.reason = NOT_APPLICABLE, str(error)
     except (
@@ -175,12 +175,12 @@ def _staged(cluster: Cluster, settings: Settings, profile: Profile, variant: str
         watching.claim(rest)
         below = Path(settings.run_directory).absolute() if settings.run_directory else state_directory()
         record = below / "loads" / namespace
-        record.mkdir(mode=private.DIRECTORY, parents=True)
+        record.mkdir(mode=private_files.DIRECTORY, parents=True)
         rest = GuardedRest(rest, watching.guard.check)
         stage = Stage(cluster, rest, settings, profile, watching, namespace, variant, record)
         if not own:
             stage.journal(
-                way_back(remove_namespace, f"remove namespace {namespace}", cluster, {"namespace": namespace})
+                rollback(remove_namespace, f"remove namespace {namespace}", cluster, {"namespace": namespace})
             )
             labels = {"app.kubernetes.io/managed-by": "evenkeel", own_namespace.MADE_BY: "true"}
             rest.post("/api/v1/namespaces", {"metadata": {"name": namespace, "labels": labels}})

@@ -12,8 +12,8 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.application.rollout import REVISION, standing
+from evenkeel.chaos.context import rolling
 from evenkeel.chaos.faults.pods.revisions import sizes
-from evenkeel.chaos.scene import rolling
 from evenkeel.kube.objects.access import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler

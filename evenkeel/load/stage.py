@@ -20,8 +20,8 @@ from evenkeel.load.recording import Mark, Recording, Track
 from evenkeel.load.sampler import Sampler, Workload, look
 from evenkeel.load.traffic import Knocking, Traffic, stop_traffic
 from evenkeel.profile import Profile
-from evenkeel.safety.undo import Undo, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import Undo, rollback
+from evenkeel.timing.waiting import attempts
 
 SUBJECT = "subject"
 
@@ -107,7 +107,7 @@ class Stage:
         self.watching.guard.check()
         knocking = self.traffic[track] = Knocking(traffic, self.record / track)
         text = f"end locust at {traffic.without_secrets().host}"
-        self.journal(way_back(stop_traffic, text, args={"pid": knocking.pid, "began": knocking.began}))
+        self.journal(rollback(stop_traffic, text, args={"pid": knocking.pid, "began": knocking.began}))
         knocking.wait_begun()
         return knocking
 

@@ -10,7 +10,7 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.rest import Rest
 from evenkeel.load import keda
 from evenkeel.load.stage import AbsentError, Stage
-from evenkeel.safety.undo import undoes, way_back
+from evenkeel.safety.undo import rollback, undoes
 
 SERVED_BY = "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.external.metrics.k8s.io"
 
@@ -25,7 +25,7 @@ def install(stage: Stage) -> None:
         )
     if keda.served(stage.rest, SERVED_BY):
         raise AbsentError("another adapter already serves external metrics, so Evenkeel's own is not installed")
-    stage.journal(way_back(remove, "remove Evenkeel's own metrics adapter", stage.cluster))
+    stage.journal(rollback(remove, "remove Evenkeel's own metrics adapter", stage.cluster))
     certificate, key = (b64encode(pem).decode() for pem in certify(f"adapter.{stage.namespace}.svc"))
     asked = keda.prometheus(stage)
     stage.apply(*stage.manifest("adapter", prometheus=asked, certificate=certificate, key=key))

@@ -6,9 +6,9 @@ import contextlib
 from collections.abc import Iterator
 
 from evenkeel.chaos.application import parse
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.procedure import consent, stop_conditions
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters import reopen
 from evenkeel.load.stage import Stage, StageError
 from evenkeel.safety import undo
@@ -27,24 +27,24 @@ def struck(stage: Stage, fault: str, target: str, app: str) -> Iterator[None]:
     Raises ClusterError when it would break too much, or could not be proven to have happened.
     """
     kind = find(fault)
-    scene = Scene(stage.cluster, stage.rest, parse(f"{stage.namespace}/{app}"))
-    victim = kind.choose(scene, target)
+    context = ExperimentContext(stage.cluster, stage.rest, parse(f"{stage.namespace}/{app}"))
+    victim = kind.choose(context, target)
     if stop_conditions.any_given(stage.settings, stage.profile):
         raise StageError(f"{fault}: stop conditions can't be evaluated within a load test; run it without them")
-    radius = consent.blast_radius(scene, kind, victim)
-    refusals = kind.blast(scene, victim)
+    radius = consent.blast_radius(context, kind, victim)
+    refusals = kind.blast(context, victim)
     refusals += consent.refusals(radius, stage.settings, stage.profile, disposable=stage.cluster.disposable)
     if refusals:
         raise StageError(f"{fault}: {'; '.join(map(str, refusals))}")
-    before = kind.evidence(scene, victim)
-    back = kind.way_back(scene, victim)
+    before = kind.evidence(context, victim)
+    back = kind.rollback(context, victim)
     if back is not None:
         stage.journal(back)
     stage.mark("acted", f"{fault} {kind.title}: {victim.name}")
-    kind.inject(scene, victim)
+    kind.inject(context, victim)
     stage.wait(
         f"{fault} on {victim.name} is proven",
-        lambda: kind.proven(victim, before, kind.evidence(scene, victim)),
+        lambda: kind.proven(victim, before, kind.evidence(context, victim)),
         kind.proof_within_s,
     )
     try:

@@ -18,12 +18,13 @@ from urllib.parse import urlsplit
 import msgspec
 import psutil
 
-from evenkeel import content, private, public
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.confidentiality import private_files, redact
+from evenkeel.installation import content
 from evenkeel.load import seconds
 from evenkeel.load.seconds import Second
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 LOADTESTS = content.folder("loadtests")
 HERE = ("127.0.0.1", "::1", "localhost")
@@ -60,7 +61,7 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
         host = urlsplit(self.host).hostname or ""
         if host not in HERE and host != (urlsplit(named).hostname or ""):
             raise TrafficError(
-                f"host {public.address(self.host)!r}: load is only sent to this machine, or to the --host that you name"
+                f"host {redact.address(self.host)!r}: load is only sent to this machine, or to the --host that you name"
             )
         for what, value, most in (
             ("seconds", self.lasts_s, LONGEST_S),
@@ -72,8 +73,8 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
 
     def without_secrets(self) -> Traffic:
         """The same as it may be written down: an address may hold a password or a token."""
-        parameters = {k: public.address(v) if isinstance(v, str) else v for k, v in self.parameters.items()}
-        return msgspec.structs.replace(self, host=public.address(self.host), parameters=parameters)
+        parameters = {k: redact.address(v) if isinstance(v, str) else v for k, v in self.parameters.items()}
+        return msgspec.structs.replace(self, host=redact.address(self.host), parameters=parameters)
 
     def command(self, record: Path) -> list[str]:
         """The whole command line, also fit to be typed by hand. Raises `TrafficError` for an unknown user or shape."""
@@ -110,7 +111,7 @@ class Knocking:
         self.traffic = traffic
         self.record = record
         self._stopped: float | None = None  # when it was told to end
-        record.mkdir(mode=private.DIRECTORY, parents=True, exist_ok=True)
+        record.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
         # Neither the user's locust.conf nor their LOCUST_* variables: what is measured is what stands here.
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("LOCUST_", "LOAD_"))}
         environment |= {"PYTHONPATH": str(LOADTESTS.parent), "HOME": str(record)}

@@ -6,9 +6,9 @@ from urllib.parse import urlsplit
 
 import msgspec
 
+from evenkeel.confidentiality.redact import address
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.tls import Tls
-from evenkeel.public import address
 
 STOP = b"stop\n"  # the last line of a prober's standard input
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls

@@ -14,7 +14,7 @@ from types import TracebackType
 
 import msgspec
 
-from evenkeel import private
+from evenkeel.confidentiality import private_files
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Recording, SamplesError, read
@@ -70,7 +70,7 @@ class Prober:
 
     def start(self) -> None:
         """Returns once the first probe is scheduled. Raises `ProberError`."""
-        self.path.parent.mkdir(mode=private.DIRECTORY, parents=True, exist_ok=True)
+        self.path.parent.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
         self._process = subprocess.Popen(
             [sys.executable, "-m", "evenkeel.prober"],
             stdin=subprocess.PIPE,

@@ -12,7 +12,7 @@ from urllib.parse import quote, urlsplit
 
 import msgspec
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
 from evenkeel.prober.config import Target
@@ -63,7 +63,7 @@ def address_of(url: str) -> Address:
         parts, host, port = urlsplit(""), "", None
     if parts.scheme not in _PROTOCOLS or not host or not port:
         raise ValueError(
-            f"{public.address(url)!r} can't be probed; write http(s)://host/path, grpc(s)://host:port or tcp://host:port"
+            f"{redact.address(url)!r} can't be probed; write http(s)://host/path, grpc(s)://host:port or tcp://host:port"
         )
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
     secure = parts.scheme in ("https", "grpcs")

@@ -13,9 +13,9 @@ from typing import Annotated, Literal, Self, get_args
 from msgspec import Meta, Struct
 from msgspec.structs import replace
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.profile import stock
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 
 Count = Annotated[int, Meta(ge=0)]
 Amount = Annotated[float, Meta(ge=0)]
@@ -172,7 +172,7 @@ class Server(Section, frozen=True):
 
     def __repr__(self) -> str:
         """Tracebacks show arguments, and the URL or a header may hold a secret."""
-        return f"{type(self).__name__}(url={public.address(self.url)!r})"
+        return f"{type(self).__name__}(url={redact.address(self.url)!r})"
 
     def at(self, url: str | None) -> Self:
         """Return the same settings for another URL, or unchanged if `url` is empty."""
@@ -180,7 +180,7 @@ class Server(Section, frozen=True):
 
     def redacted(self) -> Self:
         """Return the settings as a report may show them: without header values and the URL's credentials."""
-        return replace(self, url=public.address(self.url), headers=dict.fromkeys(self.headers, public.HIDDEN))
+        return replace(self, url=redact.address(self.url), headers=dict.fromkeys(self.headers, redact.HIDDEN))
 
 
 class Probe(Server, frozen=True):
@@ -252,7 +252,7 @@ class Probe(Server, frozen=True):
 
     def redacted(self) -> Self:
         """Return the probe as a report may show it: also without query, body and expected text."""
-        hidden = {key: public.HIDDEN for key in ("body", "expect_text") if getattr(self, key)}
+        hidden = {key: redact.HIDDEN for key in ("body", "expect_text") if getattr(self, key)}
         return replace(super().redacted(), path=self.path.partition("?")[0], **hidden)
 
 
@@ -442,7 +442,7 @@ class Profile(Section, frozen=True):
     """Whether recovery steps without a figure in `budgets` may take as long as Kubernetes' default settings make them:
     30 s for a leader takeover, 450 s to replace the pods of a dead node. If false, they get `recovery_budget_s`."""
 
-    survive: Sequence[Loss] | None = None
+    survive: Sequence[Scenario] | None = None
     """Losses that the cluster must survive within its budgets. Unless given: all; in manifests, which don't show
     whether there are zones, all but a zone's."""
 
@@ -505,7 +505,7 @@ class Profile(Section, frozen=True):
     def _stock_limit_s(self, fault: str, step: str) -> float:
         return stock.LIMITS_S.get(fault, {}).get(step, 0.0) if self.stock_timings else 0.0
 
-    def survives(self, loss: Loss) -> bool:
+    def survives(self, loss: Scenario) -> bool:
         """Whether the cluster must survive it."""
         return self.survive is None or loss in self.survive
 
@@ -519,7 +519,7 @@ class Profile(Section, frozen=True):
         if given.exclude is None:
             given = replace(given, exclude=())
         if survive is None:
-            survive = [loss for loss in Loss if loss is not Loss.ZONE]
+            survive = [loss for loss in Scenario if loss is not Scenario.ZONE]
         return replace(self, scope=given, survive=survive)
 
     def for_namespace(self, namespace: str) -> Profile:

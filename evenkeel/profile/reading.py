@@ -9,7 +9,8 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml, content
+from evenkeel.inputs import bounded_yaml
+from evenkeel.installation import content
 from evenkeel.profile.fields import Probe, Profile, Section
 from evenkeel.wording import near
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.series import Series
 
@@ -165,7 +165,7 @@ class Prometheus:
         if "/api/v1/label/" in response.url:  # remote read never lists label values, even when it works
             warnings = [warning for warning in warnings if warning != "not implemented"]
         if warnings or envelope.is_partial or envelope.status != "success":
-            reason = public.message("; ".join(warnings))[:200] or "no reason given"
+            reason = redact.message("; ".join(warnings))[:200] or "no reason given"
             raise PrometheusError(f"{self.address} returned a partial response: {reason}")
 
     @contextmanager

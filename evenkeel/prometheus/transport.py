@@ -25,10 +25,10 @@ from requests.utils import DEFAULT_CA_BUNDLE_PATH, get_environ_proxies
 from urllib3.exceptions import HTTPError, InsecureRequestWarning
 from urllib3.util import Retry, parse_url
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.client import Client
-from evenkeel.limits import LimitError
 from evenkeel.profile.fields import MonitoringServer, Secret
 
 TENANT_HEADER = "X-Scope-OrgID"  # Mimir and Cortex
@@ -85,15 +85,15 @@ def describe(error: Exception, section: str) -> str:
         cause = deeper
     if isinstance(cause, ssl.SSLCertVerificationError):
         return f"its certificate is not trusted ({cause.verify_message}); set {section}.ca_file or $SSL_CERT_FILE"
-    return public.message(" ".join(str(cause if isinstance(cause, OSError) else error).split()))[:200]
+    return redact.message(" ".join(str(cause if isinstance(cause, OSError) else error).split()))[:200]
 
 
 def _base_url(url: str, cluster: Client | None) -> str:
     if url.startswith("/api/"):
         if cluster is None:
-            raise ConfigError(f"{public.address(url)} is a path on the API server, but no cluster is selected")
+            raise ConfigError(f"{redact.address(url)} is a path on the API server, but no cluster is selected")
         url = cluster.host + url
-    address = public.address(url).rstrip("/")
+    address = redact.address(url).rstrip("/")
     invalid = ConfigError(f"{address!r} is not a URL: give one like http://127.0.0.1:9090")
     try:
         parts = parse_url(address)
@@ -202,7 +202,7 @@ def _require_ok(response: requests.Response, **_: Any) -> None:
     if response.status_code == requests.codes.ok:
         return
     if response.is_redirect:
-        detail = f"redirected to {public.address(response.headers['Location'])}, which is not followed"
+        detail = f"redirected to {redact.address(response.headers['Location'])}, which is not followed"
     else:
         detail = _error_text(response)
     response.close()
@@ -213,7 +213,7 @@ def _error_text(response: requests.Response) -> str:
     """Return the message of a JSON error. Other bodies are left out: an error page may echo the request's headers."""
     try:
         body = response.json()
-        return public.message(str(body.get("error") or body.get("message") or ""))[:200]
+        return redact.message(str(body.get("error") or body.get("message") or ""))[:200]
     except (ValueError, AttributeError, RecursionError):
         return ""
 

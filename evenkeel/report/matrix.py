@@ -7,31 +7,39 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from evenkeel.report import wording
-from evenkeel.result.matrix import Cause, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Control, Verdict
 from evenkeel.wording import few
 
 TITLES = {
-    Loss.POD: "pod dies",
-    Loss.NODE: "node dies",
-    Loss.ZONE: "zone dies",
-    Loss.MASTER: "master dies",
-    Loss.BALANCER: "balancer dies",
-    Loss.DRAIN: "node drained",
-    Loss.ROLLOUT: "new version",
-    Loss.UPGRADE: "cluster upgraded",
+    Scenario.POD: "pod dies",
+    Scenario.NODE: "node dies",
+    Scenario.ZONE: "zone dies",
+    Scenario.MASTER: "master dies",
+    Scenario.BALANCER: "balancer dies",
+    Scenario.DRAIN: "node drained",
+    Scenario.ROLLOUT: "new version",
+    Scenario.UPGRADE: "cluster upgraded",
 }
 _IF = {
-    Loss.POD: "a pod dies",
-    Loss.NODE: "a node dies",
-    Loss.ZONE: "a zone dies",
-    Loss.MASTER: "a control-plane node dies",
-    Loss.BALANCER: "a load balancer dies",
-    Loss.DRAIN: "a node is drained",
-    Loss.ROLLOUT: "a new version is rolled out",
-    Loss.UPGRADE: "the cluster is upgraded, node by node",
+    Scenario.POD: "a pod dies",
+    Scenario.NODE: "a node dies",
+    Scenario.ZONE: "a zone dies",
+    Scenario.MASTER: "a control-plane node dies",
+    Scenario.BALANCER: "a load balancer dies",
+    Scenario.DRAIN: "a node is drained",
+    Scenario.ROLLOUT: "a new version is rolled out",
+    Scenario.UPGRADE: "the cluster is upgraded, node by node",
 }
-_TELLING = (Loss.NODE, Loss.POD, Loss.DRAIN, Loss.ROLLOUT, Loss.ZONE, Loss.MASTER, Loss.UPGRADE)
+_TELLING = (
+    Scenario.NODE,
+    Scenario.POD,
+    Scenario.DRAIN,
+    Scenario.ROLLOUT,
+    Scenario.ZONE,
+    Scenario.MASTER,
+    Scenario.UPGRADE,
+)
 """Losses in the order in which they make the headline."""
 _SAID = {
     Effect.OK: ("ok", "nobody notices {when}"),
@@ -43,16 +51,16 @@ _SAID = {
 """Each effect in a cell, and in a sentence."""
 SIGNS = {Effect.OK: "✓", Effect.UNKNOWN: "", Effect.PART: "◐", Effect.OUT: "●", Effect.STUCK: "■"}
 _DOWN = (Effect.OUT, Effect.STUCK)
-_PLANNED = (Loss.DRAIN, Loss.ROLLOUT, Loss.UPGRADE)
+_PLANNED = (Scenario.DRAIN, Scenario.ROLLOUT, Scenario.UPGRADE)
 
 
-def columns(rows: Iterable[Row]) -> list[Loss]:
+def columns(rows: Iterable[Row]) -> list[Scenario]:
     """The losses that can happen to any of them."""
     found = {each.loss for row in rows for each in row.cells}
-    return [loss for loss in Loss if loss in found]
+    return [loss for loss in Scenario if loss in found]
 
 
-def cells(row: Row, losses: Iterable[Loss]) -> list[Cell | None]:
+def cells(row: Row, losses: Iterable[Scenario]) -> list[Cell | None]:
     """One for each of these losses; None where it can't happen to this row."""
     known = {each.loss: each for each in row.cells}
     return [known.get(loss) for loss in losses]
@@ -139,7 +147,7 @@ def headline(matrix: Matrix) -> str:
     return now + ("No single loss takes a service down." if not down else "")
 
 
-def _takes_dns_down(matrix: Matrix, loss: Loss) -> bool:
+def _takes_dns_down(matrix: Matrix, loss: Scenario) -> bool:
     cells = [cell for row in matrix.rows if row.shared and row.probed_as == "dns" for cell in row.cells]
     return any(cell.loss is loss and cell.effect in _DOWN and cell.over for cell in cells)
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.result.model import Origin
 
 ACTORS = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
@@ -58,8 +58,8 @@ def command(arguments: Sequence[str]) -> str:
     for before, each in pairwise(arguments):
         name = before if before.startswith("-") and "=" not in before else ""
         if name.endswith("app-header") or each.partition("=")[0].endswith("app-header"):
-            each = re.sub(r":.*", f":{public.HIDDEN}", each, flags=re.DOTALL)
-        said.append(public.message(f"{name}={each}").partition("=")[2])
+            each = re.sub(r":.*", f":{redact.HIDDEN}", each, flags=re.DOTALL)
+        said.append(redact.message(f"{name}={each}").partition("=")[2])
     return shlex.join(said)
 
 

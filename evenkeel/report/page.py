@@ -10,7 +10,7 @@ from functools import cache
 import jinja2
 from markupsafe import Markup, escape
 
-from evenkeel import content
+from evenkeel.installation import content
 from evenkeel.report import axis, matrix, wording
 from evenkeel.result.probed import probed
 

@@ -11,7 +11,7 @@ from msgspec import Struct, structs
 
 from evenkeel.report import comparison, matrix
 from evenkeel.report.wording import VERDICTS
-from evenkeel.result.matrix import Cell, Effect, Loss
+from evenkeel.result.matrix import Cell, Effect, Scenario
 from evenkeel.result.model import Control, Experiment, Finding, Run, Verdict
 
 NOW = "now"  # in the place of a loss: whether a service is down without any
@@ -161,5 +161,5 @@ def owners(run: Run) -> dict[Thing, str]:
     """Who answers for what is found, as far as the objects' labels and annotations say."""
     found = {_finding(control, each): each.owner for control in run.controls for each in control.findings}
     for row in run.matrix.rows if run.matrix else ():
-        found |= {Thing(Kind.LOSS, row.name, part): row.owner for part in (NOW, *Loss)}
+        found |= {Thing(Kind.LOSS, row.name, part): row.owner for part in (NOW, *Scenario)}
     return found

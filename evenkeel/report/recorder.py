@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 import msgspec
 import pytest
 
+from evenkeel.installation.version import own_version
 from evenkeel.report import changes, origin, runs
 from evenkeel.result.model import (
     NOT_REACHED,
@@ -38,7 +39,6 @@ from evenkeel.result.model import (
     elapsed_from,
     timestamp,
 )
-from evenkeel.version import own_version
 
 CONTROL = "evenkeel.control"
 MEASURED: dict[str, type[Experiment] | type[Load]] = {"evenkeel.experiment": Experiment, "evenkeel.load": Load}

@@ -18,10 +18,10 @@ from typing import TypeVar
 
 import msgspec
 
-from evenkeel import bounded_file
-from evenkeel.limits import ANSWER_MIB, MIB
-from evenkeel.private import DIRECTORY as DIRECTORY
-from evenkeel.private import FILE
+from evenkeel.confidentiality.private_files import DIRECTORY as DIRECTORY
+from evenkeel.confidentiality.private_files import FILE
+from evenkeel.inputs import bounded_file
+from evenkeel.inputs.limits import ANSWER_MIB, MIB
 from evenkeel.result.model import Cluster, Matrix, Run, State, Summary, encode
 
 BASE_VARIABLE = "EVENKEEL_RUNS"

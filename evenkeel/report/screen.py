@@ -11,7 +11,7 @@ import yaml
 from evenkeel.report import matrix, timeline, wording
 from evenkeel.report.matrix import Fix
 from evenkeel.report.measured import Measured, measured
-from evenkeel.result.matrix import Cell, Loss, Matrix, Patch, Row
+from evenkeel.result.matrix import Cell, Matrix, Patch, Row, Scenario
 from evenkeel.result.model import Finding, Run
 
 MOST_SERVICES = 40  # the worst first
@@ -24,7 +24,7 @@ class Screen:
     """All of it, and what the template asks about a cell. `over`: cells over their limit; some go with the fixes."""
 
     run: Run
-    losses: Sequence[Loss]
+    losses: Sequence[Scenario]
     rows: Sequence[Row]
     more: int  # services that only run.json has
     fixes: Sequence[Fix]
@@ -59,7 +59,7 @@ class Screen:
         remedy = cell.causes[0].remedy if cell.over and cell.causes else ""
         return next((number for number, fix in enumerate(self.fixes, 1) if fix.remedy == remedy), 0)
 
-    def change(self, row: Row, loss: Loss | None = None) -> str:
+    def change(self, row: Row, loss: Scenario | None = None) -> str:
         """worse or better since the earlier run, or nothing. Without a loss: it went down as a whole, or is back."""
         for each in self.run.earlier.losses if self.run.earlier is not None else ():
             if (each.service, each.loss) == (row.name, loss):
@@ -86,7 +86,7 @@ class Screen:
             where += f" -n {shlex.quote(cluster.namespace)}"
         if row.shared:
             return f"evenkeel chaos run {cell.fault}{where} --allow-disruption"
-        aims = ["Deployment"] if cell.loss is Loss.ROLLOUT else ["Deployment", "StatefulSet"]
+        aims = ["Deployment"] if cell.loss is Scenario.ROLLOUT else ["Deployment", "StatefulSet"]
         if len(row.workloads) != 1 or row.workloads[0].partition(" ")[0] not in aims:
             return ""  # faults are aimed at one workload
         name = row.name if "/" in row.name else f"NAMESPACE/{row.name}"

@@ -10,7 +10,7 @@ from msgspec import Meta, Struct
 from evenkeel.result.kinds import Seconds
 
 
-class Loss(StrEnum):
+class Scenario(StrEnum):
     """What goes: the first five without warning, the others because somebody wants it."""
 
     POD = "pod"
@@ -23,7 +23,7 @@ class Loss(StrEnum):
     UPGRADE = "upgrade"
 
 
-OF_LEADERS = {Loss.POD: "F-27", Loss.NODE: "F-46"}
+OF_LEADERS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
 """The faults that do it to the leader of a system, which is the worst case."""
 
 
@@ -61,7 +61,7 @@ class Cause(Struct, kw_only=True, frozen=True):
 class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     """One loss for one service, in the worst case: the pod, node or zone whose loss hurts most."""
 
-    loss: Loss
+    loss: Scenario
     effect: Effect
     possible: Annotated[
         bool,

@@ -23,8 +23,8 @@ from evenkeel.result.kinds import Seconds as Seconds
 from evenkeel.result.kinds import Timestamp as Timestamp
 from evenkeel.result.kinds import Verdict as Verdict
 from evenkeel.result.loads import Load as Load
-from evenkeel.result.matrix import Loss
 from evenkeel.result.matrix import Matrix as Matrix
+from evenkeel.result.matrix import Scenario
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
@@ -364,7 +364,7 @@ class Change(Struct, kw_only=True, frozen=True):
     """What a loss costs a service has changed."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
-    loss: Annotated[Loss | None, Meta(description="null: the service went down as a whole, or came back")] = None
+    loss: Annotated[Scenario | None, Meta(description="null: the service went down as a whole, or came back")] = None
     worse: Annotated[bool, Meta(description="false: it is better now")]
 
 

@@ -11,10 +11,10 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from types import TracebackType
 
-from evenkeel.clock import since_boot_s
 from evenkeel.kube.connection import exec_plugin
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.watchdog import ALIVE, BEGIN, BYE, MAY
+from evenkeel.timing.clock import since_boot_s
 
 BEAT_S = 1.0
 SILENCE = "EVENKEEL_WATCHDOG_S"  # a variable: seconds after which the watchdog undoes the faults of a runner that lives

@@ -13,7 +13,7 @@ from evenkeel.clusters.cluster import Cluster, ClusterGoneError
 from evenkeel.kube.client import connect
 from evenkeel.safety.journal import Entry, Journal, JournalError
 from evenkeel.safety.undo import call, resolve
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.heal")
 

@@ -19,7 +19,7 @@ from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource
 from evenkeel.safety import ground
 from evenkeel.safety.ground import NAMESPACE, made_by_a_run
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.lease")
 

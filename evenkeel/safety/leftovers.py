@@ -15,7 +15,7 @@ from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.heal import heal
 from evenkeel.safety.journal import HEAL, RUNNER, UNDOING, WATCHDOG, Entry, Journal, Opened
 from evenkeel.safety.process import await_end
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 LOOK_S = 0.1
 

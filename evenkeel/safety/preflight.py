@@ -15,7 +15,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.rest import Rest, RestError, resource
 from evenkeel.kube.selectors import matches
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
@@ -71,14 +71,14 @@ def allow(verbs: str, resource: str, group: str = "", namespace: str = "") -> tu
     return tuple(Permission(verb, resource, group, namespace) for verb in verbs.split())
 
 
-class Scenery(msgspec.Struct, kw_only=True):
+class ClusterState(msgspec.Struct, kw_only=True):
     """What preflight looks at: the nodes and the control plane's pods (none where the provider hides it)."""
 
     nodes: list[Node]
     control_plane: list[Pod]
 
     @classmethod
-    def read(cls, rest: Rest) -> Scenery:
+    def read(cls, rest: Rest) -> ClusterState:
         """Raises `RestError`."""
         selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE)})"
         return cls(
@@ -91,17 +91,17 @@ class Scenery(msgspec.Struct, kw_only=True):
         return [p for p in self.control_plane if p.labels.get("component") == name]
 
 
-def health(scenery: Scenery) -> list[Refusal]:
+def health(cluster_state: ClusterState) -> list[Refusal]:
     """Every node Ready and schedulable as it should be, every control-plane pod Ready."""
     mend = "repair it before running experiments; if an earlier run left it so, run `evenkeel chaos heal`"
     wait = "wait until the control plane is complete, or see the pod's log"
     return [
         Refusal(f"Node {node.name}", "cordoned" if node.ready else _not_ready(node.status.conditions), mend)
-        for node in scenery.nodes
+        for node in cluster_state.nodes
         if not node.ready or node.spec.unschedulable
     ] + [
         Refusal(f"Pod {pod.namespace}/{pod.name}", f"{_not_ready(pod.status.conditions)} ({pod.status.phase})", wait)
-        for pod in scenery.control_plane
+        for pod in cluster_state.control_plane
         if not pod.ready
     ]
 
@@ -110,7 +110,7 @@ def settled(rest: Rest, patience_s: float) -> list[Refusal]:
     """What is not healthy, after a little patience: the experiment before may just have ended. Raises `RestError`."""
     found: list[Refusal] = []
     for _ in attempts(patience_s, every_s=0.5):
-        found = health(Scenery.read(rest))
+        found = health(ClusterState.read(rest))
         if not found:
             break
     return found
@@ -122,9 +122,9 @@ def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
     return f"not Ready since {since}" if since else "not Ready"
 
 
-def quorum(scenery: Scenery, lost: Iterable[str]) -> list[Refusal]:
+def quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
     """etcd must keep a majority of all its members when the nodes `lost` are gone."""
-    members, gone = scenery.component("etcd"), set(lost)
+    members, gone = cluster_state.component("etcd"), set(lost)
     left = sum(m.ready and m.spec.node_name not in gone for m in members)
     needed = len(members) // 2 + 1
     if not members or left >= needed:
@@ -134,12 +134,12 @@ def quorum(scenery: Scenery, lost: Iterable[str]) -> list[Refusal]:
     return [Refusal(f"etcd ({len(members)} members)", said, advice)]
 
 
-def survivors(scenery: Scenery, lost: Iterable[str], least: int = 1) -> list[Refusal]:
+def survivors(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
     """Of each role that loses a node, at least `least` Ready nodes must stay."""
     gone = set(lost)
     refusals: list[Refusal] = []
-    for role in {n.control_plane for n in scenery.nodes if n.name in gone}:
-        same = [n for n in scenery.nodes if n.control_plane == role]
+    for role in {n.control_plane for n in cluster_state.nodes if n.name in gone}:
+        same = [n for n in cluster_state.nodes if n.control_plane == role]
         left = sum(n.ready and n.name not in gone for n in same)
         if left < least:
             object_ = f"{'control-plane' if role else 'worker'} nodes ({len(same)})"

@@ -38,7 +38,7 @@ def undoes(function: FunctionT) -> FunctionT:
     return function
 
 
-def way_back(
+def rollback(
     function: Callable[..., None], text: str, cluster: Cluster | None = None, args: Mapping[str, Any] | None = None
 ) -> Undo:
     """The `Undo` that calls `function` with `args`. Raises `UndoError` when it is not marked with `@undoes`."""

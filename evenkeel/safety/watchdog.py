@@ -30,11 +30,11 @@ import sys
 import time
 from pathlib import Path
 
-from evenkeel.clock import since_boot_s
 from evenkeel.safety.heal import heal, prepare
 from evenkeel.safety.journal import UNDOING, WATCHDOG, Journal, JournalError
 from evenkeel.safety.kept import KeptKubeconfigs
 from evenkeel.safety.process import Process, switches
+from evenkeel.timing.clock import since_boot_s
 
 logger = logging.getLogger("evenkeel.watchdog")
 

@@ -11,18 +11,18 @@ from typing import Any
 import msgspec
 from urllib3.exceptions import HTTPError
 
-from evenkeel import waiting
+from evenkeel.inputs.limits import CLUSTER_MIB, CLUSTER_S, EVIDENCE_S, MIB, OBJECTS, SHORT_PAGES, LimitError, within
 from evenkeel.kube import decode, raw
 from evenkeel.kube.client import Client
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import ALL
 from evenkeel.kube.loose import mappings, text
 from evenkeel.kube.objects.base import Kind, Object
-from evenkeel.limits import CLUSTER_MIB, CLUSTER_S, EVIDENCE_S, MIB, OBJECTS, SHORT_PAGES, LimitError, within
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot import evidence as beyond
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.timing import waiting
 
 PARALLEL = 6
 RESTARTS = 2  # of a LIST whose continuation expired (410) under us

@@ -11,13 +11,13 @@ from typing import Any, TextIO
 import msgspec
 import yaml
 
-from evenkeel import bounded_file, bounded_yaml
+from evenkeel.inputs import bounded_file, bounded_yaml
+from evenkeel.inputs.limits import FILES_MIB, MIB, OBJECTS
 from evenkeel.kube import decode, loose
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_api, by_key, by_model, key
 from evenkeel.kube.kubernetes_yaml import documents, pieces
 from evenkeel.kube.objects.base import Object
-from evenkeel.limits import FILES_MIB, MIB, OBJECTS
 from evenkeel.snapshot import gc_pause, kustomize, places, processes
 from evenkeel.snapshot.snapshot import Snapshot
 

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from evenkeel import bounded_yaml
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube.kubernetes_yaml import Loader, pieces
 
 NAMES = ("name", "key", "type", "topologyKey", "containerPort", "port")

@@ -12,12 +12,13 @@ from typing import Any, Literal
 
 import msgspec
 
-from evenkeel import bounded_file, private, public
+from evenkeel.confidentiality import private_files, redact
+from evenkeel.inputs import bounded_file
+from evenkeel.inputs.limits import CLUSTER_MIB, MIB, OBJECTS
 from evenkeel.kube import decode, loose
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import ALL, by_key, key
 from evenkeel.kube.objects.base import Object
-from evenkeel.limits import CLUSTER_MIB, MIB, OBJECTS
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.redaction import Redaction
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
@@ -78,7 +79,7 @@ def save(snapshot: Snapshot, path: Path, evidence: tuple[str, ...] = (), known: 
         evidence=answers,
     )
     packed = gzip.compress(msgspec.json.encode(content), compresslevel=6)
-    private.write(path, packed)
+    private_files.write(path, packed)
     return len(packed)
 
 
@@ -95,7 +96,7 @@ def _without_credentials(said: Any) -> Any:
         return {key: _without_credentials(value) for key, value in said.items()}
     if isinstance(said, list):
         return [_without_credentials(value) for value in said]
-    return public.message(said) if isinstance(said, str) and (" " in said or "://" in said) else said
+    return redact.message(said) if isinstance(said, str) and (" " in said or "://" in said) else said
 
 
 def load(path: Path) -> Snapshot:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests import apiserver, programs
 from tests.access.site import Site
 from tests.lies.secrets.authority import Authority

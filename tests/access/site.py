@@ -14,7 +14,7 @@ from evenkeel.kube.client import Client
 from evenkeel.prober.config import Config, Target
 from evenkeel.prober.prober import Prober
 from evenkeel.prober.sample import Outcome
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.apiserver import ApiServer
 from tests.lies.secrets.authority import Authority
 

@@ -10,11 +10,11 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.pods import pod_kill
 from evenkeel.chaos.procedure import baseline
 from evenkeel.chaos.result import Result
-from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import RestError
@@ -89,14 +89,14 @@ def test_an_outage_says_when_its_budget_is_the_default(api: FakeApi, settings: S
 def test_a_replacement_that_nobody_looked_for_is_unknown(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    look = Scene.app_pods
+    look = ExperimentContext.app_pods
 
-    def until_the_injection(scene: Scene, selector: LabelSelector | None = None) -> list[Pod]:
+    def until_the_injection(context: ExperimentContext, selector: LabelSelector | None = None) -> list[Pod]:
         if f"DELETE {PODS}/web-0" in api.changed:
             raise RestError("GET pods: no answer")
-        return look(scene, selector)
+        return look(context, selector)
 
-    monkeypatch.setattr(Scene, "app_pods", until_the_injection)
+    monkeypatch.setattr(ExperimentContext, "app_pods", until_the_injection)
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown", result.reason
     assert "not seen: as many replicas are Ready as before, but pods were last read" in result.reason
@@ -104,7 +104,7 @@ def test_a_replacement_that_nobody_looked_for_is_unknown(
 
 
 def sets_up_with_an_outage(monkeypatch: pytest.MonkeyPatch, api: FakeApi, lasts_s: float) -> None:
-    def set_up(fault: pod_kill.PodKill, scene: Scene, victim: Victim) -> None:
+    def set_up(fault: pod_kill.PodKill, context: ExperimentContext, victim: Victim) -> None:
         api.app_back = time.monotonic() + lasts_s
         time.sleep(0.3)
 

@@ -12,7 +12,7 @@ from evenkeel.chaos import experiment
 from evenkeel.cli.chaos import app
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.state import journal_path
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 from tests.chaos.fake_api import FakeApi
 from tests.safety.breakables import remove, remove_when_open
 
@@ -118,7 +118,7 @@ def test_what_could_not_be_judged_is_exit_code_5(api: FakeApi, fake: list[str]) 
 def test_heal_undoes_what_dead_runs_left(state: Path, tmp_path: Path) -> None:
     victim = tmp_path / "broken"
     victim.write_text("broken")
-    Journal(journal_path("dead")).record("F-00", way_back(remove, "mend the victim", args={"path": str(victim)}))
+    Journal(journal_path("dead")).record("F-00", rollback(remove, "mend the victim", args={"path": str(victim)}))
     result = chaos("heal")
     assert (result.exit_code, result.stdout.strip()) == (0, "undone: mend the victim")
     assert not victim.exists()
@@ -127,7 +127,7 @@ def test_heal_undoes_what_dead_runs_left(state: Path, tmp_path: Path) -> None:
 
 def test_heal_that_can_not_undo_says_so_with_exit_code_1(state: Path, tmp_path: Path) -> None:
     args = {"path": str(tmp_path / "broken"), "gate": str(tmp_path / "gate")}
-    Journal(journal_path("dead")).record("F-00", way_back(remove_when_open, "mend the victim", args=args))
+    Journal(journal_path("dead")).record("F-00", rollback(remove_when_open, "mend the victim", args=args))
     result = chaos("heal", "--patience", "0.1")
     assert result.exit_code == 1
     assert "NOT undone: mend the victim: ConnectionRefusedError" in result.stderr

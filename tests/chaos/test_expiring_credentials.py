@@ -66,15 +66,15 @@ def test_a_token_is_refreshed_before_it_expires(
 def test_a_token_that_stays_expired_is_not_an_outage(
     plugin_fails: bool, api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def expire(trial: Any) -> None:
+    def expire(run: Any) -> None:
         api.revoked.add("Bearer first")
         if plugin_fails:
             plugin.output.unlink()
-        observe(trial)
+        observe(run)
 
-    def log_in_and_tidy(trial: Any) -> None:
+    def log_in_and_tidy(run: Any) -> None:
         api.revoked.clear()
-        tidy(trial)
+        tidy(run)
 
     observe, tidy = recovery.observe, ending.tidy
     api.replaces_pods = False  # nobody can see whether it does

@@ -10,14 +10,14 @@ import pytest
 
 from evenkeel.chaos.clients.client import Client
 from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import NOBODY, ExperimentRun
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.procedure import recovery
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Recording, Sample
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 KINDS = {"api-write": "api-write", "app": "app"}
 
@@ -28,7 +28,7 @@ class Healing:
     def __init__(self, late: tuple[float, float], failed: dict[str, float]) -> None:
         self.time, self.late, self.failed = 100.0, late, failed
         self.clock = SimpleNamespace(now=lambda: self.time)
-        self.scene = SimpleNamespace(troubles=self._troubles)
+        self.context = SimpleNamespace(troubles=self._troubles)
         self.probing = SimpleNamespace(recording=self._recording, ended_early="")
         self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
         self.healthy: float | None = None
@@ -67,8 +67,8 @@ class Healing:
 def test_what_the_api_shows_is_believed_once_all_have_told_it(
     failed: dict[str, float], healthy: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    trial = Healing(late=(105.0, 108.0), failed=failed)
-    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda scene: False)
-    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=trial.clock.now, sleep=trial.sleep))
-    recovery.wait_healthy(cast("Trial", trial))
-    assert trial.healthy == pytest.approx(healthy, abs=2 * recovery.LOOK_S)
+    run = Healing(late=(105.0, 108.0), failed=failed)
+    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda context: False)
+    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
+    recovery.wait_healthy(cast("ExperimentRun", run))
+    assert run.healthy == pytest.approx(healthy, abs=2 * recovery.LOOK_S)

@@ -8,12 +8,12 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.faults.pods import autoscaled, metrics_gone
 from evenkeel.chaos.faults.pods.autoscaled import Scaled
 from evenkeel.chaos.faults.pods.metrics_gone import API, PROMETHEUS, SERVER, MetricsGone, unnoticed
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.safety.undo import UndoError
@@ -109,14 +109,14 @@ class Api:
         self.deleted.append(path.rsplit("/", 2)[-2])
 
 
-def scene(api: Api, prometheus: str | None = None) -> Scene:
+def context(api: Api, prometheus: str | None = None) -> ExperimentContext:
     entrances = SimpleNamespace(prometheus=prometheus)
     cluster = SimpleNamespace(name="lab", entrances=lambda: entrances)
-    return cast(Scene, SimpleNamespace(rest=api, cluster=cluster))
+    return cast(ExperimentContext, SimpleNamespace(rest=api, cluster=cluster))
 
 
 def test_what_serves_the_metrics_api_is_found_through_its_service() -> None:
-    victim = FAULT.choose(scene(Api(available=["True"])), SERVER)
+    victim = FAULT.choose(context(Api(available=["True"])), SERVER)
     assert (victim.name, victim.mark[:7]) == ("server", "scaled-")
 
 
@@ -130,13 +130,13 @@ def test_what_serves_the_metrics_api_is_found_through_its_service() -> None:
 )
 def test_without_anything_that_measures_there_is_nothing_to_stop(api: Api, said: str) -> None:
     with pytest.raises(NoVictimError, match=said):
-        FAULT.choose(scene(api), SERVER)
+        FAULT.choose(context(api), SERVER)
 
 
 @pytest.mark.parametrize("url", [None, "http://127.0.0.1:9"])
 def test_a_prometheus_that_does_not_answer_is_not_stopped(url: str | None) -> None:
     with pytest.raises(NoVictimError, match="no Prometheus answers"):
-        FAULT.choose(scene(Api(available=["True"]), url), PROMETHEUS)
+        FAULT.choose(context(Api(available=["True"]), url), PROMETHEUS)
 
 
 def scale_back(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -160,6 +160,6 @@ def test_a_metrics_api_that_does_not_come_back_is_named(monkeypatch: pytest.Monk
 def test_an_autoscaler_that_never_acts_ends_the_wait_with_what_it_said(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(autoscaled, "ACTED_WITHIN_S", 0.0)
     stuck = {"scaled/scaled-1": Scaled(size=1, active="False: FailedGetResourceMetric")}
-    monkeypatch.setattr(autoscaled, "look", lambda scene: stuck)
+    monkeypatch.setattr(autoscaled, "look", lambda context: stuck)
     with pytest.raises(ClusterError, match=r"did not act within 0 s .*FailedGetResourceMetric"):
-        autoscaled.await_action(cast(Scene, None), "scaled-1")
+        autoscaled.await_action(cast(ExperimentContext, None), "scaled-1")

@@ -27,8 +27,8 @@ from evenkeel.profile import Nodes, Power
 from evenkeel.safety.guard import Guard
 from evenkeel.safety.journal import RUNNER, Journal
 from evenkeel.safety.state import journal_path
-from evenkeel.safety.undo import call, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import call, rollback
+from evenkeel.timing.waiting import attempts
 from tests.chaos import fake_api
 from tests.chaos.fake_api import PODS, FakeApi
 
@@ -97,7 +97,7 @@ def journal(cloud: Cloud) -> Journal:
     """The journal of a dead run that stopped an instance, whose Node was deleted afterwards."""
     cluster = cloud.cluster(Nodes(shell="none", power=cloud.power))
     journal = Journal(journal_path("run-1"))
-    journal.record("F-04", way_back(workers.switch_on, f"switch {VICTIM} on again", cluster, {"nodes": [VICTIM]}))
+    journal.record("F-04", rollback(workers.switch_on, f"switch {VICTIM} on again", cluster, {"nodes": [VICTIM]}))
     cluster.power_off(VICTIM)
     del cloud.api.objects[NODE]
     return journal
@@ -172,14 +172,14 @@ def test_a_rollback_on_an_unreachable_node_fails_until_the_machine_is_gone(
     monkeypatch.setattr(timer, "LONGEST_S", 0)
     monkeypatch.setattr(timer, "GRACE_S", 0)
     nodes = Nodes(shell="ssh", ssh="sh -c 'exit 255'", power=cloud.power if has_commands else Power())
-    rollback = way_back(function, "", cloud.cluster(nodes), arguments)
+    entry = rollback(function, "", cloud.cluster(nodes), arguments)
     if has_commands:
         del cloud.api.objects[NODE]  # which is not enough while its instance runs
     with pytest.raises(ClusterError, match="can't be reached"):
-        call(rollback, reopen)
+        call(entry, reopen)
     cloud.api.objects.pop(NODE, None)
     cloud.instance.write_text("terminated")
-    call(rollback, reopen)
+    call(entry, reopen)
 
 
 def test_another_machine_of_the_same_name_is_not_uncordoned(cloud: Cloud) -> None:

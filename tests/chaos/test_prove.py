@@ -10,7 +10,7 @@ from typer.testing import CliRunner
 
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli import prove, proving
-from evenkeel.result.matrix import Cell, Effect, Loss, Row
+from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.result.model import Experiment, Verdict
 from tests.chaos.fake_api import FakeApi
 from tests.reports.measurements import CART, ONE_THIRD, experiment, target
@@ -19,9 +19,9 @@ ROW = Row(
     name="shop/web",
     workloads=["Deployment shop/frontend"],
     cells=[
-        Cell(loss=Loss.POD, effect=Effect.OK, fault="F-01"),
-        Cell(loss=Loss.NODE, effect=Effect.OK, fault="F-10"),
-        Cell(loss=Loss.UPGRADE, effect=Effect.OK),
+        Cell(loss=Scenario.POD, effect=Effect.OK, fault="F-01"),
+        Cell(loss=Scenario.NODE, effect=Effect.OK, fault="F-10"),
+        Cell(loss=Scenario.UPGRADE, effect=Effect.OK),
     ],
 )
 
@@ -37,7 +37,7 @@ def test_a_service_that_is_not_there_is_said_so_and_nothing_is_changed(
 
 
 def test_only_the_losses_that_were_asked_for_are_caused() -> None:
-    assert [cell.loss for cell in proving.select_cells(["node"], ROW)] == [Loss.NODE]
+    assert [cell.loss for cell in proving.select_cells(["node"], ROW)] == [Scenario.NODE]
     assert len(proving.select_cells([], ROW)) == 2
     with pytest.raises(typer.Exit):
         proving.select_cells(["nodes"], ROW)

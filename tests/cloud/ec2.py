@@ -12,8 +12,8 @@ from pathlib import Path
 import boto3
 import pytest
 
-from evenkeel.clusters.lab.supply import pypi
-from evenkeel.clusters.lab.supply.cache import filled, key
+from evenkeel.lab.artifacts import pypi
+from evenkeel.lab.artifacts.cache import filled, key
 from tests.programs import CACHE
 
 LOCK = Path(__file__).with_name("requirements.lock")

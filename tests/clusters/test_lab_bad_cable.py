@@ -7,8 +7,8 @@ import struct
 from pathlib import Path
 
 from evenkeel.clusters.cluster import Netem
-from evenkeel.clusters.lab.network import impairment
-from evenkeel.clusters.lab.network.bad_cable import HEADER, NEEDS_CHECKSUM, PLAIN, Cable, Line, checksum, corrupted
+from evenkeel.lab.network import impairment
+from evenkeel.lab.network.bad_cable import HEADER, NEEDS_CHECKSUM, PLAIN, Cable, Line, checksum, corrupted
 from tests.clusters.test_lab_plans import site
 
 FRAME = PLAIN + bytes(60)

@@ -11,18 +11,18 @@ from typing import cast
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import templates
-from evenkeel.clusters.lab.layout import (
+from evenkeel.lab import templates
+from evenkeel.lab.artifacts import Artifacts
+from evenkeel.lab.layout import (
     BALANCED_ADDRESS,
     DOOR_NODE_PORTS,
     FRONT_DOOR_PORTS,
     LabHome,
     Topology,
 )
-from evenkeel.clusters.lab.machines.processes import serving
-from evenkeel.clusters.lab.network import balancers, front
-from evenkeel.clusters.lab.supply import Supply
-from evenkeel.clusters.lab.timings import DEFAULT, FAST
+from evenkeel.lab.machines.processes import serving
+from evenkeel.lab.network import balancers, front
+from evenkeel.lab.timings import DEFAULT, FAST
 from tests.clusters.test_lab_plans import THREE_AND_THREE, site
 
 
@@ -51,7 +51,7 @@ def test_a_front_door_that_is_late_is_not_left_running(tmp_path: Path) -> None:
     late = tmp_path / "haproxy"
     late.write_text("#!/bin/sh\nexec sleep 60\n")
     late.chmod(0o755)
-    supply = cast(Supply, SimpleNamespace(programs={"haproxy": late}, environment=dict))
+    supply = cast(Artifacts, SimpleNamespace(programs={"haproxy": late}, environment=dict))
     lab = LabHome(tmp_path)
     with pytest.raises(ClusterError, match="timed out after 5 s"):
         front.start(lab, supply)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import yaml
 
-from evenkeel.clusters.lab import templates
+from evenkeel.lab import templates
 from tests.clusters.test_lab_plans import site
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from evenkeel.clusters.cluster import Direction
-from evenkeel.clusters.lab.network import partition
+from evenkeel.lab.network import partition
 from tests.clusters.test_lab_plans import site
 
 

@@ -13,21 +13,21 @@ import pytest
 import yaml
 
 from evenkeel.clusters.cluster import ClusterError, Netem
-from evenkeel.clusters.lab import checkpoint
-from evenkeel.clusters.lab.layout import LabHome, Node, Topology
-from evenkeel.clusters.lab.machines import cgroups
-from evenkeel.clusters.lab.machines import node as machine
-from evenkeel.clusters.lab.machines.processes import Process, spawn, wait_gone
-from evenkeel.clusters.lab.network import impairment
-from evenkeel.clusters.lab.site import Site
-from evenkeel.clusters.lab.supply import Supply
-from evenkeel.clusters.lab.supply.versions import IMAGES
+from evenkeel.lab import checkpoint
+from evenkeel.lab.artifacts import Artifacts
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.layout import LabHome, Node, Topology
+from evenkeel.lab.machines import cgroups
+from evenkeel.lab.machines import node as machine
+from evenkeel.lab.machines.processes import Process, spawn, wait_gone
+from evenkeel.lab.network import impairment
+from evenkeel.lab.site import Site
 
 THREE_AND_THREE = Topology()
 
 
-def supply(tmp_path: Path, template: str = "one") -> Supply:
-    return Supply(
+def supply(tmp_path: Path, template: str = "one") -> Artifacts:
+    return Artifacts(
         binaries=tmp_path,
         root=tmp_path,
         path="",

@@ -7,8 +7,8 @@ from unittest.mock import create_autospec
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import readiness
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab import readiness
 
 
 def test_a_change_whose_connection_was_cut_is_made_again_until_it_is_taken() -> None:

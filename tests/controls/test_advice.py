@@ -8,16 +8,16 @@ from evenkeel.audit import catalogue
 from evenkeel.audit.advice import ADVICE, Weights
 from evenkeel.audit.expect import Expect, Finding
 from evenkeel.audit.verdict import Outcome, conclude
-from evenkeel.result.matrix import Cause, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 
 CART = "Deployment shop/cart"
 ALONE = Cause(object=CART, what="runs one pod", controls=["APP-01"])
-CALM = Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Loss.POD, effect=Effect.OK, allowed_s=5)])
+CALM = Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.POD, effect=Effect.OK, allowed_s=5)])
 
 
 def lost(effect: Effect = Effect.OUT, **more: object) -> Row:
     given = {"seconds": 358.0, "allowed_s": 5.0, "causes": [ALONE]} | more
-    return Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Loss.NODE, effect=effect, **given)])
+    return Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.NODE, effect=effect, **given)])
 
 
 def outcome(control: str, *rows: Row, weights: Weights | None = None) -> Outcome:
@@ -52,7 +52,11 @@ def test_harm_that_needs_no_loss_always_fails() -> None:
     "row",
     [
         Row(name="shop/cart", workloads=[CART], down="no pod is Ready"),
-        Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Loss.NODE, effect=Effect.UNKNOWN, reason="no nodes")]),
+        Row(
+            name="shop/cart",
+            workloads=[CART],
+            cells=[Cell(loss=Scenario.NODE, effect=Effect.UNKNOWN, reason="no nodes")],
+        ),
     ],
 )
 def test_where_nobody_can_tell_what_a_loss_costs_nothing_is_advice(row: Row) -> None:

@@ -11,7 +11,7 @@ from evenkeel.data import history, judging, reading
 from evenkeel.data.history import Outcome, Wrote
 from evenkeel.data.judging import Account
 from evenkeel.data.writer import Writer
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data.servers import PATIENCE_S, Line
 
 RATE = 400.0  # so that a test is short

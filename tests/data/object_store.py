@@ -12,8 +12,8 @@ from typing import Any
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
 
-from evenkeel.clusters.lab.systems.seaweedfs import PACKAGE
-from evenkeel.waiting import attempts
+from evenkeel.lab.systems.seaweedfs import PACKAGE
+from evenkeel.timing.waiting import attempts
 from tests.data import servers
 from tests.data.servers import PATIENCE_S, Server, free_ports
 from tests.programs import conda_program

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.programs import Program, program
 
 PATIENCE_S = 180.0  # on a machine that does other things too

@@ -11,7 +11,7 @@ import pytest
 from evenkeel.data import judging
 from evenkeel.data.judging import LOST
 from evenkeel.result.kinds import Verdict
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data.checking import check, check_a_late_copy, more
 from tests.data.servers import PATIENCE_S, Line, MariaDB, Server
 

@@ -10,7 +10,7 @@ import pytest
 from evenkeel.data import judging, reading
 from evenkeel.data.writer import Writer
 from evenkeel.result.kinds import Verdict
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data import servers
 from tests.data.servers import PATIENCE_S, Server
 

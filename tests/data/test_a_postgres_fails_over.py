@@ -17,7 +17,7 @@ from evenkeel.data.judging import LOST
 from evenkeel.data.linearizable import misfit
 from evenkeel.data.writer import Writer
 from evenkeel.result.kinds import Verdict
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data import servers
 from tests.data.checking import check, check_a_late_copy, more
 from tests.data.histories import read, write

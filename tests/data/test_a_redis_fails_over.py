@@ -12,7 +12,7 @@ from evenkeel.data import judging
 from evenkeel.data.catalogue import find
 from evenkeel.data.judging import LOST
 from evenkeel.result.kinds import Verdict
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data import servers
 from tests.data.checking import check, more
 from tests.data.servers import PATIENCE_S, Line, Server

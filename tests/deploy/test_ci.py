@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from evenkeel.cli import annotations
-from evenkeel.clusters.lab.supply import pypi
+from evenkeel.lab.artifacts import pypi
 from evenkeel.result.model import Control, Finding, Run, Verdict
 from tests.deploy import helm
 from tests.deploy.test_chart import EVERYTHING

@@ -18,10 +18,10 @@ from typing import Any
 
 import pytest
 
-from evenkeel.clusters.lab.supply import debian, programs
-from evenkeel.clusters.lab.supply.extras import evenkeel
-from evenkeel.clusters.lab.supply.extras.extra import archive
-from evenkeel.clusters.lab.supply.supply import Supply
+from evenkeel.lab.artifacts import debian, programs
+from evenkeel.lab.artifacts.artifacts import Artifacts
+from evenkeel.lab.artifacts.extras import evenkeel
+from evenkeel.lab.artifacts.extras.extra import archive
 
 ROOT = Path(__file__).parents[2]
 pytestmark = [
@@ -33,13 +33,13 @@ ABOVE = {"containerID": 0, "hostID": 100_000, "size": 65_536}
 
 
 @pytest.fixture(scope="module")
-def supply() -> Supply:
+def supply() -> Artifacts:
     """Of the lab's, only the Debian packages: nothing has to be built."""
     unpacked = debian.gather(print)
     path = programs.search_path(Path("/nowhere"), unpacked)
     runc = shutil.which("runc", path=path)
     assert runc is not None
-    return Supply(
+    return Artifacts(
         binaries=Path("/nowhere"),
         root=unpacked,
         path=path,
@@ -61,7 +61,7 @@ def folder() -> Iterator[Path]:
 
 
 @pytest.fixture(scope="module")
-def image(supply: Supply, folder: Path) -> tuple[Path, dict[str, Any]]:
+def image(supply: Artifacts, folder: Path) -> tuple[Path, dict[str, Any]]:
     """Its files, and how it is to be run."""
     with tarfile.open(archive(evenkeel.IMAGE, supply, print)) as packed:
         packed.extractall(folder / "packed", filter="data")
@@ -74,7 +74,7 @@ def image(supply: Supply, folder: Path) -> tuple[Path, dict[str, Any]]:
 
 
 def test_it_audits_manifests_in_one_line_without_root_on_a_disk_that_is_read_only(
-    image: tuple[Path, dict[str, Any]], supply: Supply, folder: Path, tmp_path: Path
+    image: tuple[Path, dict[str, Any]], supply: Artifacts, folder: Path, tmp_path: Path
 ) -> None:
     rootfs, config = image
     manifests = shutil.copytree(ROOT / "examples" / "classic-mistakes", folder / "work")

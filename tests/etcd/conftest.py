@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab.supply.products import ETCD
+from evenkeel.lab.artifacts.products import ETCD
 from tests.etcd.stand import NAMES, Stand
 
 

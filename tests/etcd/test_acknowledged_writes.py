@@ -10,7 +10,7 @@ from pathlib import Path
 from evenkeel.data import judging
 from evenkeel.data.judging import LOST
 from evenkeel.result.kinds import Verdict
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.data.checking import check, more
 from tests.etcd.stand import NAMES, Stand
 

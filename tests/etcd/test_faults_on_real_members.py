@@ -9,6 +9,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import aside
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd_full import EtcdFull, make_room
@@ -18,11 +19,10 @@ from evenkeel.chaos.faults.etcd.etcd_quorum_loss import EtcdQuorumLoss, start_me
 from evenkeel.chaos.faults.etcd.etcd_restore import EtcdRestore, restore
 from evenkeel.chaos.faults.fault import Fault, Victim
 from evenkeel.chaos.faults.static_pods import ETCD
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.base import Condition, Metadata
 from evenkeel.kube.objects.pod import Pod, PodSpec, PodStatus
-from evenkeel.safety.preflight import Scenery
+from evenkeel.safety.preflight import ClusterState
 from evenkeel.safety.undo import Undo, call
 from tests.etcd.stand import NAMES, Stand
 
@@ -33,7 +33,7 @@ class Stage:
     def __init__(self, stand: Stand) -> None:
         self.cluster = stand
 
-    def scenery(self) -> Scenery:
+    def cluster_state(self) -> ClusterState:
         pods = [
             Pod(
                 metadata=Metadata(name=f"etcd-{name}", namespace="kube-system", labels={"component": "etcd"}),
@@ -42,11 +42,11 @@ class Stage:
             )
             for name in NAMES
         ]
-        return Scenery(nodes=[], control_plane=pods)
+        return ClusterState(nodes=[], control_plane=pods)
 
 
-def scene_of(stand: Stand) -> Scene:
-    return cast(Scene, Stage(stand))
+def scene_of(stand: Stand) -> ExperimentContext:
+    return cast(ExperimentContext, Stage(stand))
 
 
 class Broken(msgspec.Struct):
@@ -59,12 +59,12 @@ class Broken(msgspec.Struct):
 
 def broken(stand: Stand, fault: Fault, target: str = "") -> Broken:
     """Inject, as the runner does, and wait for the proof."""
-    scene = scene_of(stand)
-    victim = fault.choose(scene, target or next(iter(fault.targets)))
-    undo = fault.way_back(scene, victim)
-    before = dict(fault.evidence(scene, victim))
-    fault.inject(scene, victim)
-    eventually(lambda: fault.proven(victim, before, dict(fault.evidence(scene, victim))), f"{fault.id} is proven")
+    context = scene_of(stand)
+    victim = fault.choose(context, target or next(iter(fault.targets)))
+    undo = fault.rollback(context, victim)
+    before = dict(fault.evidence(context, victim))
+    fault.inject(context, victim)
+    eventually(lambda: fault.proven(victim, before, dict(fault.evidence(context, victim))), f"{fault.id} is proven")
     return Broken(victim=victim, undo=undo, before=before)
 
 
@@ -80,10 +80,10 @@ def eventually(what: Callable[[], bool], said: str, within_s: float = 30.0) -> N
     raise AssertionError(f"not within {within_s:.0f} s: {said}")
 
 
-def undo(stand: Stand, way_back: Undo | None) -> None:
+def undo(stand: Stand, rollback: Undo | None) -> None:
     """As another process does: by the journal's line, and twice, because it may have to."""
-    assert way_back is not None
-    read = msgspec.json.decode(msgspec.json.encode(way_back), type=Undo)
+    assert rollback is not None
+    read = msgspec.json.decode(msgspec.json.encode(rollback), type=Undo)
     call(read, lambda reference: stand)
     call(read, lambda reference: stand)
 
@@ -134,15 +134,15 @@ def replaced(stand: Stand, victim: Victim) -> bool:
     ],
 )
 def test_a_loss_cut_off_anywhere_is_mended(stand: Stand, before: str) -> None:
-    scene, fault = scene_of(stand), EtcdMemberLoss()
-    victim = fault.choose(scene, "follower")
-    way_back = fault.way_back(scene, victim)
+    context, fault = scene_of(stand), EtcdMemberLoss()
+    victim = fault.choose(context, "follower")
+    rollback = fault.rollback(context, victim)
     data = stand.path(victim.node, "/var/lib/etcd/data")
     stand.interrupt_before = before.format(data=data)
     with pytest.raises(InterruptedError):
-        fault.inject(scene, victim)
+        fault.inject(context, victim)
     stand.interrupt_before = ""
-    undo(stand, way_back)
+    undo(stand, rollback)
     lost = before == "member remove"
     assert replaced(stand, victim) is lost
 
@@ -174,11 +174,11 @@ def test_a_full_member_stops_every_write_and_gets_its_room_back(stand: Stand) ->
 
 
 def test_a_restart_with_a_quota_and_nothing_filled_in_is_taken_back(stand: Stand) -> None:
-    scene, fault = scene_of(stand), EtcdFull()
-    victim = fault.choose(scene, "follower")
+    context, fault = scene_of(stand), EtcdFull()
+    victim = fault.choose(context, "follower")
     stand.interrupt_before = " put "
     with pytest.raises(InterruptedError):
-        fault.inject(scene, victim)
+        fault.inject(context, victim)
     stand.interrupt_before = ""
     make_room(stand, victim.node)
     assert "quota" not in aside.original(stand, victim.node, ETCD)
@@ -210,14 +210,14 @@ def test_a_loss_of_everything_cut_off_is_taken_back_without_a_restore(
     stand: Stand, monkeypatch: pytest.MonkeyPatch, before: str, restored: bool
 ) -> None:
     monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.GAP_S", 0.1)
-    scene, fault = scene_of(stand), EtcdRestore()
-    victim = fault.choose(scene, "all")
-    way_back = fault.way_back(scene, victim)
+    context, fault = scene_of(stand), EtcdRestore()
+    victim = fault.choose(context, "all")
+    rollback = fault.rollback(context, victim)
     stand.interrupt_before = before.format(data=stand.path(NAMES[1], "/var/lib/etcd/data"))
     with pytest.raises(InterruptedError):
-        fault.inject(scene, victim)
+        fault.inject(context, victim)
     stand.interrupt_before = ""
-    undo(stand, way_back)
+    undo(stand, rollback)
     stand.wait_for_leader()
     assert (f"{members.view(stand, NAMES[0]).header.cluster_id:x}" != victim.uid) is restored
 

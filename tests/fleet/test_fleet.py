@@ -18,7 +18,7 @@ import pytest
 
 from evenkeel.cli import fleet_text
 from evenkeel.cli.fleet_audits import Audited, Member, Services, at_once
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from tests.lies.input import hostile_server
 from tests.processes import await_end
 
@@ -123,9 +123,9 @@ def test_any_context_has_a_folder_of_its_own(name: str, tmp_path: Path) -> None:
 
 def test_the_matrix_has_a_row_a_cluster_and_says_what_is_not_known() -> None:
     node = Services(certain=12, possible=3, unknown=1)
-    losses = {Loss.POD: Services(), Loss.NODE: node, Loss.ZONE: Services(unknown=2)}
+    losses = {Scenario.POD: Services(), Scenario.NODE: node, Scenario.ZONE: Services(unknown=2)}
     found = [
-        Audited(cluster="calm", services=2, losses={Loss.POD: Services()}, started="2026-01-31T03:00:00.000Z"),
+        Audited(cluster="calm", services=2, losses={Scenario.POD: Services()}, started="2026-01-31T03:00:00.000Z"),
         Audited(cluster="eu-1", services=40, losses=losses, started="2026-01-31T03:00:00.000Z"),
         Audited(cluster="gone", trouble="it can't be reached"),
     ]

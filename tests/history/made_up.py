@@ -9,7 +9,7 @@ from pathlib import Path
 from evenkeel.history import index, stores, trends
 from evenkeel.history.trends import History
 from evenkeel.report import runs
-from evenkeel.result.matrix import Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import (
     Check,
     Cluster,
@@ -51,7 +51,9 @@ def night(
         experiments=[takeover(seconds) for seconds in takeovers],
     )
     if out is not None:
-        cell = Cell(loss=Loss.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5)
+        cell = Cell(
+            loss=Scenario.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5
+        )
         run.matrix = Matrix(rows=[Row(name="shop/cart", owner="team-cart", cells=[cell])])
     run.summarize(exit_code=0)
     return run

@@ -7,7 +7,7 @@ from typing import Any
 
 from evenkeel import profile
 from evenkeel.impact import matrix
-from evenkeel.result.matrix import Cell, Loss, Matrix
+from evenkeel.result.matrix import Cell, Matrix, Scenario
 from evenkeel.snapshot import manifests
 from evenkeel.snapshot.snapshot import Snapshot
 
@@ -73,7 +73,7 @@ def estimated(*objects: Made, live: bool = True) -> Matrix:
     return matrix.of(snapshot(*objects, live=live), profile.load("kubeadm"))
 
 
-def cell(loss: Loss, *objects: Made, live: bool = True) -> Cell:
+def cell(loss: Scenario, *objects: Made, live: bool = True) -> Cell:
     """What the loss costs shop/web."""
     [row] = [row for row in estimated(*objects, live=live).rows if row.name == "shop/web"]
     return next(found for found in row.cells if found.loss is loss)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.report import matrix
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from tests.impact.clusters import Made, cell, estimated, named, node, pods, web
 
 
@@ -32,7 +32,7 @@ def cluster(*dns_nodes: str, spec: Made | None = None, dns_ready: bool = True) -
     ],
 )
 def test_an_ok_is_qualified_if_the_pods_use_cluster_dns(spec: Made, expected: str) -> None:
-    assert matrix.cell(cell(Loss.MASTER, *cluster("m", "m", spec=spec))) == expected
+    assert matrix.cell(cell(Scenario.MASTER, *cluster("m", "m", spec=spec))) == expected
 
 
 def test_the_headline_says_that_dns_goes_down_with_a_service() -> None:
@@ -42,13 +42,13 @@ def test_the_headline_says_that_dns_goes_down_with_a_service() -> None:
 
 
 def test_dns_that_survives_qualifies_nothing() -> None:
-    assert matrix.cell(cell(Loss.MASTER, *cluster("a", "b"))) == "ok"
+    assert matrix.cell(cell(Scenario.MASTER, *cluster("a", "b"))) == "ok"
 
 
-@pytest.mark.parametrize("loss", [Loss.POD, Loss.ROLLOUT, Loss.NODE])
-def test_a_services_own_scenarios_and_causes_stay_as_they_are(loss: Loss) -> None:
+@pytest.mark.parametrize("loss", [Scenario.POD, Scenario.ROLLOUT, Scenario.NODE])
+def test_a_services_own_scenarios_and_causes_stay_as_they_are(loss: Scenario) -> None:
     assert cell(loss, *cluster("m")) == cell(loss, *cluster("a", "b"))
 
 
 def test_dns_that_is_down_now_qualifies_every_ok() -> None:
-    assert matrix.cell(cell(Loss.POD, *cluster("a", "b", dns_ready=False))) == "ok*"
+    assert matrix.cell(cell(Scenario.POD, *cluster("a", "b", dns_ready=False))) == "ok*"

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from evenkeel.result.matrix import Effect, Loss, Row
+from evenkeel.result.matrix import Effect, Row, Scenario
 from tests.impact.clusters import Made, estimated, named, node, pods
 
 CLAIM = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"]}}
@@ -56,4 +56,4 @@ def test_an_arbiter_does_not_serve_for_the_only_member_with_data() -> None:
     alone = [member("db", 1, keeps=True), member("arbiter", 1, keeps=False)]
     found = estimated(node("a"), node("b"), *alone, service("db", app="web"), *running)
     [row] = [row for row in found.rows if row.name == "shop/db"]
-    assert next(cell for cell in row.cells if cell.loss is Loss.POD).effect is Effect.OUT
+    assert next(cell for cell in row.cells if cell.loss is Scenario.POD).effect is Effect.OUT

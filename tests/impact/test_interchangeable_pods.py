@@ -10,7 +10,7 @@ from evenkeel import profile
 from evenkeel.impact import world
 from evenkeel.impact.backend import behind
 from evenkeel.impact.losses import ESTIMATES
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.snapshot.views.services import Services
 from tests.impact.clusters import Made, budget, named, node, pods, snapshot, web
 
@@ -35,5 +35,5 @@ def test_the_estimate_is_the_same_as_when_every_place_is_tried(leading: str, una
         quick, thorough = behind(service, services), behind(service, services)
         assert quick.interchangeable
         thorough.interchangeable = False
-        for loss in (Loss.POD, Loss.NODE, Loss.ZONE, Loss.DRAIN):
+        for loss in (Scenario.POD, Scenario.NODE, Scenario.ZONE, Scenario.DRAIN):
             assert ESTIMATES[loss](quick, here) == ESTIMATES[loss](thorough, here), f"{loss}, pods on {nodes}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.result.matrix import Cell, Effect, Loss
+from evenkeel.result.matrix import Cell, Effect, Scenario
 from tests.impact.clusters import cell, node, pods, web
 
 NODES = [node("a", "east"), node("b", "west"), node("c", "north")]
@@ -12,7 +12,7 @@ REDIS = "down-after-milliseconds main 5000"
 PATRONI = "bootstrap: {dcs: {ttl: 20}}"
 
 
-def led(loss: Loss, image: str, replicas: int = 3, configuration: str = "") -> Cell:
+def led(loss: Scenario, image: str, replicas: int = 3, configuration: str = "") -> Cell:
     """A StatefulSet of this image, its pods on different nodes."""
     containers = [{"name": "db", "image": image, "command": ["sh", "-c", configuration], "readinessProbe": {}}]
     made = web(replicas, "StatefulSet", {"containers": containers})
@@ -35,19 +35,19 @@ def led(loss: Loss, image: str, replicas: int = 3, configuration: str = "") -> C
 def test_it_is_out_for_as_long_as_its_members_wait(
     image: str, configuration: str, killed_s: float | None, silent_s: float
 ) -> None:
-    killed, silent = (led(loss, image, configuration=configuration) for loss in (Loss.POD, Loss.NODE))
+    killed, silent = (led(loss, image, configuration=configuration) for loss in (Scenario.POD, Scenario.NODE))
     assert killed.seconds == killed_s
     assert (silent.effect, silent.seconds, silent.possible) == (Effect.OUT, silent_s, True)
 
 
 def test_nobody_takes_over_where_no_failover_is_configured() -> None:
     """Several Redis without Sentinel are no system: each answers for itself."""
-    assert led(Loss.POD, "redis:8").effect is Effect.OK
-    assert led(Loss.NODE, "redis:8").effect is Effect.PART
+    assert led(Scenario.POD, "redis:8").effect is Effect.OK
+    assert led(Scenario.NODE, "redis:8").effect is Effect.PART
 
 
 def test_two_members_have_no_majority_without_each_other() -> None:
-    killed, silent = led(Loss.POD, "rabbitmq:4", 2), led(Loss.NODE, "rabbitmq:4", 2)
+    killed, silent = led(Scenario.POD, "rabbitmq:4", 2), led(Scenario.NODE, "rabbitmq:4", 2)
     assert (killed.effect, killed.seconds, killed.possible) == (Effect.OUT, 13, False)
     assert silent.effect is Effect.STUCK
     assert "most of them must agree" in silent.causes[0].what
@@ -62,5 +62,5 @@ def test_manifests_say_the_same() -> None:
     }
     containers = [{"name": "db", "image": "shop/postgres-patroni:1", "readinessProbe": {}}]
     made = web(3, "StatefulSet", {"containers": containers, "topologySpreadConstraints": [rule]})
-    found = cell(Loss.NODE, *made, live=False)
+    found = cell(Scenario.NODE, *made, live=False)
     assert (found.effect, found.seconds, found.possible) == (Effect.OUT, 30, True)

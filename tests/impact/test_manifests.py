@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.result.matrix import Effect, Loss
+from evenkeel.result.matrix import Effect, Scenario
 from tests.impact.clusters import cell, estimated, named, web
 
 APART = {
@@ -18,19 +18,19 @@ APART = {
 
 
 def test_pods_that_nothing_keeps_apart_may_all_be_on_the_node_that_dies() -> None:
-    found = cell(Loss.NODE, *web(2), live=False)
+    found = cell(Scenario.NODE, *web(2), live=False)
     assert (found.effect, found.possible) == (Effect.OUT, True)
 
 
 def test_a_rule_that_spreads_pods_over_nodes_rules_that_out() -> None:
-    found = cell(Loss.NODE, *web(2, spec=APART), live=False)
+    found = cell(Scenario.NODE, *web(2, spec=APART), live=False)
     assert (found.effect, found.share, found.possible) == (Effect.PART, 0.5, False)
     assert not found.over, "no manifest can mend it"
-    assert cell(Loss.ZONE, *web(2, spec=APART), live=False).possible
+    assert cell(Scenario.ZONE, *web(2, spec=APART), live=False).possible
 
 
 def test_one_pod_is_surely_out() -> None:
-    found = cell(Loss.NODE, *web(1), live=False)
+    found = cell(Scenario.NODE, *web(1), live=False)
     assert (found.effect, found.possible) == (Effect.OUT, False)
 
 
@@ -45,9 +45,9 @@ def test_figures_that_no_manifest_shows_are_said_to_be_assumed() -> None:
 
 def test_nobody_is_told_to_double_what_another_pod_would_harm() -> None:
     redis = {"containers": [{"name": "redis", "image": "redis:8"}]}
-    [cause, *_] = cell(Loss.POD, *web(1, spec=redis), live=False).causes
+    [cause, *_] = cell(Scenario.POD, *web(1, spec=redis), live=False).causes
     assert cause.remedy.startswith("Don't just add a pod")
-    assert "set spec.replicas to 2" in cell(Loss.POD, *web(1), live=False).causes[0].remedy
+    assert "set spec.replicas to 2" in cell(Scenario.POD, *web(1), live=False).causes[0].remedy
 
 
 def test_who_offers_only_metrics_works_and_is_not_asked() -> None:

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.clusters.lab.supply.cache import cache_root
 from evenkeel.impact import causes
 from evenkeel.impact.backend import Member
-from evenkeel.result.matrix import Cause, Effect, Loss, Patch
+from evenkeel.lab.artifacts.cache import cache_root
+from evenkeel.result.matrix import Cause, Effect, Patch, Scenario
 from evenkeel.snapshot.views.workloads import all_workloads
 from tests.impact.clusters import Made, budget, cell, container, named, snapshot, web
 
@@ -63,17 +63,17 @@ def applied(patch: Patch, objects: list[Made], folder: Path) -> list[Made]:
 @pytest.mark.parametrize(
     ("loss", "objects", "after"),
     [
-        pytest.param(Loss.POD, web(1), Effect.OK, id="one pod"),
-        pytest.param(Loss.POD, [*web(1), SCALER], Effect.OK, id="one pod, by an autoscaler"),
-        pytest.param(Loss.POD, web(2, spec=BARE), Effect.OK, id="no readiness probe"),
-        pytest.param(Loss.NODE, web(2), Effect.PART, id="not spread over nodes"),
-        pytest.param(Loss.NODE, web(3, "StatefulSet"), Effect.PART, id="members not spread over nodes"),
-        pytest.param(Loss.ZONE, web(2), Effect.PART, id="not spread over zones"),
-        pytest.param(Loss.DRAIN, [*web(2), budget(minAvailable=2)], Effect.OK, id="a budget that lets no pod go"),
-        pytest.param(Loss.ROLLOUT, web(2, strategy={"type": "Recreate"}), Effect.OK, id="all pods stopped at once"),
+        pytest.param(Scenario.POD, web(1), Effect.OK, id="one pod"),
+        pytest.param(Scenario.POD, [*web(1), SCALER], Effect.OK, id="one pod, by an autoscaler"),
+        pytest.param(Scenario.POD, web(2, spec=BARE), Effect.OK, id="no readiness probe"),
+        pytest.param(Scenario.NODE, web(2), Effect.PART, id="not spread over nodes"),
+        pytest.param(Scenario.NODE, web(3, "StatefulSet"), Effect.PART, id="members not spread over nodes"),
+        pytest.param(Scenario.ZONE, web(2), Effect.PART, id="not spread over zones"),
+        pytest.param(Scenario.DRAIN, [*web(2), budget(minAvailable=2)], Effect.OK, id="a budget that lets no pod go"),
+        pytest.param(Scenario.ROLLOUT, web(2, strategy={"type": "Recreate"}), Effect.OK, id="all pods stopped at once"),
     ],
 )
-def test_the_remedy_mends_the_cell(loss: Loss, objects: list[Made], after: Effect, tmp_path: Path) -> None:
+def test_the_remedy_mends_the_cell(loss: Scenario, objects: list[Made], after: Effect, tmp_path: Path) -> None:
     before = cell(loss, *objects, live=False)
     assert before.effect is not after
     assert before.causes[0].patch is not None
@@ -83,18 +83,18 @@ def test_the_remedy_mends_the_cell(loss: Loss, objects: list[Made], after: Effec
 def test_pods_that_tolerate_a_dead_node_briefly_are_replaced_sooner(tmp_path: Path) -> None:
     other: dict[str, Any] = {"key": "gpu", "operator": "Exists"}
     objects = web(2, spec={"tolerations": [other]})
-    before = cell(Loss.NODE, *objects, live=False)
+    before = cell(Scenario.NODE, *objects, live=False)
     [patch] = [cause.patch for cause in before.causes if "APP-21" in cause.controls]
     assert patch is not None
     patched = applied(patch, objects, tmp_path)
-    after = cell(Loss.NODE, *patched, live=False)
+    after = cell(Scenario.NODE, *patched, live=False)
     assert (before.seconds, after.seconds) == (355, 57)
     assert other in patched[0]["spec"]["template"]["spec"]["tolerations"], "a patch replaces the whole list"
 
 
 def test_nobody_gets_a_patch_that_would_do_harm() -> None:
     redis = {"containers": [{"name": "redis", "image": "redis:8"}]}
-    assert cell(Loss.POD, *web(1, spec=redis), live=False).causes[0].patch is None
+    assert cell(Scenario.POD, *web(1, spec=redis), live=False).causes[0].patch is None
 
 
 def _member(*objects: Made) -> Member:
@@ -107,8 +107,8 @@ def test_a_new_budget_lets_a_drain_stop_one_pod_at_a_time(tmp_path: Path) -> Non
     patch = causes.unguarded(_member(*objects)).patch
     assert patch is not None
     assert patch.new
-    assert cell(Loss.DRAIN, *objects, live=False).effect is Effect.OUT
-    assert cell(Loss.DRAIN, *applied(patch, objects, tmp_path), live=False).effect is Effect.OK
+    assert cell(Scenario.DRAIN, *objects, live=False).effect is Effect.OUT
+    assert cell(Scenario.DRAIN, *applied(patch, objects, tmp_path), live=False).effect is Effect.OK
 
 
 @pytest.mark.parametrize(
@@ -118,5 +118,5 @@ def test_a_new_budget_lets_a_drain_stop_one_pod_at_a_time(tmp_path: Path) -> Non
 def test_a_label_says_who_answers_for_a_workload(labels: dict[str, str], owner: str) -> None:
     objects = web(1)
     objects[0]["metadata"]["labels"] = labels
-    found: Cause = cell(Loss.POD, *objects, live=False).causes[0]
+    found: Cause = cell(Scenario.POD, *objects, live=False).causes[0]
     assert found.owner == owner

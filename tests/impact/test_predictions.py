@@ -18,7 +18,7 @@ from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.prober.config import Config, Target
 from evenkeel.prober.prober import Prober
 from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.result.matrix import Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario
 from tests.impact.clusters import estimated
 from tests.lab.waiting import wait
 from tests.prober.local_server import LocalServer
@@ -76,7 +76,7 @@ def judged(cell: Cell, found: Seen) -> Judged:
 
 
 def test_seconds_are_near_within_a_factor_of_two() -> None:
-    cell = Cell(loss=Loss.NODE, effect=Effect.OUT, seconds=10)
+    cell = Cell(loss=Scenario.NODE, effect=Effect.OUT, seconds=10)
     assert judged(cell, Seen(effect=Effect.OUT, seconds=19)).near
     assert judged(cell, Seen(effect=Effect.OUT, seconds=6)).near
     assert not judged(cell, Seen(effect=Effect.OUT, seconds=22)).near
@@ -84,7 +84,7 @@ def test_seconds_are_near_within_a_factor_of_two() -> None:
 
 
 def test_what_was_not_measured_counts_and_is_not_right() -> None:
-    blind = judged(Cell(loss=Loss.NODE, effect=Effect.OK), Seen(trouble="the prober ended"))
+    blind = judged(Cell(loss=Scenario.NODE, effect=Effect.OK), Seen(trouble="the prober ended"))
     record = page.Record(when="", command="", timings="", kubernetes="", machine="")
     total = page.Run(records=[record], cells=[blind]).total
     assert (total.cells, total.right, total.good) == (1, 0, False)
@@ -92,15 +92,15 @@ def test_what_was_not_measured_counts_and_is_not_right() -> None:
 
 def test_a_cell_is_tested_by_the_loss_of_what_it_names() -> None:
     cells = [
-        Cell(loss=Loss.NODE, effect=Effect.OUT, worst="Node a"),
-        Cell(loss=Loss.ZONE, effect=Effect.OK),
+        Cell(loss=Scenario.NODE, effect=Effect.OUT, worst="Node a"),
+        Cell(loss=Scenario.ZONE, effect=Effect.OK),
     ]
     matrix = Matrix(rows=[Row(name="shop/web", cells=cells)])
     for loss, what, tested in (
-        (Loss.NODE, "Node a", [Loss.NODE]),
-        (Loss.NODE, "Node b", []),
-        (Loss.MASTER, "Node a", [Loss.NODE]),
-        (Loss.ZONE, "Zone east", [Loss.ZONE]),
+        (Scenario.NODE, "Node a", [Scenario.NODE]),
+        (Scenario.NODE, "Node b", []),
+        (Scenario.MASTER, "Node a", [Scenario.NODE]),
+        (Scenario.ZONE, "Zone east", [Scenario.ZONE]),
     ):
         lost = Lost(loss=loss, what=what, rows={"web": "shop/web"})
         found = judging.judged(matrix, lost, {"shop/web": Seen(effect=Effect.OK)})
@@ -120,11 +120,11 @@ def test_no_cell_is_right_where_nothing_was_lost_or_nobody_looked(tmp_path: Path
         wait("first probes", lambda: bool(prober.recording().samples["web"]), 5)
         if killed:
             os.kill(prober.pid, signal.SIGKILL)
-        trial: Any = SimpleNamespace(
+        run: Any = SimpleNamespace(
             probing=prober, clock=clock, injected=now, proven=now if proven else NEVER, troubles=[]
         )
         fault: Any = SimpleNamespace(held=set(), namespace="shop")
-        lost = losing.measured(trial, fault, Lost(loss=Loss.NODE, what="Node a", rows={"web": "shop/web"}))
+        lost = losing.measured(run, fault, Lost(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"}))
         found = judging.every(lost, tmp_path)["shop/web"]
     assert found.effect is Effect.UNKNOWN
     assert found.trouble

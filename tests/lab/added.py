@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems import deploy
-from evenkeel.clusters.lab.systems.catalogue import find
-from evenkeel.clusters.lab.systems.system import Place
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems import deploy
+from evenkeel.lab.systems.catalogue import find
+from evenkeel.lab.systems.system import Place
 from tests.lab import condition
 from tests.lab.killing import steady
 

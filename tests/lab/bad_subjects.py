@@ -10,10 +10,10 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.supply.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.lab import Lab
 
 WITHIN_S = 90.0
 

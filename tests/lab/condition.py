@@ -17,9 +17,9 @@ from typing import Any
 import psutil
 
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError, Node
-from evenkeel.clusters.lab.machines import fabric
-from evenkeel.clusters.lab.machines.node import SERVICES
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.machines import fabric
+from evenkeel.lab.machines.node import SERVICES
 
 Condition = dict[str, str]
 

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import start, state, stop
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import Topology
-from evenkeel.clusters.lab.supply import prepare
+from evenkeel.lab import start, state, stop
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import Topology
 
 
 @pytest.fixture(scope="session")

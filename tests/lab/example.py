@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from threading import Event, Thread
 
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.system import Place
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.system import Place
 from tests.lab.added import added
 
 READY_S = 120.0

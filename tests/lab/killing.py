@@ -13,12 +13,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from evenkeel.chaos.application import parse
-from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.safety import ground, guard
 from evenkeel.safety.journal import Journal
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.lab import condition
 from tests.lab.condition import Condition
 
@@ -164,13 +164,13 @@ def _named(cluster: Cluster) -> list[str]:
 def steady(cluster: Cluster, within_s: float = 180.0) -> Condition:
     """How the cluster looks when all is well and no earlier run's namespace is there. Raises `TimeoutError`, saying why
     not."""
-    scene = Scene(cluster, Rest.of(cluster), parse("reference/web"))
+    context = ExperimentContext(cluster, Rest.of(cluster), parse("reference/web"))
     troubles: list[str] = []
     for _ in attempts(within_s, every_s=0.2):
-        troubles = scene.troubles()
-        if ground.made_by_a_run(scene.rest):  # its watchdog is about to remove it
+        troubles = context.troubles()
+        if ground.made_by_a_run(context.rest):  # its watchdog is about to remove it
             troubles.append(f"namespace {ground.NAMESPACE} of an earlier run is there")
-        troubles += [f"namespace {name} is still being deleted" for name in _leaving(scene.rest)]
+        troubles += [f"namespace {name} is still being deleted" for name in _leaving(context.rest)]
         if not troubles:
             return condition.of(cluster)
     raise TimeoutError(f"the cluster is not steady within {within_s:.0f} s: {'; '.join(troubles)}")
@@ -197,15 +197,15 @@ def kill(cluster: Cluster, plan: Plan, state: Path, before: Condition, number: i
 
 def watched(cluster: Cluster, runner: Runner, result: Kill, before: Condition) -> Kill:
     """Wait from now on until the cluster is as it was; what is not after `LONGEST_S` is left."""
-    scene = Scene(cluster, Rest.of(cluster), parse("reference/web"))
+    context = ExperimentContext(cluster, Rest.of(cluster), parse("reference/web"))
     began = time.monotonic()
     while time.monotonic() - began < LONGEST_S:
         if result.undone_s is None and not any(journal.pending() for journal in runner.journals):
             result.undone_s = time.monotonic() - began
-        result.left = scene.troubles() or condition.left(cluster, before) or condition.survivors(runner.state)
+        result.left = context.troubles() or condition.left(cluster, before) or condition.survivors(runner.state)
         if not result.left and result.undone_s is not None:
             result.healthy_s = result.healthy_s or time.monotonic() - began
-            result.left = [f"namespace {name} is still being deleted" for name in _leaving(scene.rest)]
+            result.left = [f"namespace {name} is still being deleted" for name in _leaving(context.rest)]
             if not result.left:
                 result.gone_s = time.monotonic() - began
                 break

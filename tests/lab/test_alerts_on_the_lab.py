@@ -7,12 +7,12 @@ from urllib.parse import quote
 
 import pytest
 
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.alertmanager import leader
-from evenkeel.clusters.lab.systems.system import Place
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.waiting import attempts
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.alertmanager import leader
+from evenkeel.lab.systems.system import Place
+from evenkeel.timing.waiting import attempts
 from tests.lab.added import added
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]

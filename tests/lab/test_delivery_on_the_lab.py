@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.argocd import NAMESPACE
-from evenkeel.clusters.lab.systems.second_cluster import NAME as SECOND
-from evenkeel.clusters.lab.systems.system import NAMESPACE as REFERENCE
-from evenkeel.clusters.lab.systems.system import Place
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.argocd import NAMESPACE
+from evenkeel.lab.systems.second_cluster import NAME as SECOND
+from evenkeel.lab.systems.system import NAMESPACE as REFERENCE
+from evenkeel.lab.systems.system import Place
 from tests.lab.added import added
 from tests.lab.example import asked, kubectl, running, status
 

@@ -17,10 +17,10 @@ import pytest
 import yaml
 
 from evenkeel.chaos.application import parse
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.role import NAME
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from evenkeel.safety.ground import NAMESPACE
 from tests.lab import condition
 from tests.lab.waiting import wait
@@ -144,8 +144,8 @@ def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.C
 def test_faults_run_with_the_shipped_roles_and_touch_nothing_that_was_not_named(
     lab: Lab, account: Path, canary: str, tmp_path: Path
 ) -> None:
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not scene.troubles(), 60)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.troubles(), 60)
     before = seen(lab, canary)
     done = chaos(lab, account, tmp_path, *FAULTS)
     assert done.stdout, done.stderr

@@ -8,10 +8,10 @@ import pytest
 
 from evenkeel.chaos import experiment, runner
 from evenkeel.chaos.application import parse
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from evenkeel.safety.state import state_directory
 from tests.lab import condition
 from tests.lab.waiting import wait
@@ -28,17 +28,17 @@ def test_a_dry_run_of_everything_names_its_victims_and_changes_nothing(
     lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not scene.troubles(), 90)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.troubles(), 90)
     wait("what earlier tests made is gone", lambda: not condition.leaving(Rest.of(lab)), 90)
     settings = runner.settings_for(lab)
     before = condition.of(lab)
     boots = {node.name: lab.boot_id(node.name) for node in lab.nodes()}
-    pods = sorted((p.metadata.uid, p.restarts) for p in scene.app_pods())
+    pods = sorted((p.metadata.uid, p.restarts) for p in context.app_pods())
     said = {aim: runner.plan(aim[0], settings, aim[1]) for aim in aims()}
     assert condition.differences(before, condition.of(lab)) == []
     assert {node.name: lab.boot_id(node.name) for node in lab.nodes()} == boots
-    assert sorted((p.metadata.uid, p.restarts) for p in scene.app_pods()) == pods
+    assert sorted((p.metadata.uid, p.restarts) for p in context.app_pods()) == pods
     assert not (state_directory() / "undo").exists()
     mute = [aim for aim, plan in said.items() if not plan.would and not plan.refusals]
     assert mute == []

@@ -9,7 +9,7 @@ import pytest
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from tests.lab.bad_subjects import Subject, deployed
 from tests.lab.recovering import judged
 from tests.recovery.seen_failing import reasons, seen_failing

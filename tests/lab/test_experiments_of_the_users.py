@@ -8,9 +8,9 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.application import parse
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab.waiting import wait
 
 pytestmark = pytest.mark.lab
@@ -23,8 +23,8 @@ def test_an_experiment_of_the_users_is_measured_proven_and_undone(
     lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not scene.troubles(), 90)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.troubles(), 90)
     settings = runner.settings_for(lab, allow_disruption=True, run_directory=str(tmp_path / "run"))
     try:
         result = runner.run(str(EXAMPLES / f"{name}.yaml"), settings)
@@ -33,5 +33,5 @@ def test_an_experiment_of_the_users_is_measured_proven_and_undone(
     assert result.verdict == "pass", result.reason
     assert result.proof.proven
     assert {"app", "api-write"} <= {target.name for target in result.targets if target.requests}
-    assert scene.troubles() == []
-    assert scene.deployment().spec.replicas == 4
+    assert context.troubles() == []
+    assert context.deployment().spec.replicas == 4

@@ -16,9 +16,9 @@ from evenkeel import profile as profiles
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.lab import Lab
 from evenkeel.safety.ground import NAMESPACE
 from tests.recovery import seen_failing as seen
 from tests.recovery.seen_failing import reasons, seen_failing

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from tests.lab import killing
 from tests.lab.killing import Plan
 

@@ -6,11 +6,11 @@ import pytest
 
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.checks import single_leader
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.leases import Election, Elections
 from evenkeel.chaos.observing.sight import Sight
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab.waiting import wait
 
 pytestmark = pytest.mark.lab
@@ -25,9 +25,9 @@ def taken_over(lab: Lab, holder: str) -> bool:
 
 
 def test_a_lease_given_back_between_two_looks_is_seen_in_a_real_api_server(lab: Lab) -> None:
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the lab is steady", lambda: not scene.troubles(), 60)
-    eyes = Elections(scene.rest)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the lab is steady", lambda: not context.troubles(), 60)
+    eyes = Elections(context.rest)
     looks: list[Election] = [look for _ in range(10) for look in eyes.look() if look.name == SCHEDULER]
     leader = looks[-1].holder
     try:
@@ -35,7 +35,7 @@ def test_a_lease_given_back_between_two_looks_is_seen_in_a_real_api_server(lab: 
         wait("another one leads", lambda: taken_over(lab, leader), 10)
         looks += [look for look in eyes.look() if look.name == SCHEDULER]
     finally:
-        wait("the scheduler is back", lambda: not scene.troubles(), 60)
+        wait("the scheduler is back", lambda: not context.troubles(), 60)
     assert "" in [look.holder for look in looks if look.between]
     assert looks[-1].holder not in ("", leader)
     watched = {"injected": looks[0].at, "until": looks[-1].at}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from evenkeel.result.loads import Load as Result
 from tests.lab.test_load_on_the_lab import figures, played, pytestmark  # noqa: F401 - these need the lab too
 

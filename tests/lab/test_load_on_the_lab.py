@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner as experiments
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from evenkeel.load import runner
 from evenkeel.result.loads import Figure
 from evenkeel.result.loads import Load as Result

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.supply import prepare
-from evenkeel.clusters.lab.supply.extras import locust
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.artifacts.extras import locust
+from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.supply.versions import IMAGES
-from evenkeel.clusters.lab.systems.system import NAMESPACE, Place
-from evenkeel.waiting import attempts
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.system import NAMESPACE, Place
+from evenkeel.timing.waiting import attempts
 from tests.lab.added import added
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]

@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.istio import NAMESPACE as CONTROL_PLANE
-from evenkeel.clusters.lab.systems.system import Place
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
-from evenkeel.waiting import attempts
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.istio import NAMESPACE as CONTROL_PLANE
+from evenkeel.lab.systems.system import Place
+from evenkeel.timing.waiting import attempts
 from tests.lab.example import asked, running, status
 from tests.lab.situations.deeds import rewritten
 

@@ -9,9 +9,9 @@ from datetime import UTC, datetime
 import pytest
 
 from evenkeel.clusters.cluster import Direction, Netem
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.readiness import api_missing
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.readiness import api_missing
 
 pytestmark = pytest.mark.lab
 

@@ -12,17 +12,17 @@ from pathlib import Path
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.timings import FAST
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.timings import FAST
 
 pytestmark = pytest.mark.lab
 
 ROOT = Path(__file__).resolve().parents[2]
 KILLED_WHILE_CUTTING = """
 import os, signal, sys
-from evenkeel.clusters.lab.machines import power
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.machines import power
+from evenkeel.lab.lab import Lab
 power.wait_gone = lambda *_, **__: os.kill(os.getpid(), signal.SIGKILL)
 Lab.open().power_off(sys.argv[1])
 """

@@ -12,10 +12,10 @@ import pytest
 import yaml
 
 from evenkeel.chaos.application import parse
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.pods.revisions import MARK
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab.test_disruptor_on_the_lab import kubectl
 from tests.lab.waiting import wait
 
@@ -27,8 +27,8 @@ HERE = "--namespace=reference"
 @pytest.fixture
 def command(lab: Lab, tmp_path: Path) -> Iterator[list[str]]:
     """`evenkeel chaos run` as the team. Only its context names the namespace."""
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not scene.troubles(), 60)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.troubles(), 60)
     kubectl(lab, HERE, "create", "serviceaccount", "team")
     kubectl(lab, HERE, "create", "rolebinding", "team", "--clusterrole=edit", "--serviceaccount=reference:team")
     config = yaml.safe_load(lab.kubeconfig.read_text())
@@ -40,7 +40,7 @@ def command(lab: Lab, tmp_path: Path) -> Iterator[list[str]]:
     options.append(f"--profile={tmp_path}/team.yaml")
     yield ["env", f"EVENKEEL_STATE={tmp_path}/state", sys.executable, "-m", "evenkeel", "chaos", "run", *options]
     kubectl(lab, HERE, "delete", "serviceaccount,rolebinding", "team")
-    wait("the cluster is steady", lambda: not scene.troubles(), 90)
+    wait("the cluster is steady", lambda: not context.troubles(), 90)
 
 
 def contents(lab: Lab) -> list[str]:

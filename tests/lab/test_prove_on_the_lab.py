@@ -8,10 +8,10 @@ import pytest
 from typer.testing import CliRunner
 
 from evenkeel.chaos.application import parse
-from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.cli import prove
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 
@@ -20,7 +20,9 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly]  # an estimate for a cluster
 
 def test_the_loss_of_a_pod_is_as_estimated(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
-    wait("the cluster is steady", lambda: not Scene(lab, Rest.of(lab), parse("reference/web")).troubles(), 90)
+    wait(
+        "the cluster is steady", lambda: not ExperimentContext(lab, Rest.of(lab), parse("reference/web")).troubles(), 90
+    )
     wait("what earlier tests made is gone", lambda: not condition.leaving(Rest.of(lab)), 90)
     said = CliRunner().invoke(
         prove.app, ["reference/web", "--loss", "pod", "--allow-disruption", "--cluster=lab", f"--run-dir={tmp_path}"]

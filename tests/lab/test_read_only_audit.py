@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 
 pytestmark = pytest.mark.lab
 

@@ -10,7 +10,7 @@ import pytest
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from tests.lab import recovering
 from tests.lab.bad_subjects import Deployed, Subject, deployed
 from tests.recovery import seen_failing as seen

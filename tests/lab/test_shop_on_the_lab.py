@@ -20,11 +20,11 @@ import amqp
 import psycopg
 import pytest
 
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.catalogue import systems, with_needs
-from evenkeel.clusters.lab.systems.system import Led, Place, System
-from evenkeel.waiting import attempts
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.catalogue import systems, with_needs
+from evenkeel.lab.systems.system import Led, Place, System
+from evenkeel.timing.waiting import attempts
 from tests.lab.added import added
 from tests.lab.example import asked, status
 from tests.lab.killing import steady

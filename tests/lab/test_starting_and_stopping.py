@@ -13,12 +13,12 @@ import msgspec
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import start, state, stop
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import CONTROL_PLANE, NAME, LabHome, Topology
-from evenkeel.clusters.lab.machines import cgroups, fabric
-from evenkeel.clusters.lab.machines.node import MASTER_WEIGHT
-from evenkeel.clusters.lab.supply import prepare
+from evenkeel.lab import start, state, stop
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import CONTROL_PLANE, NAME, LabHome, Topology
+from evenkeel.lab.machines import cgroups, fabric
+from evenkeel.lab.machines.node import MASTER_WEIGHT
 from tests.lab.waiting import wait
 
 pytestmark = pytest.mark.lab

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from evenkeel.clusters.lab import readiness
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import RestError
+from evenkeel.lab import readiness
+from evenkeel.lab.lab import Lab
 from tests.lab.added import added
 from tests.lab.example import kubectl
 

@@ -12,12 +12,12 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.procedure import ending
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.catalogue import find, led
-from evenkeel.clusters.lab.systems.system import LABEL, System
-from evenkeel.clusters.lab.systems.volumes import FOLDER
 from evenkeel.data import judging
 from evenkeel.kube import pod_stream
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.catalogue import find, led
+from evenkeel.lab.systems.system import LABEL, System
+from evenkeel.lab.systems.volumes import FOLDER
 from evenkeel.result.kinds import Verdict
 from tests.data.checking import check, more
 from tests.lab.added import added

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.supply import prepare
-from evenkeel.clusters.lab.supply.extras import evenkeel
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.artifacts import prepare
+from evenkeel.lab.artifacts.extras import evenkeel
+from evenkeel.lab.lab import Lab
 from tests.deploy import helm
 from tests.lab import condition
 from tests.lab.waiting import wait

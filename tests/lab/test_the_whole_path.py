@@ -11,9 +11,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab import condition, killing
 from tests.lab.waiting import wait
 

@@ -10,10 +10,10 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.systems.system import NAMESPACE, Place
 from evenkeel.kube.rest import RestError
-from evenkeel.waiting import attempts
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems.system import NAMESPACE, Place
+from evenkeel.timing.waiting import attempts
 from tests.lab.added import added
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]

@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.application import parse
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.lab import Lab
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.lease import NAME
@@ -82,8 +82,8 @@ def test_a_runner_killed_in_the_middle_of_a_master_power_cut_is_put_right_by_the
     lab: Lab, state: Path, runner: subprocess.Popen[bytes], record_property: object
 ) -> None:
     assert off(lab) == []
-    scene = Scene(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not scene.troubles(), READY_WITHIN_S)
+    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.troubles(), READY_WITHIN_S)
     wait("the master is off", lambda: broken(lab, runner, state), 90)
     [victim] = off(lab)
     time.sleep(1.0)
@@ -100,5 +100,5 @@ def test_a_runner_killed_in_the_middle_of_a_master_power_cut_is_put_right_by_the
     assert {journal.undone_by(e.id) for e in journal.entries()} == {"watchdog"}
     assert took + healed < PUT_RIGHT_WITHIN_S
     # the namespace is left under a Lease of its own, which goes with it
-    wait("no Lease is left", lambda: not leased(scene.rest), READY_WITHIN_S)
-    wait("the cluster is as it was", lambda: not scene.troubles(), READY_WITHIN_S)
+    wait("no Lease is left", lambda: not leased(context.rest), READY_WITHIN_S)
+    wait("the cluster is as it was", lambda: not context.troubles(), READY_WITHIN_S)

@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.clusters.lab.supply.extras import locust
+from evenkeel.lab.artifacts.extras import locust
 
 DEPLOY = Path(__file__).parents[2] / "deploy" / "locust"
 OWN = ("option.py", "pace.py", "rate.py", "record.py", "users/plain.py", "shapes/step.py")

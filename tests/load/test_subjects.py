@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from evenkeel.clusters.lab.layout import DOOR_NODE_PORTS
-from evenkeel.clusters.lab.supply.extras import catalogue
-from evenkeel.clusters.lab.supply.versions import IMAGES
+from evenkeel.lab.artifacts.extras import catalogue
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.layout import DOOR_NODE_PORTS
 from evenkeel.load.keda import RETRIES
 from evenkeel.load.manifests import HERE, manifest
 from evenkeel.load.plays.overload import Overload, gateway

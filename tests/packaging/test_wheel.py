@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
-from evenkeel.clusters.lab.supply import products
+from evenkeel.lab.artifacts import products
 
 ROOT = Path(__file__).parents[2]
 SOURCES = ("evenkeel", "suites", "experiments", "loadtests", "fixtures", "reports/templates")
@@ -112,11 +112,11 @@ def test_the_lab_finds_what_it_is_made_of(program: Path, project: Path) -> None:
     code = """
 import sys
 from pathlib import Path
-from evenkeel.clusters.lab import addons
-from evenkeel.clusters.lab.machines import node
-from evenkeel.clusters.lab.network import balancers
-from evenkeel.clusters.lab.supply import products
-from evenkeel.clusters.lab.supply.extras import catalogue, envoy
+from evenkeel.lab import addons
+from evenkeel.lab.machines import node
+from evenkeel.lab.network import balancers
+from evenkeel.lab.artifacts import products
+from evenkeel.lab.artifacts.extras import catalogue, envoy
 from evenkeel.load.manifests import manifest
 
 files = [node._BOOT, balancers._BOOT, envoy.LOCK]

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.chaos.running import HUNG_S, KILLED, ROOT
 from tests.lies.guard import conftest as guard
 

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests import apiserver
 from tests.programs import program
 

@@ -18,7 +18,7 @@ from evenkeel.kube.client import Client, connect
 from evenkeel.profile.fields import Profile, PrometheusServer, Secret
 from evenkeel.prometheus.client import AlertRule, InstantSample, Prometheus, PrometheusError
 from evenkeel.snapshot import evidence
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.apiserver import ApiServer
 from tests.lies.secrets.authority import Authority, kubeconfig
 from tests.prometheus import real

@@ -12,7 +12,7 @@ from evenkeel.chaos.stopping import promql
 from evenkeel.chaos.stopping.monitor import Condition, evaluate
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.client import Prometheus
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.prometheus import real
 
 RULES = [

@@ -22,7 +22,7 @@ import msgspec
 from evenkeel import profile as profiles
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from tests.lab.killing import steady
 from tests.recovery.broken import SETUPS
 from tests.recovery.seen_failing import Recording, Run, judged, reasons

@@ -16,7 +16,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))  # also as a script
 
 from evenkeel.report import formats, runs
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import (
     Bucket,
     Change,
@@ -134,8 +134,8 @@ def example(findings: int = 6) -> Run:
             run="20260124T093000Z-0b2e",
             started="2026-01-24T09:30:00.000Z",
             losses=[
-                Change(service="shop/pay", loss=Loss.DRAIN, worse=True),
-                Change(service="shop/cart", loss=Loss.DRAIN, worse=False),
+                Change(service="shop/pay", loss=Scenario.DRAIN, worse=True),
+                Change(service="shop/cart", loss=Scenario.DRAIN, worse=False),
             ],
             worse=["REC-12"],
             better=["APP-04"],

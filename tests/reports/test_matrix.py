@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.report import html, markdown, matrix, text
-from evenkeel.result.matrix import Cause, Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Run
 from tests.reports.example_matrix import EXAMPLE, out
 
@@ -23,12 +23,12 @@ def test_each_kind_of_cell_has_its_words() -> None:
     ("rows", "headline"),
     [
         (EXAMPLE.rows, "1 of 4 services is down now. If a node dies, 1 of 4 services goes down."),
-        ([Row(name="web", cells=[out(Loss.NODE, 358)])], "If a node dies, the only service goes down."),
+        ([Row(name="web", cells=[out(Scenario.NODE, 358)])], "If a node dies, the only service goes down."),
         (
-            [Row(name="web", cells=[out(Loss.NODE, 358, possible=True)])],
+            [Row(name="web", cells=[out(Scenario.NODE, 358, possible=True)])],
             "If a node dies, the only service may go down.",
         ),
-        ([Row(name="web", cells=[out(Loss.POD, 4)])], "No single loss takes a service down."),  # within its limit
+        ([Row(name="web", cells=[out(Scenario.POD, 4)])], "No single loss takes a service down."),  # within its limit
         ([], "What a loss would cost is unknown: services could not be read."),
     ],
 )
@@ -37,23 +37,23 @@ def test_the_headline_says_what_would_go_down(rows: list[Row], headline: str) ->
 
 
 def test_an_unknown_cell_is_never_a_calm_one() -> None:
-    rows = [Row(name="web", cells=[Cell(loss=loss, effect=Effect.UNKNOWN, reason="not read") for loss in Loss])]
+    rows = [Row(name="web", cells=[Cell(loss=loss, effect=Effect.UNKNOWN, reason="not read") for loss in Scenario])]
     assert "No single loss" not in matrix.headline(Matrix(rows=rows))
 
 
 def test_total_outages_are_fixed_before_any_number_of_lesser_cells() -> None:
-    def row(remedy: str, effect: Effect, loss: Loss = Loss.NODE, *, possible: bool = False) -> Row:
+    def row(remedy: str, effect: Effect, loss: Scenario = Scenario.NODE, *, possible: bool = False) -> Row:
         causes = [Cause(object="it", what="", remedy=remedy)]
         return Row(name=remedy, cells=[Cell(loss=loss, effect=effect, possible=possible, allowed_s=5, causes=causes)])
 
     rows = [row("partial", Effect.PART)] * 9 + [row("possible", Effect.OUT, possible=True)] * 3
-    rows += [row("blocked", Effect.STUCK, Loss.DRAIN)] * 2 + [row("total", Effect.OUT)]
+    rows += [row("blocked", Effect.STUCK, Scenario.DRAIN)] * 2 + [row("total", Effect.OUT)]
     assert [fix.remedy for fix in matrix.fixes(rows, [])] == ["total", "possible", "blocked", "partial"]
 
 
 @pytest.mark.parametrize("report", [text.render, markdown.render, html.render], ids=["text", "markdown", "html"])
 def test_every_report_explains_an_ok_that_depends_on_dns(run: Run, report: Callable[[Run], str]) -> None:
-    rows = [Row(name="web", cells=[Cell(loss=Loss.MASTER, effect=Effect.OK, dns_out=True)])]
+    rows = [Row(name="web", cells=[Cell(loss=Scenario.MASTER, effect=Effect.OK, dns_out=True)])]
     page = report(replace(run, matrix=Matrix(rows=rows)))
     assert "cluster DNS may be down" in page
     assert "No single loss" not in page

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 
 from evenkeel.report import html, junit, markdown, text
 from evenkeel.report.measured import measured
-from evenkeel.result.matrix import Cell, Effect, Loss, Row
+from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.result.model import Experiment, Hole, Proof, Run, Target, Verdict
 from tests.reports.measurements import CART, ONE_THIRD, buckets, experiment, target
 
-OK = Cell(loss=Loss.NODE, fault="F-04", effect=Effect.OK)
+OK = Cell(loss=Scenario.NODE, fault="F-04", effect=Effect.OK)
 OUT = replace(OK, effect=Effect.OUT, seconds=358, worst="Node a")
 HOLE = Hole(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
 PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8, 1)])

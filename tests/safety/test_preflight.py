@@ -9,7 +9,7 @@ from evenkeel.kube.objects.cluster import Node, NodeSpec, NodeStatus
 from evenkeel.kube.objects.pod import LabelSelector, Pod, PodSpec, PodStatus
 from evenkeel.kube.objects.policy import BudgetSpec, BudgetStatus, PodDisruptionBudget
 from evenkeel.safety import preflight
-from evenkeel.safety.preflight import Scenery
+from evenkeel.safety.preflight import ClusterState
 
 
 def node(name: str, ready: bool = True, cordoned: bool = False) -> Node:
@@ -31,23 +31,23 @@ def pod(name: str, on: str, ready: bool = True, labels: dict[str, str] | None = 
     )
 
 
-def scenery(masters: int = 3, workers: int = 3, sick_etcd: tuple[str, ...] = ()) -> Scenery:
+def cluster_state(masters: int = 3, workers: int = 3, sick_etcd: tuple[str, ...] = ()) -> ClusterState:
     names = [f"master-{i}" for i in range(1, masters + 1)]
-    return Scenery(
+    return ClusterState(
         nodes=[node(n) for n in [*names, *(f"worker-{i}" for i in range(1, workers + 1))]],
         control_plane=[pod(f"etcd-on-{n}", n, n not in sick_etcd) for n in names],
     )
 
 
 def test_a_healthy_cluster_is_not_refused() -> None:
-    assert preflight.health(scenery()) == []
+    assert preflight.health(cluster_state()) == []
 
 
 @pytest.mark.parametrize(
     ("sick", "value"), [(node("worker-9", ready=False), "not Ready"), (node("worker-9", cordoned=True), "cordoned")]
 )
 def test_a_node_already_missing_is_refused_by_name(sick: Node, value: str) -> None:
-    there = scenery()
+    there = cluster_state()
     there.nodes.append(sick)
     [refusal] = preflight.health(there)
     assert (refusal.object, refusal.value) == ("Node worker-9", value)
@@ -55,7 +55,7 @@ def test_a_node_already_missing_is_refused_by_name(sick: Node, value: str) -> No
 
 
 def test_a_refusal_says_since_when_a_node_is_missing() -> None:
-    there, sick = scenery(), node("worker-9", ready=False)
+    there, sick = cluster_state(), node("worker-9", ready=False)
     assert sick.status.conditions is not None
     sick.status.conditions[0].last_transition_time = "2026-01-01T00:00:07Z"
     there.nodes.append(sick)
@@ -63,7 +63,7 @@ def test_a_refusal_says_since_when_a_node_is_missing() -> None:
 
 
 def test_a_control_plane_pod_not_ready_is_refused_by_name() -> None:
-    [refusal] = preflight.health(scenery(sick_etcd=("master-2",)))
+    [refusal] = preflight.health(cluster_state(sick_etcd=("master-2",)))
     assert refusal.object == "Pod kube-system/etcd-on-master-2"
 
 
@@ -84,20 +84,20 @@ def test_a_control_plane_pod_not_ready_is_refused_by_name() -> None:
 def test_a_fault_that_would_cost_etcd_its_majority_is_refused(
     masters: int, sick: tuple[str, ...], lost: list[str], refused: bool
 ) -> None:
-    refusals = preflight.quorum(scenery(masters, sick_etcd=sick), lost)
+    refusals = preflight.quorum(cluster_state(masters, sick_etcd=sick), lost)
     assert bool(refusals) is refused
     if refusals:
         assert f"quorum needs {masters // 2 + 1}" in refusals[0].value
 
 
 def test_a_hidden_etcd_is_nobodys_quorum() -> None:
-    assert preflight.quorum(Scenery(nodes=[node("worker-1")], control_plane=[]), ["worker-1"]) == []
+    assert preflight.quorum(ClusterState(nodes=[node("worker-1")], control_plane=[]), ["worker-1"]) == []
 
 
 def test_the_last_node_of_its_role_is_spared() -> None:
-    [refusal] = preflight.survivors(scenery(workers=1), ["worker-1"])
+    [refusal] = preflight.survivors(cluster_state(workers=1), ["worker-1"])
     assert refusal.object == "worker nodes (1)"
-    assert preflight.survivors(scenery(workers=2), ["worker-1"]) == []
+    assert preflight.survivors(cluster_state(workers=2), ["worker-1"]) == []
 
 
 def budget(allowed: int) -> PodDisruptionBudget:

@@ -15,7 +15,7 @@ import pytest
 
 from evenkeel.safety.guard import Guard, GuardError
 from evenkeel.safety.journal import Journal
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 from tests.processes import await_end, runs
 from tests.safety import late
 from tests.safety.breakables import remove
@@ -155,7 +155,7 @@ def test_a_dismissed_watchdog_leaves_and_undoes_what_was_forgotten(tmp_path: Pat
     victim = tmp_path / "broken"
     journal = Journal(tmp_path / "run.jsonl")
     with Guard(journal) as guard:
-        journal.record("F-00", way_back(remove, "mend", args={"path": str(victim)}))
+        journal.record("F-00", rollback(remove, "mend", args={"path": str(victim)}))
         victim.write_text("broken")
         assert guard.alive
     assert not guard.alive
@@ -168,7 +168,7 @@ def test_what_undoing_needs_is_loaded_before_it_is_needed(tmp_path: Path, monkey
     with Guard(journal) as guard:
         loaded = tmp_path / f"loaded-{guard.pid}"
         assert not loaded.exists()
-        number = journal.record("F-00", way_back(late.nothing, "take nothing back"))
+        number = journal.record("F-00", rollback(late.nothing, "take nothing back"))
         deadline = time.monotonic() + 20
         while not loaded.exists():
             assert time.monotonic() < deadline, guard.log.read_text()

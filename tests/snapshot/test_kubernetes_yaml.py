@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from evenkeel import bounded_yaml
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube.kubernetes_yaml import Loader, documents
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"

@@ -37,7 +37,7 @@ from evenkeel.profile import Profile
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.snapshot import live
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from evenkeel.wording import few
 
 NAME = "audits"

@@ -34,7 +34,7 @@ from evenkeel.safety import ground
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import allow
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 LABEL = "evenkeel.dev/client-of"  # with the run's name: by it clients are found again, and taken away
 PERMISSIONS = (

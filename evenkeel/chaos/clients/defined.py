@@ -8,11 +8,11 @@ from urllib.parse import quote, urlsplit
 
 import msgspec
 
-from evenkeel import public
 from evenkeel.chaos import application
 from evenkeel.chaos.clients import health, ways
-from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.settings import Settings
+from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.access import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import RestError, resource
@@ -38,7 +38,7 @@ class Defined(msgspec.Struct):
     unsent: list[str] = []  # Services with probes that lead to none of the experiment's applications
 
 
-def from_profile(scene: Scene, profile: Profile) -> Defined:
+def from_profile(context: ExperimentContext, profile: Profile) -> Defined:
     """Return the targets for the Services in front of the scene's applications. Secrets are read here.
 
     Raises:
@@ -48,9 +48,9 @@ def from_profile(scene: Scene, profile: Profile) -> Defined:
     defined = Defined()
     if not profile.probes:
         return defined
-    templates = {one: application.workload(scene.rest, one).spec.template for one in scene.applications}
+    templates = {one: application.workload(context.rest, one).spec.template for one in context.applications}
     for key, probes in profile.probes.items():
-        service = _service(scene, key)
+        service = _service(context, key)
         neighbours = [one for one in templates if key.startswith(f"{one.namespace}/")]
         behind = next(
             (one for one in neighbours if service is not None and ways.selects(service, templates[one])), None
@@ -63,19 +63,19 @@ def from_profile(scene: Scene, profile: Profile) -> Defined:
             try:
                 request = _request(probe, name, str(behind))
                 if probe.url:
-                    defined.outside.append(_by_url(scene, probe, request, templates[behind]))
+                    defined.outside.append(_by_url(context, probe, request, templates[behind]))
                 elif probe.service_proxy:
                     url = _proxy_path(probe, behind.namespace, service)
                     proxied = msgspec.structs.replace(request, name=f"service-proxy {name}", url=url)
-                    defined.outside.append(_outside(scene, proxied, templates[behind], by_user=True))
+                    defined.outside.append(_outside(context, proxied, templates[behind], by_user=True))
                 else:
-                    defined.inside += _inside(scene, probe, request, service, behind.namespace, templates[behind])
+                    defined.inside += _inside(context, probe, request, service, behind.namespace, templates[behind])
             except ValueError as error:
                 raise ProbeError(f"probe {number} of {key} in the profile: {error}") from error
     return defined
 
 
-def from_options(scene: Scene, settings: Settings) -> list[Target]:
+def from_options(context: ExperimentContext, settings: Settings) -> list[Target]:
     """Return the targets for --app-url, or for the provider's own URL: on new and, with HTTP, on reused connections.
 
     Raises:
@@ -86,36 +86,36 @@ def from_options(scene: Scene, settings: Settings) -> list[Target]:
         raise ProbeError(
             "--app-header and --app-ca need --app-url; define requests from inside in the profile's probes"
         )
-    if not scene.outside:
+    if not context.outside:
         return []
     # A provider's URL leads to its reference application, whatever --app names.
-    behind = scene.applications[0] if settings.app_url else Settings().applications[0]
+    behind = context.applications[0] if settings.app_url else Settings().applications[0]
     try:
         target = Target(
             name="app",
             kind="app",
             application=str(behind),
-            url=scene.outside,
+            url=context.outside,
             headers=_header_options(settings.app_header),
             tls=Tls(ca_file=_file(settings.app_ca)),
             expect=settings.app_expect,
             interval_s=1 / settings.app_rate,
         )
-        target = _outside(scene, target, scene.workload().spec.template, by_user=bool(settings.app_url))
+        target = _outside(context, target, context.workload().spec.template, by_user=bool(settings.app_url))
     except ValueError as error:
-        raise ProbeError(f"--app-url {public.address(scene.outside)}: {error}") from error
+        raise ProbeError(f"--app-url {redact.address(context.outside)}: {error}") from error
     if target.protocol != "http":
         return [target]
     return [target, msgspec.structs.replace(target, name="app-reused", reuse=True)]
 
 
-def _service(scene: Scene, key: str) -> Service | None:
+def _service(context: ExperimentContext, key: str) -> Service | None:
     """Return the Service; None for one in a namespace that has no application under test and may not be read."""
     namespace, _, name = key.partition("/")
     try:
-        services = {one.name: one for one in scene.rest.items(resource("services", namespace), Service)}
+        services = {one.name: one for one in context.rest.items(resource("services", namespace), Service)}
     except RestError as error:
-        if error.status == 403 and all(one.namespace != namespace for one in scene.applications):
+        if error.status == 403 and all(one.namespace != namespace for one in context.applications):
             return None
         raise
     if name not in services:
@@ -159,14 +159,14 @@ def _request(probe: Probe, name: str, behind: str) -> Target:
 
 
 def _inside(
-    scene: Scene, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
+    context: ExperimentContext, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
 ) -> list[Target]:
     addresses = ways.addresses(service, _port(probe, service), namespace, template)
     path = probe.path or "/" + quote(probe.grpc_service)
     targets = [
         msgspec.structs.replace(request, name=f"{way} {request.name}", url=f"{probe.protocol}://{address}{path}")
         for way, address in addresses.items()
-        if way in scene.inside
+        if way in context.inside
     ]
     if not targets:
         needed = " or ".join(addresses) or "a way to this Service"
@@ -177,7 +177,7 @@ def _inside(
     return [health.classified(target, template, by_user=True) for target in targets]
 
 
-def _by_url(scene: Scene, probe: Probe, request: Target, template: PodTemplate) -> Target:
+def _by_url(context: ExperimentContext, probe: Probe, request: Target, template: PodTemplate) -> Target:
     tls = Tls(
         ca_file=_file(probe.ca_file),
         cert_file=_file(probe.cert_file),
@@ -186,7 +186,7 @@ def _by_url(scene: Scene, probe: Probe, request: Target, template: PodTemplate) 
         verify=not probe.insecure_skip_verify,
     )
     target = msgspec.structs.replace(request, name=f"app {request.name}", url=probe.url, tls=tls)
-    return _outside(scene, target, template, by_user=True)
+    return _outside(context, target, template, by_user=True)
 
 
 def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
@@ -194,9 +194,9 @@ def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
     return f"{resource('services', namespace)}/{address}/proxy{probe.path or '/'}"
 
 
-def _outside(scene: Scene, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
+def _outside(context: ExperimentContext, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
     """Return the checked and classified target. Only a URL of the API's service proxy gets the cluster's connection."""
-    path = target.url.removeprefix(scene.rest.host)
+    path = target.url.removeprefix(context.rest.host)
     prefix = SERVICE_PROXY.match(path)
     if prefix is None:
         _check(target)
@@ -210,7 +210,7 @@ def _outside(scene: Scene, target: Target, template: PodTemplate, *, by_user: bo
     fields = msgspec.to_builtins(health.classified(direct, template, by_user=by_user))  # those that are not defaults
     del fields["url"]
     fields["probe"] += " through the API's service proxy"
-    return scene.api_target(path, service_proxy=True, **fields)
+    return context.api_target(path, service_proxy=True, **fields)
 
 
 def _check(target: Target) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 import msgspec
 
-from evenkeel.chaos.scene import Scene
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.clusters.nodes.images import NodeWithImages
 from evenkeel.kube.loose import mappings, text
 from evenkeel.kube.rest import Rest, resource
@@ -28,7 +28,7 @@ class Place(msgspec.Struct, frozen=True):
     guessed: bool = False  # whether the architecture is a guess
 
 
-def candidates(scene: Scene, avoided: Collection[str], near: str = "") -> list[Place]:
+def candidates(context: ExperimentContext, avoided: Collection[str], near: str = "") -> list[Place]:
     """Return the places to try, best first: see `find`.
 
     A run in one namespace can't read nodes. It takes the nodes and images of the application's pods, and tries each
@@ -37,11 +37,11 @@ def candidates(scene: Scene, avoided: Collection[str], near: str = "") -> list[P
     Raises:
         RestError: Nodes or pods can't be listed.
     """
-    namespace = scene.cluster.confined_to
+    namespace = context.cluster.confined_to
     if not namespace:
-        return find(scene.rest, avoided, near)
-    ready = {pod.name for pod in scene.app_pods() if pod.ready and pod.spec.node_name not in avoided}
-    pods = scene.rest.items(resource("pods", namespace), dict)  # the typed Pod has no imagePullSecrets
+        return find(context.rest, avoided, near)
+    ready = {pod.name for pod in context.app_pods() if pod.ready and pod.spec.node_name not in avoided}
+    pods = context.rest.items(resource("pods", namespace), dict)  # the typed Pod has no imagePullSecrets
     by_node = {text(pod, "spec.nodeName"): pod for pod in pods if text(pod, "metadata.name") in ready}
     nodes = sorted(by_node, key=lambda node: (node != near, node))[:MOST_GUESSED_NODES]
     return [

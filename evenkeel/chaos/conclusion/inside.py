@@ -7,22 +7,22 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos import measurement
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.procedure.clients import hit
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
-from evenkeel.chaos.trial import Trial
 
 NAME = "clients-inside"
 
 
-def targets(trial: Trial) -> list[Target]:
+def targets(run: ExperimentRun) -> list[Target]:
     """Of several clients the one that saw most. One whose node was hit is not asked: that it was cut off itself is no
     outage of a service."""
-    struck = hit(trial.fault, trial.victim)
+    struck = hit(run.fault, run.victim)
     found: dict[str, list[Target]] = {}
-    for client in trial.clients:
+    for client in run.clients:
         if client.node in struck:
             continue
-        for target in measurement.targets(trial, client.recording(), client.file):
+        for target in measurement.targets(run, client.recording(), client.file):
             found.setdefault(target.name, []).append(doubted(target, client.node, client.doubt))
     return [most(seen) for seen in found.values()]
 
@@ -43,18 +43,18 @@ def most(seen: Sequence[Target]) -> Target:
     return max(alarming or seen, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
 
 
-def remark(trial: Trial) -> list[Check]:
+def remark(run: ExperimentRun) -> list[Check]:
     """Where the clients stood, how well their clocks are known, and what became of them. It decides nothing: what was
     not measured is `unknown` as a target."""
-    if not trial.clients and not trial.unprobed:
+    if not run.clients and not run.unprobed:
         return []
-    struck = hit(trial.fault, trial.victim)
+    struck = hit(run.fault, run.victim)
     said = [
         f"on {client.node}, "
         + ("which the fault hit: not asked" if client.node in struck else client.doubt or "all that it wrote was read")
         + f", its clock known to {client.clock_error_s * 1000:.0f} ms"
-        for client in trial.clients
+        for client in run.clients
     ]
-    sure = not trial.unprobed and any(not client.doubt and client.node not in struck for client in trial.clients)
-    message = "; ".join([*trial.unprobed, *said])
+    sure = not run.unprobed and any(not client.doubt and client.node not in struck for client in run.clients)
+    message = "; ".join([*run.unprobed, *said])
     return [Check(name=NAME, verdict=PASS if sure else UNKNOWN, message=message, judged=False)]

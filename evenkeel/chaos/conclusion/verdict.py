@@ -6,6 +6,7 @@ from evenkeel.chaos import access, node_replacement, starvation
 from evenkeel.chaos.conclusion import inside, leaders, observed
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.corroboration.corroborate import corroborate
+from evenkeel.chaos.experiment_run import NOBODY, ExperimentRun
 from evenkeel.chaos.measurement import doubts, targets
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import (
@@ -21,62 +22,61 @@ from evenkeel.chaos.result import (
     explain,
     unix,
 )
-from evenkeel.chaos.trial import NOBODY, Trial
 from evenkeel.prober.sample import SamplesError
 from evenkeel.result.probed import with_probes
 
 ORDER = ("detected", "acted", "recovered")
 
 
-def conclude(trial: Trial) -> Result:
+def conclude(run: ExperimentRun) -> Result:
     """The result of a finished trial."""
 
     def text(at: float) -> str | None:
-        return None if at == NEVER else trial.clock.text(at)
+        return None if at == NEVER else run.clock.text(at)
 
     result = Result(
-        name=trial.experiment.name,
-        fault=trial.fault.id,
-        title=trial.experiment.title,
-        target=trial.experiment.target if trial.victim is NOBODY else str(trial.victim),
-        variant=trial.experiment.target,
-        driver=trial.scene.cluster.provider if trial.fault.needs else "any",
-        application=trial.scene.app,
+        name=run.experiment.name,
+        fault=run.fault.id,
+        title=run.experiment.title,
+        target=run.experiment.target if run.victim is NOBODY else str(run.victim),
+        variant=run.experiment.target,
+        driver=run.context.cluster.provider if run.fault.needs else "any",
+        application=run.context.app,
         verdict=UNKNOWN,  # until all is known that it depends on
-        proof=Proof(what=", ".join(trial.before), before=trial.before, after=trial.after, proven=trial.proven < NEVER),
-        started=text(trial.started),
-        injected=text(trial.injected),
-        proven=text(trial.proven),
-        healed=text(trial.healed),
-        healthy=text(trial.healthy),
-        finished=text(trial.clock.now()),
-        checks=list(trial.checks),
-        blast_radius=trial.blast_radius,
+        proof=Proof(what=", ".join(run.before), before=run.before, after=run.after, proven=run.proven < NEVER),
+        started=text(run.started),
+        injected=text(run.injected),
+        proven=text(run.proven),
+        healed=text(run.healed),
+        healthy=text(run.healthy),
+        finished=text(run.clock.now()),
+        checks=list(run.checks),
+        blast_radius=run.blast_radius,
     )
-    if trial.injected < NEVER:
-        _measured(trial, result)
-        if contention := starvation.contention(trial.cpu_usage):
+    if run.injected < NEVER:
+        _measured(run, result)
+        if contention := starvation.contention(run.cpu_usage):
             starvation.account_for(result, contention)
-    result.verdict, result.reason = verdict(trial, result)
+    result.verdict, result.reason = verdict(run, result)
     if result.starvation and result.verdict == UNKNOWN:
         result.reason = f"{result.starvation}; {result.reason}"
-    _record_stop(trial, result)
+    _record_stop(run, result)
     result.reason = with_probes(result.reason, result)
     result.reason += "".join(f"; {check.message}" for check in result.checks if check.name == node_replacement.CHECK)
-    grafana_config = trial.profile.grafana.at(trial.settings.grafana_url)
+    grafana_config = run.profile.grafana.at(run.settings.grafana_url)
     if grafana_config.url:
-        written = grafana.annotate(grafana_config, result, trial.scene.cluster)
+        written = grafana.annotate(grafana_config, result, run.context.cluster)
         result.checks += [written] if written else []
     return result
 
 
-def _record_stop(trial: Trial, result: Result) -> None:
+def _record_stop(run: ExperimentRun, result: Result) -> None:
     """A stopped experiment never passes. It fails if the condition was met during the fault."""
-    trigger = trial.monitor.trigger
+    trigger = run.monitor.trigger
     if trigger is None:
         return
-    during_fault = trial.injected <= trigger.at
-    when = f"{trigger.at - trial.injected:.1f} s after the injection" if during_fault else "before the injection"
+    during_fault = run.injected <= trigger.at
+    when = f"{trigger.at - run.injected:.1f} s after the injection" if during_fault else "before the injection"
     result.stopped = f"stopped {when} by a stop condition: {trigger.message}"
     verdict = FAIL if trigger.met and during_fault else UNKNOWN
     result.checks.append(Check(name="stop-condition", verdict=verdict, message=result.stopped))
@@ -85,42 +85,42 @@ def _record_stop(trial: Trial, result: Result) -> None:
         result.verdict = verdict
 
 
-def _measured(trial: Trial, result: Result) -> None:
+def _measured(run: ExperimentRun, result: Result) -> None:
     """Add the phases, checks, targets and leaders to the result."""
-    if lapse := access.lapse(trial.scene.rest, trial.injected):
-        trial.troubles.insert(0, lapse)
-        trial.cut_short = True  # a step that was not seen may have happened meanwhile
-    result.checks += [*observed.checks(trial), *inside.remark(trial)]
+    if lapse := access.lapse(run.context.rest, run.injected):
+        run.troubles.insert(0, lapse)
+        run.cut_short = True  # a step that was not seen may have happened meanwhile
+    result.checks += [*observed.checks(run), *inside.remark(run)]
     try:
-        recording = trial.probing.recording()
-        result.targets = [*targets(trial, recording, trial.samples_path), *inside.targets(trial)]
-        trial.troubles += doubts(trial, recording)
-        _coverage(trial, result)
+        recording = run.probing.recording()
+        result.targets = [*targets(run, recording, run.samples_path), *inside.targets(run)]
+        run.troubles += doubts(run, recording)
+        _coverage(run, result)
     except (OSError, SamplesError) as error:
-        trial.troubles.append(f"not measured: {error}")
+        run.troubles.append(f"not measured: {error}")
     # What one look showed together is in the order it must have happened in.
-    phases = [*observed.phases(trial), *_answering_again(trial, result)]
+    phases = [*observed.phases(run), *_answering_again(run, result)]
     result.phases = sorted(phases, key=lambda phase: (phase.since_injection_s, ORDER.index(phase.kind)))
-    result.corroboration, said = corroborate(trial, result.targets)
+    result.corroboration, said = corroborate(run, result.targets)
     result.checks += said
-    if trial.fault.watches_leaders:
-        result.leaders = leaders.of_leases(trial.observer.elections, trial.injected, trial.clock.wall)
-        result.leaders += leaders.of_etcd(*trial.raft, result.corroboration.statements)
+    if run.fault.watches_leaders:
+        result.leaders = leaders.of_leases(run.observer.elections, run.injected, run.clock.wall)
+        result.leaders += leaders.of_etcd(*run.raft, result.corroboration.statements)
 
 
-def _coverage(trial: Trial, result: Result) -> None:
+def _coverage(run: ExperimentRun, result: Result) -> None:
     """Record which applications were not probed, and which of the profile's probes have no result."""
     reached = {target.application for target in result.targets if target.requests}
-    result.unprobed = [str(one) for one in trial.scene.applications if str(one) not in reached]
+    result.unprobed = [str(one) for one in run.context.applications if str(one) not in reached]
     measured = {target.name for target in result.targets}
-    if missing := [target.name for target in trial.defined.inside if target.name not in measured]:
-        trial.troubles.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
-    if trial.defined.unsent:
-        message = f"not sent to {', '.join(trial.defined.unsent)}: --app names no workload behind it"
+    if missing := [target.name for target in run.defined.inside if target.name not in measured]:
+        run.troubles.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
+    if run.defined.unsent:
+        message = f"not sent to {', '.join(run.defined.unsent)}: --app names no workload behind it"
         result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, judged=False))
 
 
-def _answering_again(trial: Trial, result: Result) -> list[Phase]:
+def _answering_again(run: ExperimentRun, result: Result) -> list[Phase]:
     """The end of each target's longest outage, if a recovery ended it."""
     found = []
     for target in result.targets:
@@ -128,13 +128,13 @@ def _answering_again(trial: Trial, result: Result) -> list[Phase]:
             end = max(target.windows, key=lambda window: window.duration_s).end
             if target.partial_outage_s:
                 end = target.windows[-1].end
-            if any(hole.end == end for hole in target.holes) and access.lapse(trial.scene.rest, trial.injected):
+            if any(hole.end == end for hole in target.holes) and access.lapse(run.context.rest, run.injected):
                 continue  # nobody saw when, or whether, it recovered
             found.append(
                 Phase(
                     kind="recovered",
                     at=end,
-                    since_injection_s=round(unix(end) - trial.clock.wall(trial.injected), 3),
+                    since_injection_s=round(unix(end) - run.clock.wall(run.injected), 3),
                     event="answers-again",
                     subject=target.name,
                     what=f"{target.name} answers again",
@@ -143,31 +143,31 @@ def _answering_again(trial: Trial, result: Result) -> list[Phase]:
     return found
 
 
-def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
+def verdict(run: ExperimentRun, result: Result) -> tuple[Verdict, str]:
     """The experiment's verdict and its reason."""
-    if trial.not_applicable:
-        return NOT_APPLICABLE, trial.not_applicable
-    if trial.refused:
-        return UNKNOWN, "; ".join(trial.refused)
-    if trial.injected == NEVER:
-        return UNKNOWN, "; ".join(trial.troubles) or "nothing was injected"
+    if run.not_applicable:
+        return NOT_APPLICABLE, run.not_applicable
+    if run.refused:
+        return UNKNOWN, "; ".join(run.refused)
+    if run.injected == NEVER:
+        return UNKNOWN, "; ".join(run.troubles) or "nothing was injected"
     if not result.proof.proven:
-        unproven = "was stopped before it was verified" if trial.monitor.trigger else "is not proven to have happened"
-        return UNKNOWN, "; ".join([f"the fault {unproven}", *trial.troubles])
+        unproven = "was stopped before it was verified" if run.monitor.trigger else "is not proven to have happened"
+        return UNKNOWN, "; ".join([f"the fault {unproven}", *run.troubles])
     failed = [explain(t) for t in result.targets if t.verdict == FAIL]
     failed += [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == FAIL]
-    if trial.healthy == NEVER and not trial.interrupted and not access.lapse(trial.scene.rest, trial.injected):
-        failed += trial.troubles or ["not healthy again"]
+    if run.healthy == NEVER and not run.interrupted and not access.lapse(run.context.rest, run.injected):
+        failed += run.troubles or ["not healthy again"]
     if failed:
         return FAIL, "; ".join(failed)
     judged = [t for t in result.targets if t.budget_s is not None]
-    unsure = trial.troubles + [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == UNKNOWN]
+    unsure = run.troubles + [f"{c.name}: {c.message}" for c in result.checks if c.judged and c.verdict == UNKNOWN]
     unsure += [
         f"{t.name}: {t.reason}"
         for t in result.targets
         if t.verdict == UNKNOWN and (t.budget_s is not None or t.requests == 0)
     ]
-    if result.unprobed and _hit_application(trial):
+    if result.unprobed and _hit_application(run):
         unsure.append("the fault hit an application that was not probed: give it a Service, or pass --app-url")
     if unsure or not judged:
         nothing = "no target had a budget" if result.targets else "nothing was measured"
@@ -178,5 +178,5 @@ def verdict(trial: Trial, result: Result) -> tuple[Verdict, str]:
     return PASS, f"{said}; {explain(max(judged, key=lambda t: t.affected_s + t.error_bar_s))}"
 
 
-def _hit_application(trial: Trial) -> bool:
-    return bool(trial.victim.replicas) or trial.victim.namespace == trial.scene.app_namespace
+def _hit_application(run: ExperimentRun) -> bool:
+    return bool(run.victim.replicas) or run.victim.namespace == run.context.app_namespace

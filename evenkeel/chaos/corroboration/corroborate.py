@@ -10,10 +10,10 @@ import msgspec
 
 from evenkeel.chaos.corroboration import doubts, errors, recovered
 from evenkeel.chaos.corroboration.view import View
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.monitoring import prometheus_for
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Corroboration, Statement, Target
-from evenkeel.chaos.trial import Trial
 from evenkeel.kube.rest import RestError
 from evenkeel.prometheus.client import Clock, Prometheus, PrometheusError
 from evenkeel.prometheus.series import interval, prompt
@@ -24,22 +24,22 @@ NAME, AGREES = "prometheus-recovery", "prometheus-agrees"
 LONGEST_S = 75.0  # that is waited for scrapes after the recovery: enough for one every half minute
 
 
-def corroborate(trial: Trial, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
+def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
     """What Prometheus recorded, and the checks on it. Never raises: if Prometheus does not answer, the result says so
     and nothing fails."""
     address = ""
     try:
-        prometheus = prometheus_for(trial.settings, trial.profile, trial.scene.cluster)
+        prometheus = prometheus_for(run.settings, run.profile, run.context.cluster)
         if prometheus is None:
             return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
         address = prometheus.address
-        statements = _ask(trial, prometheus)
+        statements = _ask(run, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
         said = Check(name=NAME, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", judged=False)
         return Corroboration(source=address, reason=str(error)), [said]
-    kinds = {errors.name(rule): rule.target for rule in trial.profile.corroboration.errors}
-    healthy = None if trial.healthy == NEVER else trial.healthy - trial.injected
+    kinds = {errors.name(rule): rule.target for rule in run.profile.corroboration.errors}
+    healthy = None if run.healthy == NEVER else run.healthy - run.injected
     checks = [recovery(statements), agreement(statements, kinds, measured, healthy)]
     return Corroboration(source=address, statements=statements), checks
 
@@ -91,24 +91,24 @@ def agreement(
     return Check(name=AGREES, verdict=verdict, message=said, judged=False)
 
 
-def _ask(trial: Trial, prometheus: Prometheus) -> list[Statement]:
+def _ask(run: ExperimentRun, prometheus: Prometheus) -> list[Statement]:
     """Ask when two scrapes of the healthy cluster should be there; again while it shows something not yet back, or has
     no samples of it yet. Raises `PrometheusError`, also when its answers can't be about this fault."""
-    rules = trial.profile.corroboration
+    rules = run.profile.corroboration
     began = time.monotonic()
     first = prometheus.clock()
     try:
-        nodes = trial.scene.nodes()
+        nodes = run.context.nodes()
     except RestError as error:
         raise PrometheusError(f"can't check whether it monitors this cluster: {error}") from error
-    view = _view(trial, prometheus, first)
+    view = _view(run, prometheus, first)
     every = interval(view.up) or 0.0
     scraped_again = 0.0 if view.healthy is None else view.healthy + 2 * every - view.now
     time.sleep(min(max(doubts.APART_S, scraped_again), LONGEST_S))
     while True:
         clock = prometheus.clock()
-        set_by_s = time.time() - trial.clock.wall(time.monotonic())
-        view = _view(trial, prometheus, clock)
+        set_by_s = time.time() - run.clock.wall(time.monotonic())
+        view = _view(run, prometheus, clock)
         why = doubts.of_clocks(first, clock, set_by_s) or doubts.of_targets(view.up, nodes)
         waited = time.monotonic() - began > min(2 * every + rules.patience_s, LONGEST_S)
         late = doubts.of_samples(view)
@@ -126,20 +126,20 @@ def _ask(trial: Trial, prometheus: Prometheus) -> list[Statement]:
         time.sleep(max(1.0, min(every, 5.0)))
 
 
-def _view(trial: Trial, prometheus: Prometheus, clock: Clock) -> View:
+def _view(run: ExperimentRun, prometheus: Prometheus, clock: Clock) -> View:
     def there(monotonic: float) -> float:
-        return trial.clock.wall(monotonic) + clock.ahead_s
+        return run.clock.wall(monotonic) + clock.ahead_s
 
     now = time.time() + clock.ahead_s
     view = View(
         prometheus=prometheus,
-        injected=there(trial.injected),
-        healthy=None if trial.healthy == NEVER else there(trial.healthy),
+        injected=there(run.injected),
+        healthy=None if run.healthy == NEVER else there(run.healthy),
         now=now,
-        steady=there(trial.steady_since),
-        probed_until=min(now, there(trial.probed_until)),
+        steady=there(run.steady_since),
+        probed_until=min(now, there(run.probed_until)),
         clock_error_s=clock.error_s,
-        namespace=trial.scene.app_namespace,
-        app=trial.scene.app_name,
+        namespace=run.context.app_namespace,
+        app=run.context.app_name,
     )
     return msgspec.structs.replace(view, up=prompt(view.samples(recovered.UP)))

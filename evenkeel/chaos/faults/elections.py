@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import LEASES, Change
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.safety.preflight import Permission, Refusal
 from evenkeel.snapshot.views.leases import holders_host
@@ -13,21 +13,21 @@ LEADERS = ("kube-controller-manager", "kube-scheduler")
 PERMISSION = Permission("get", "leases", "coordination.k8s.io", "kube-system")
 
 
-def leader(scene: Scene, component: str) -> Victim:
+def leader(context: ExperimentContext, component: str) -> Victim:
     """The process that leads; its UID is the holder of the Lease. Raises `NoVictimError`, `RestError`."""
-    holder = scene.lease(component).spec.holder_identity
+    holder = context.lease(component).spec.holder_identity
     if not holder:
         raise NoVictimError(f"Lease kube-system/{component} has no holder; wait for a leader")
     node = holders_host(holder)
     return Victim("Process", component, node=node, uid=holder, why=f"leads, on {node}", leads=(component,))
 
 
-def leads(scene: Scene, node: str) -> list[str]:
+def leads(context: ExperimentContext, node: str) -> list[str]:
     """Which components have their leader on a node; none that can't be read."""
     found = []
     for component in LEADERS:
         try:
-            if leader(scene, component).node == node:
+            if leader(context, component).node == node:
                 found.append(component)
         except ClusterError:
             continue
@@ -51,9 +51,9 @@ def takeovers(seen: Observation) -> list[Step]:
     return found
 
 
-def no_successor(scene: Scene, component: str, node: str) -> list[Refusal]:
+def no_successor(context: ExperimentContext, component: str, node: str) -> list[Refusal]:
     """A refusal where nobody could take over from the instance of a component on a node."""
-    if any(p.ready and p.spec.node_name != node for p in scene.scenery().component(component)):
+    if any(p.ready and p.spec.node_name != node for p in context.cluster_state().component(component)):
         return []
     advice = "nobody could take over: use a cluster with several control-plane nodes"
     return [Refusal(component, f"no other instance than the one on {node}", advice)]

@@ -15,10 +15,10 @@ from typing import Any, ClassVar, Literal
 import msgspec
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.experiment import Experiment, written
 from evenkeel.chaos.observing.observer import Change, Watched
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.prober.config import Target
@@ -91,7 +91,7 @@ class Step(msgspec.Struct, frozen=True):
 class Observation(msgspec.Struct, frozen=True):
     """What was seen to change around a victim. Times are readings of the monotonic clock."""
 
-    scene: Scene
+    context: ExperimentContext
     victim: Victim
     changes: Sequence[Change]  # from before the injection until now, in order of time
     injected: float
@@ -184,10 +184,10 @@ class Fault(ABC):
         return written(experiment, self.description)
 
     @abstractmethod
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         """Pick the victim; reads only. Raises `NoVictimError`, `RestError`."""
 
-    def absent(self, scene: Scene) -> str:
+    def absent(self, context: ExperimentContext) -> str:
         """Why this cluster has nothing of the kind that it breaks, so that it does not apply. Raises `RestError`."""
         return ""
 
@@ -195,11 +195,11 @@ class Fault(ABC):
         """Those in which it changes something: each must be one that may be broken."""
         return [victim.namespace] if victim.namespace else []
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """Why this victim must not be broken now; empty when it may."""
         return []
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         """Return the sets of pods that the fault hits at the same time; by default, the victim's pods or nodes.
 
         Raises:
@@ -209,15 +209,15 @@ class Fault(ABC):
             return [Footprint(uids=victim.uid.split(","), namespace=victim.namespace)]
         return [Footprint(nodes=victim.nodes)] if victim.kind == "Node" else []
 
-    def watches(self, scene: Scene) -> Sequence[Watched]:
+    def watches(self, context: ExperimentContext) -> Sequence[Watched]:
         """What the observer must look at for this fault, beside the application, nodes, leases and control plane."""
         return ()
 
-    def probes(self, scene: Scene) -> Sequence[Target]:
+    def probes(self, context: ExperimentContext) -> Sequence[Target]:
         """What the prober must knock at for this fault, beside the API and the application. Raises `RestError`."""
         return ()
 
-    def writes_to(self, scene: Scene) -> str:
+    def writes_to(self, context: ExperimentContext) -> str:
         """The URL of a system that must keep every write that it acknowledges meanwhile, where the user names none;
         empty: there is none. Raises `RestError`."""
         return ""
@@ -230,19 +230,19 @@ class Fault(ABC):
         """What will be done, in words, for a dry run and the journal."""
         return f"{self.title}: {victim}"
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo | None:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo | None:
         """How it is mended; None where the cluster must mend itself and there is nothing to take back."""
         return None
 
-    def set_up(self, scene: Scene, victim: Victim) -> None:  # noqa: B027 - most have nothing to make
+    def set_up(self, context: ExperimentContext, victim: Victim) -> None:  # noqa: B027 - most have nothing to make
         """Make what must stand before it can be broken. The way back, journalled already, takes it away too."""
 
     @abstractmethod
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """What only this fault can change. Read before, and after until it differs. May raise: asked again."""
 
     @abstractmethod
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Break it."""
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
@@ -258,7 +258,7 @@ class Fault(ABC):
         """What else had to be true of all that was observed, from the injection to the end."""
         return []
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """What else must be true, looked at once it is healed. Raises `RestError`, `ClusterError`: then unknown."""
         return []
 

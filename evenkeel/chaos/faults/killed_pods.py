@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import ClassVar
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import inside, replacements
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import Watched, pods_of
-from evenkeel.chaos.scene import Scene
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource
 from evenkeel.safety.preflight import APP, Permission, allow
-from evenkeel.waiting import together
+from evenkeel.timing.waiting import together
 
 SYSTEM = "kube-system"
 DELETE = "delete"  # the target that lets a pod end in order
@@ -26,21 +26,21 @@ class PodsKill(Fault):
         Permission("list", "poddisruptionbudgets", "policy", APP),
     )
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """The UID of each pod chosen, as long as it has this name and this UID."""
         seen = {}
         for pod, uid in _uids(victim).items():
-            found = scene.pod(victim.namespace, pod)
+            found = context.pod(victim.namespace, pod)
             seen[f"UID of {pod}"] = uid if found is not None and found.metadata.uid == uid else "gone"
         return seen
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """All at once: one after the other, the first is being replaced while the last still serves."""
         uids = _uids(victim)
 
         def kill(pod: str) -> None:
             path = resource("pods", victim.namespace, pod)
-            scene.rest.delete_this(path, uids[pod], at_once=victim.target != DELETE, missing_ok=False)
+            context.rest.delete_this(path, uids[pod], at_once=victim.target != DELETE, missing_ok=False)
 
         together(kill, list(uids))
 
@@ -56,13 +56,13 @@ class SystemPodsKill(PodsKill):
         inside.PERMISSION,
     )
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [pods_of(scene, SYSTEM, self.selector)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [pods_of(context, SYSTEM, self.selector)]
 
 
-def of_service(scene: Scene, selector: str) -> list[Pod]:
+def of_service(context: ExperimentContext, selector: str) -> list[Pod]:
     """All pods of a service of the cluster's own, in order of name. Raises `RestError`."""
-    pods = scene.rest.items(resource("pods", SYSTEM), Pod, {"labelSelector": selector})
+    pods = context.rest.items(resource("pods", SYSTEM), Pod, {"labelSelector": selector})
     return sorted(pods, key=lambda p: p.name)
 
 

@@ -10,10 +10,10 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel import public
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.observer import Watched
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.confidentiality import redact
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.access import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
@@ -90,7 +90,7 @@ def state(pod: Pod | None) -> str:
     if pod is None:
         return "not there"
     if pod.status.reason:
-        said = public.message(pod.status.message)
+        said = redact.message(pod.status.message)
         return f"{pod.status.reason}: {said}" if said else pod.status.reason
     for container in pod.status.container_statuses or ():
         if container.state.terminated is not None:
@@ -105,10 +105,10 @@ def endpoints(rest: Rest, service: str) -> frozenset[str]:
     return frozenset().union(*(one.ready for one in rest.items(path, EndpointSlice, query, timeout_s=ANSWER_S)))
 
 
-def watched(scene: Scene, role: str) -> Watched:
+def watched(context: ExperimentContext, role: str) -> Watched:
     """The state of each pod of a role; the subjects are `own/NAME`."""
 
-    pods = CachedList(scene.rest, PATH, Pod, {"labelSelector": f"{LABEL}={role}"})
+    pods = CachedList(context.rest, PATH, Pod, {"labelSelector": f"{LABEL}={role}"})
 
     def look() -> Mapping[str, Any]:
         # Something is always there: from a look that showed nothing, no change could be seen.

@@ -13,7 +13,7 @@ MISSED, MADE, GONE, RESTORED = "pod-not-ready", "replacement-created", "all-gone
 def lost(seen: Observation, selector: str = "") -> list[AppPod]:
     """Those that were Ready at the injection: the pods that the victim is, or all on its nodes. They are the
     application's, or those that a label selector finds."""
-    looks, victim = seen.of(f"pods/{selector or seen.scene.app_name}"), seen.victim
+    looks, victim = seen.of(f"pods/{selector or seen.context.app_name}"), seen.victim
     ready = [pod for pod in looks[0].old or () if pod.ready] if looks else []
     return [pod for pod in ready if (pod.uid in victim.uid.split(",") if victim.uid else pod.node in victim.nodes)]
 
@@ -26,7 +26,7 @@ def happened(seen: Observation, selector: str = "") -> dict[str, float]:
     if not seeming:
         return found
     gone = set(seeming)
-    looks = seen.of(f"pods/{selector or seen.scene.app_name}")
+    looks = seen.of(f"pods/{selector or seen.context.app_name}")
     before = {pod.uid for pod in looks[0].old}
     wanted = sum(pod.ready for pod in looks[0].old)
     for look in looks:

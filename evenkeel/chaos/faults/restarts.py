@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import PODS, STATIC_PODS, AppPod, StaticPod
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 
@@ -22,17 +22,17 @@ class ContainerRestart(Fault):
     needs = {Capability.NODE_EXEC}
     proof_within_s = 60.0
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        found = container(scene, victim)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        found = container(context, victim)
         return {f"id of container {found.name}": found.container_id, "restarts": found.restart_count}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return super().proven(victim, before, after) and bool(after["restarts"] > before["restarts"])
 
 
-def container(scene: Scene, victim: Victim) -> ContainerStatus:
+def container(context: ExperimentContext, victim: Victim) -> ContainerStatus:
     """As its kubelet reports it. Raises `ClusterError` while there is none."""
-    pod = scene.pod(victim.namespace, victim.name)
+    pod = context.pod(victim.namespace, victim.name)
     for one in (pod.status.container_statuses if pod else None) or ():
         if one.name == victim.container and one.container_id:
             return one
@@ -49,7 +49,7 @@ def of_static_pod(seen: Observation) -> list[Step]:
 def of_app_pod(seen: Observation) -> list[Step]:
     """It must be Ready again in time."""
     looks = []
-    for change in seen.of(f"pods/{seen.scene.app_name}"):
+    for change in seen.of(f"pods/{seen.context.app_name}"):
         old, new = ({p.uid: p for p in look or ()}.get(seen.victim.uid) for look in (change.old, change.new))
         if old and new:
             looks.append((change.at, old, new))

@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 ETCD = "/etc/kubernetes/manifests/etcd.yaml"
 KUBELET = "kubelet"

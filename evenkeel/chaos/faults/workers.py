@@ -9,15 +9,15 @@ from typing import ClassVar
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal, quorum, survivors
-from evenkeel.safety.undo import Undo, undoes, way_back
-from evenkeel.waiting import attempts, together
+from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.timing.waiting import attempts, together
 
 
 class NodesHit(Fault):
@@ -26,14 +26,14 @@ class NodesHit(Fault):
     targets = {"worker": "the worker that runs most pods of the application"}
     replaced_in_time: ClassVar[bool] = True  # False: nobody promised when the victim's replicas are replaced
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        return busiest(scene)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        return busiest(context)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        scenery, nodes = scene.scenery(), victim.nodes
-        return [*quorum(scenery, nodes), *survivors(scenery, nodes)]
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        cluster_state, nodes = context.cluster_state(), victim.nodes
+        return [*quorum(cluster_state, nodes), *survivors(cluster_state, nodes)]
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return [Footprint(nodes=victim.nodes)]
 
     def steps(self, seen: Observation) -> list[Step]:
@@ -47,14 +47,14 @@ class PowerCut(NodesHit):
 
     needs = {Capability.NODE_POWER}
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return switched_on(scene, victim)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return switched_on(context, victim)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return boots(scene, victim)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return boots(context, victim)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        together(scene.cluster.power_off, victim.nodes)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        together(context.cluster.power_off, victim.nodes)
 
 
 class MastersHit(NodesHit):
@@ -68,49 +68,51 @@ class MastersHit(NodesHit):
         return all(step.at is not None for step in noticed(seen) if step.kind == "detected") and super().over(seen)
 
 
-def busiest(scene: Scene) -> Victim:
+def busiest(context: ExperimentContext) -> Victim:
     """The worker with the most Ready pods of the application. Raises `NoVictimError`, `RestError`."""
-    hosts = [pod.spec.node_name for pod in scene.app_pods() if pod.ready]
-    workers = set(hosts) if scene.cluster.confined_to else {n.name for n in scene.nodes() if not n.control_plane}
+    hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
+    workers = set(hosts) if context.cluster.confined_to else {n.name for n in context.nodes() if not n.control_plane}
     counted = Counter(host for host in hosts if host in workers)
     if not counted:
-        raise NoVictimError(f"no worker runs a Ready pod of {scene.app}: what its loss does could not be seen")
+        raise NoVictimError(f"no worker runs a Ready pod of {context.app}: what its loss does could not be seen")
     node = min(counted, key=lambda node: (-counted[node], node))
-    return with_replicas(scene, Victim("Node", node, node=node))
+    return with_replicas(context, Victim("Node", node, node=node))
 
 
-def masters(scene: Scene, nodes: Sequence[str], leader: str, kind: str = "Node", name: str = "") -> Victim:
+def masters(
+    context: ExperimentContext, nodes: Sequence[str], leader: str, kind: str = "Node", name: str = ""
+) -> Victim:
     """Nodes that are lost together, and whatever leads on them. `leader`: the node that leads etcd."""
-    leads = [component for node in nodes for component in elections.leads(scene, node)]
+    leads = [component for node in nodes for component in elections.leads(context, node)]
     why = ["leads etcd" if leader in nodes else "follows in etcd", *(f"leads {component}" for component in leads)]
     return Victim(kind, name or ", ".join(nodes), node=",".join(nodes), why=", ".join(why), leads=tuple(leads))
 
 
-def master(scene: Scene, *, leads: bool) -> Victim:
+def master(context: ExperimentContext, *, leads: bool) -> Victim:
     """The master that leads etcd, or the first that doesn't. Raises `NoVictimError`, `EtcdSilentError`."""
-    leader, names = etcd.leadership(scene).leader, scene.cluster.control_planes()
+    leader, names = etcd.leadership(context).leader, context.cluster.control_planes()
     wanted = [name for name in names if (name == leader) == leads]
     if not wanted:
-        raise NoVictimError(f"etcd is led by {leader!r}; the masters of {scene.cluster.name} are {names}")
-    return masters(scene, wanted[:1], leader)
+        raise NoVictimError(f"etcd is led by {leader!r}; the masters of {context.cluster.name} are {names}")
+    return masters(context, wanted[:1], leader)
 
 
-def with_replicas(scene: Scene, victim: Victim) -> Victim:
+def with_replicas(context: ExperimentContext, victim: Victim) -> Victim:
     """The same, with the application's Ready pods on its nodes, which must be replaced. Raises `RestError`."""
-    ready = [pod for pod in scene.app_pods() if pod.ready]
+    ready = [pod for pod in context.app_pods() if pod.ready]
     count = sum(pod.spec.node_name in victim.nodes for pod in ready)
-    runs = f"runs {count} of {len(ready)} Ready pods of {scene.app}"
+    runs = f"runs {count} of {len(ready)} Ready pods of {context.app}"
     return msgspec.structs.replace(victim, replicas=count, why=", ".join(filter(None, (victim.why, runs))))
 
 
-def boots(scene: Scene, victim: Victim) -> Evidence:
+def boots(context: ExperimentContext, victim: Victim) -> Evidence:
     """Another one after every boot of a node."""
-    return {f"boot id of {node}": scene.cluster.boot_id(node) or "off" for node in victim.nodes}
+    return {f"boot id of {node}": context.cluster.boot_id(node) or "off" for node in victim.nodes}
 
 
-def switched_on(scene: Scene, victim: Victim) -> Undo:
+def switched_on(context: ExperimentContext, victim: Victim) -> Undo:
     text = f"switch {', '.join(victim.nodes)} on again"
-    return way_back(switch_on, text, scene.cluster, {"nodes": victim.nodes})
+    return rollback(switch_on, text, context.cluster, {"nodes": victim.nodes})
 
 
 def noticed(seen: Observation) -> list[Step]:

@@ -18,9 +18,9 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.leases import Election, Elections
 from evenkeel.chaos.observing.sight import NEVER, Sight
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.access import EndpointSlice
@@ -76,9 +76,9 @@ class Watched(msgspec.Struct, frozen=True):
 class Observer:
     """Looks from `start` to `stop`; what it has seen may be asked at any time."""
 
-    def __init__(self, scene: Scene) -> None:
-        self._scene = scene
-        self._elections = Elections(scene.rest)
+    def __init__(self, context: ExperimentContext) -> None:
+        self._scene = context
+        self._elections = Elections(context.rest)
         self._stop = threading.Event()
         self._stopped = NEVER
         self._threads: list[threading.Thread] = []
@@ -144,20 +144,20 @@ class Observer:
 
     def _usual(self, selector: LabelSelector | None) -> list[Watched]:
         """What is always looked at."""
-        scene, rest = self._scene, self._scene.rest
+        context, rest = self._scene, self._scene.rest
         nodes = CachedList(rest, "/api/v1/nodes", Node)
-        slices = CachedList(rest, resource("discovery.k8s.io/v1/endpointslices", scene.app_namespace), EndpointSlice)
+        slices = CachedList(rest, resource("discovery.k8s.io/v1/endpointslices", context.app_namespace), EndpointSlice)
         static = CachedList(rest, resource("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
         watched = [
             Watched(LEASES, self._leases, 0.2),
             Watched(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
             Watched(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
-            Watched(PODS, lambda: {f"pods/{scene.app_name}": glimpse(scene.app_pods(selector))}),
+            Watched(PODS, lambda: {f"pods/{context.app_name}": glimpse(context.app_pods(selector))}),
             Watched(
                 STATIC_PODS, lambda: {f"static/{p.name}": StaticPod(p.restarts, p.ready) for p in static.read()}, 1.0
             ),
         ]
-        return [one for one in watched if not scene.cluster.confined_to or one.name in (ENDPOINTS, PODS)]
+        return [one for one in watched if not context.cluster.confined_to or one.name in (ENDPOINTS, PODS)]
 
     def _leases(self) -> Mapping[str, Any]:
         elections = self._elections.look()
@@ -177,9 +177,9 @@ def glimpse(pods: Iterable[Pod]) -> frozenset[AppPod]:
     return frozenset(AppPod(p.metadata.uid, p.name, p.spec.node_name, p.ready, p.restarts) for p in pods)
 
 
-def pods_of(scene: Scene, namespace: str, selector: str) -> Watched:
+def pods_of(context: ExperimentContext, namespace: str, selector: str) -> Watched:
     """The pods that a label selector finds; the subject is `pods/SELECTOR`."""
-    pods = CachedList(scene.rest, resource("pods", namespace), Pod, {"labelSelector": selector})
+    pods = CachedList(context.rest, resource("pods", namespace), Pod, {"labelSelector": selector})
     return Watched(looks_at(selector), lambda: {f"pods/{selector}": glimpse(pods.read())})
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from evenkeel.chaos.trial import Trial
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.prober.outage import WHY, Interval, steady
 from evenkeel.prober.sample import FAILED, Recording, Sample
 from evenkeel.safety import ground
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 PATIENCE_S = 40.0  # how long to wait for it
 LOOK_S = 0.2
@@ -24,31 +24,31 @@ class NotMeasuredError(Exception):
     """No baseline, or the measurement could not start; the text says why. Nothing was broken."""
 
 
-def find(trial: Trial) -> None:
+def find(run: ExperimentRun) -> None:
     """Wait for a baseline that is long enough and lasts until now. Raises `NotMeasuredError` after a timeout, or if the
     prober has ended."""
     for _ in attempts(PATIENCE_S, LOOK_S):
-        if trial.probing.ended_early:
-            raise NotMeasuredError(f"no baseline: the prober ended before the fault: {trial.probing.ended_early}")
-        stretch = _now(trial)
-        if stretch is not None and stretch.length >= trial.experiment.baseline_s:
-            trial.steady_since = stretch.start
+        if run.probing.ended_early:
+            raise NotMeasuredError(f"no baseline: the prober ended before the fault: {run.probing.ended_early}")
+        stretch = _now(run)
+        if stretch is not None and stretch.length >= run.experiment.baseline_s:
+            run.steady_since = stretch.start
             return
-    raise NotMeasuredError(_missed(trial))
+    raise NotMeasuredError(_missed(run))
 
 
-def keep(trial: Trial) -> None:
+def keep(run: ExperimentRun) -> None:
     """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
-    stretch = _now(trial)
-    if trial.probing.ended_early or stretch is None or stretch.start > trial.steady_since:
-        find(trial)
+    stretch = _now(run)
+    if run.probing.ended_early or stretch is None or stretch.start > run.steady_since:
+        find(run)
 
 
-def _now(trial: Trial) -> Interval | None:
+def _now(run: ExperimentRun) -> Interval | None:
     """The latest time in which every target gave only good answers; None if one fails now or is not probed."""
     stretches = [
         steady(recorded.samples[target.name], target.interval_s)
-        for recorded in (trial.probing.recording(), *(client.recording() for client in trial.clients))
+        for recorded in (run.probing.recording(), *(client.recording() for client in run.clients))
         for target in recorded.targets
     ]
     whole = [one for one in stretches if one is not None]
@@ -56,23 +56,23 @@ def _now(trial: Trial) -> Interval | None:
         return None
     since, until = max(one.start for one in whole), min(one.end for one in whole)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
-    newest_s = max([NEWEST_S, *(one.timeout_s for one in (*trial.defined.inside, *trial.defined.outside))])
-    return Interval(since, until) if trial.clock.now() - until <= newest_s else None
+    newest_s = max([NEWEST_S, *(one.timeout_s for one in (*run.defined.inside, *run.defined.outside))])
+    return Interval(since, until) if run.clock.now() - until <= newest_s else None
 
 
-def _missed(trial: Trial) -> str:
+def _missed(run: ExperimentRun) -> str:
     """Why there is no baseline, as text."""
-    said = _failing(trial.probing.recording())
+    said = _failing(run.probing.recording())
     unreached = False
-    for client in trial.clients:
+    for client in run.clients:
         recorded = client.recording()
         if wrong := ", ".join(_failing(recorded)) or client.doubt:
             said.append(f"from inside, on {client.node}: {wrong}")
         unreached = unreached or any(map(_never_responded, recorded.samples.values()))
     return (
-        f"no baseline: timed out after {PATIENCE_S:g} s waiting for {trial.experiment.baseline_s:g} s without a failed "
+        f"no baseline: timed out after {PATIENCE_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
         f"probe; nothing was changed ({'; '.join(said) or 'no probe was sent'})"
-        + (f". {UNREACHED.format(ground.namespace(trial.scene.cluster))}" if unreached else "")
+        + (f". {UNREACHED.format(ground.namespace(run.context.cluster))}" if unreached else "")
     )
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Fault, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.profile import Profile, among
@@ -28,11 +28,11 @@ class BlastRadius(msgspec.Struct, frozen=True):
         return [str(service) for service in self.services]
 
 
-def blast_radius(scene: Scene, fault: Fault, victim: Victim) -> BlastRadius:
+def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
     try:
-        footprints = fault.footprints(scene, victim)
-        return BlastRadius(read_affected(scene.rest, footprints, confined=bool(scene.cluster.confined_to)))
+        footprints = fault.footprints(context, victim)
+        return BlastRadius(read_affected(context.rest, footprints, confined=bool(context.cluster.confined_to)))
     except ClusterError as error:
         return BlastRadius(error=str(error))
 

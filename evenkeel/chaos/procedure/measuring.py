@@ -10,11 +10,11 @@ import msgspec
 
 from evenkeel.chaos import access
 from evenkeel.chaos.clients import defined
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.procedure import baseline, clients
 from evenkeel.chaos.procedure.baseline import NotMeasuredError
-from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.data.system import DataError
 from evenkeel.data.writer import Writer
@@ -31,37 +31,37 @@ WRITE_EVERY_S = 0.1  # half as often as the others: each write costs every membe
 APP = "/healthz"
 
 
-def start(trial: Trial) -> None:
+def start(run: ExperimentRun) -> None:
     """Start measuring; returns when there is a baseline. Raises `NotMeasuredError`."""
-    scene, fault = trial.scene, trial.fault
+    context, fault = run.context, run.fault
     try:
         if fault.watches_leaders:
-            trial.raft = (etcd.known(scene), None)
-        probed = [*targets(trial), *fault.probes(scene)]
-        trial.prober = Prober(
+            run.raft = (etcd.known(context), None)
+        probed = [*targets(run), *fault.probes(context)]
+        run.prober = Prober(
             Config(
-                targets=probed, samples=str(trial.samples_path), api=access.endpoint(scene), max_duration_s=LONGEST_S
+                targets=probed, samples=str(run.samples_path), api=access.endpoint(context), max_duration_s=LONGEST_S
             )
         )
-        trial.prober.start()
-        access.keep_fresh(scene, trial.prober)
-        trial.observer.start(scene.workload().spec.selector, fault.watches(scene))
-        clients.start(trial, LONGEST_S)
-        if data := trial.settings.data or fault.writes_to(scene):
-            rate = trial.settings.data_rate if trial.settings.data else UNASKED_RATE
-            trial.writer = Writer(data, trial.settings.samples_directory(), rate)
-            trial.writer.start()
+        run.prober.start()
+        access.keep_fresh(context, run.prober)
+        run.observer.start(context.workload().spec.selector, fault.watches(context))
+        clients.start(run, LONGEST_S)
+        if data := run.settings.data or fault.writes_to(context):
+            rate = run.settings.data_rate if run.settings.data else UNASKED_RATE
+            run.writer = Writer(data, run.settings.samples_directory(), rate)
+            run.writer.start()
     except (ProberError, RestError, DataError, OSError) as error:
         raise NotMeasuredError(f"could not start measuring: {error}") from error
-    baseline.find(trial)
+    baseline.find(run)
 
 
-def afterglow(trial: Trial) -> None:
+def afterglow(run: ExperimentRun) -> None:
     """Go on measuring the recovered cluster for a short time, and check that it stays healthy."""
-    if trial.healthy < NEVER:
-        time.sleep(trial.experiment.afterglow_s)
-        if troubles := trial.scene.troubles():
-            trial.troubles.append(f"became unhealthy again after the recovery: {'; '.join(troubles)}")
+    if run.healthy < NEVER:
+        time.sleep(run.experiment.afterglow_s)
+        if troubles := run.context.troubles():
+            run.troubles.append(f"became unhealthy again after the recovery: {'; '.join(troubles)}")
 
 
 def application(cluster: Cluster) -> str:
@@ -70,33 +70,33 @@ def application(cluster: Cluster) -> str:
     return f"{app}{APP}" if app else ""
 
 
-def targets(trial: Trial) -> list[Target]:
+def targets(run: ExperimentRun) -> list[Target]:
     """Every target that this cluster has. Each write makes an object of its own, with a key of its own.
 
     Reads are of what an API server has in memory, as controllers and kubelets read: they need no etcd. Every client
     that opens a connection, and every one that keeps it, is a case of its own.
     """
-    scene = trial.scene
-    entrances = scene.cluster.entrances()
-    namespace = scene.cluster.confined_to
+    context = run.context
+    entrances = context.cluster.entrances()
+    namespace = context.cluster.confined_to
     read = resource("pods", namespace) + NO_ITEMS if namespace else READ
     found = [
-        scene.api_target(read, name="api-read", kind="api-read"),
-        scene.api_target(read, name="api-read-reused", kind="api-read", reuse=True),
-        scene.api_target(
+        context.api_target(read, name="api-read", kind="api-read"),
+        context.api_target(read, name="api-read-reused", kind="api-read", reuse=True),
+        context.api_target(
             CONFIG_MAPS,
             name="api-write",
             kind="api-write",
             method="POST",
             headers={"Content-Type": "application/json"},
-            body=_write(trial.id),
+            body=_write(run.id),
             reuse=True,
             interval_s=WRITE_EVERY_S,
         ),
     ]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
         found = [target for target in found if target.kind != "api-write"]
-    found += [*defined.from_options(scene, trial.settings), *trial.defined.outside]
+    found += [*defined.from_options(context, run.settings), *run.defined.outside]
     if entrances.control:
         found.append(Target(name=REFERENCE, kind=REFERENCE, url=entrances.control))
     return found

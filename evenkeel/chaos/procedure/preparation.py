@@ -10,13 +10,13 @@ import msgspec
 from evenkeel.chaos import watch
 from evenkeel.chaos.application import FORMS, Application, is_there, resolved
 from evenkeel.chaos.clients import client, defined
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
 from evenkeel.chaos.procedure import clients, ending, measuring, stop_conditions
-from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod
 from evenkeel.kube.rest import Rest, RestError
@@ -28,7 +28,7 @@ from evenkeel.safety.journal import JournalError
 from evenkeel.safety.lease import LeaseBusyError
 from evenkeel.safety.preflight import APP, Permission, allow
 from evenkeel.safety.state import StateError
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 
 LEASES = ("leases", "coordination.k8s.io")
 OWN = (
@@ -63,14 +63,14 @@ class NotBegunError(Exception):
     """The experiment must not start, or has no watchdog; the text says why. Nothing was broken."""
 
 
-def open_trial(experiment: Experiment, settings: Settings, fault: Fault) -> Trial:
+def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
     """A trial on the cluster that the settings name; only reads. Raises `ClusterError`, `RestError`,
     `ProfileError`, and ValueError for applications not named as they should be and an `app_rate` out of range."""
     if not MIN_RATE <= settings.app_rate <= MAX_RATE:
         raise ValueError(f"--app-rate {settings.app_rate:g}: choose {MIN_RATE} to {MAX_RATE} requests a second")
     cluster, profile = settings.open_cluster(), settings.load_profile()
     rest = Rest.of(cluster)
-    scene = Scene(
+    context = ExperimentContext(
         cluster,
         rest,
         [resolved(rest, one) for one in settings.applications],
@@ -78,7 +78,7 @@ def open_trial(experiment: Experiment, settings: Settings, fault: Fault) -> Tria
         inside=profile.inside,
         outside=settings.app_url or measuring.application(cluster),
     )
-    return Trial(experiment, fault, settings, scene, profile, Observer(scene))
+    return ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
 
 
 def refuse_all(settings: Settings) -> None:
@@ -92,58 +92,60 @@ def refuse_all(settings: Settings) -> None:
         raise preflight.RefusedError(refusals)
 
 
-def check(trial: Trial) -> None:
+def check(run: ExperimentRun) -> None:
     """Every reason not to start. Raises `NotBegunError`; changes nothing."""
-    cluster, scene, fault = trial.scene.cluster, trial.scene, trial.fault
-    if reason := beyond_namespace(scene, fault):
+    cluster, context, fault = run.context.cluster, run.context, run.fault
+    if reason := beyond_namespace(context, fault):
         raise NotBegunError(reason)
-    needed = fault.needs | fault.also_needs.get(trial.experiment.target, frozenset())
+    needed = fault.needs | fault.also_needs.get(run.experiment.target, frozenset())
     for capability in sorted(needed - cluster.capabilities):
-        trial.not_applicable = f"{fault.id} needs {capability}: {cluster.why_not(capability)}"
-        raise NotBegunError(trial.not_applicable)
-    beyond = cluster.disposable or fault.id in trial.profile.disruption.beyond
+        run.not_applicable = f"{fault.id} needs {capability}: {cluster.why_not(capability)}"
+        raise NotBegunError(run.not_applicable)
+    beyond = cluster.disposable or fault.id in run.profile.disruption.beyond
     try:
-        refusals = not_permitted(trial.settings, trial.profile, cluster)
+        refusals = not_permitted(run.settings, run.profile, cluster)
         refusals += preflight.deliberate(fault.id, fault.exceeds, beyond)
-        refusals += preflight.permissions(scene.rest, permissions(scene, fault), cluster.confined_to)
-        refusals += _no_application(scene.rest, scene.applications[0])
+        refusals += preflight.permissions(context.rest, permissions(context, fault), cluster.confined_to)
+        refusals += _no_application(context.rest, context.applications[0])
         if not refusals:
-            trial.not_applicable = fault.absent(scene)
-            if not trial.not_applicable and not cluster.confined_to:
-                refusals = preflight.settled(scene.rest, trial.experiment.patience_s)
-        if not refusals and not trial.not_applicable:
-            refusals = _define_probes(trial)
+            run.not_applicable = fault.absent(context)
+            if not run.not_applicable and not cluster.confined_to:
+                refusals = preflight.settled(context.rest, run.experiment.patience_s)
+        if not refusals and not run.not_applicable:
+            refusals = _define_probes(run)
     except defined.ProbeError as error:
         raise NotBegunError(str(error)) from error
     except RestError as error:
         narrower = error.status == 403 and fault.namespaced and not cluster.confined_to
-        hint = f". With rights in one namespace only, add -n {scene.app_namespace}" if narrower else ""
+        hint = f". With rights in one namespace only, add -n {context.app_namespace}" if narrower else ""
         raise NotBegunError(f"{error}{hint}") from error
     if refusals:
         raise NotBegunError(str(preflight.RefusedError(refusals)))
-    if trial.not_applicable:
-        raise NotBegunError(trial.not_applicable)
+    if run.not_applicable:
+        raise NotBegunError(run.not_applicable)
     try:
-        stop_conditions.require_clear(stop_conditions.on_prometheus(trial))
+        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
     except preflight.RefusedError as error:
         raise NotBegunError(str(error)) from error
 
 
-def _define_probes(trial: Trial) -> list[preflight.Refusal]:
+def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
     """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
-    scene = trial.scene
-    trial.defined = defined.from_profile(scene, trial.profile)
-    defined.from_options(scene, trial.settings)
-    clients.check(trial)
-    needed = [msgspec.structs.replace(p, namespace=ground.namespace(scene.cluster)) for p in client.SECRET_PERMISSIONS]
-    return preflight.permissions(scene.rest, needed, scene.cluster.confined_to) if trial.defined.inside else []
+    context = run.context
+    run.defined = defined.from_profile(context, run.profile)
+    defined.from_options(context, run.settings)
+    clients.check(run)
+    needed = [
+        msgspec.structs.replace(p, namespace=ground.namespace(context.cluster)) for p in client.SECRET_PERMISSIONS
+    ]
+    return preflight.permissions(context.rest, needed, context.cluster.confined_to) if run.defined.inside else []
 
 
-def beyond_namespace(scene: Scene, fault: Fault) -> str:
+def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
     """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
-    if scene.cluster.confined_to and not fault.namespaced:
-        return f"refused: this run is confined to {scene.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
-    refusals = _foreign(scene.applications, scene.cluster.confined_to)
+    if context.cluster.confined_to and not fault.namespaced:
+        return f"refused: this run is confined to {context.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
+    refusals = _foreign(context.applications, context.cluster.confined_to)
     return str(preflight.RefusedError(refusals)) if refusals else ""
 
 
@@ -155,13 +157,13 @@ def _foreign(applications: Sequence[Application], confined_to: str) -> list[pref
     ]
 
 
-def permissions(scene: Scene, fault: Fault) -> list[Permission]:
+def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     """Everything that an experiment with this fault will do to the API. Raises `RestError`."""
     return [
-        *(() if scene.cluster.confined_to else ground.permissions(scene.rest)),
-        *own(scene.applications, has_clients=bool(scene.inside), confined_to=scene.cluster.confined_to),
-        *(NODE_PODS if scene.cluster.by_pods and fault.needs else ()),
-        *(p.within(scene.app_namespace) for p in fault.permissions),
+        *(() if context.cluster.confined_to else ground.permissions(context.rest)),
+        *own(context.applications, has_clients=bool(context.inside), confined_to=context.cluster.confined_to),
+        *(NODE_PODS if context.cluster.by_pods and fault.needs else ()),
+        *(p.within(context.app_namespace) for p in fault.permissions),
     ]
 
 
@@ -191,22 +193,22 @@ def _no_application(rest: Rest, one: Application) -> list[preflight.Refusal]:
     return [preflight.Refusal(str(one), "is not there", advice)]
 
 
-def guard(trial: Trial) -> None:
+def guard(run: ExperimentRun) -> None:
     """Start the watchdog, which undoes everything if this process can't, and make sure of the Lease. Raises
     `NotBegunError` if that fails, if another run is at work, or if the cluster is not healthy."""
-    cluster, rest = trial.scene.cluster, trial.scene.rest
+    cluster, rest = run.context.cluster, run.context.rest
     try:
-        trial.watch = watch.over(cluster)
-        trial.watch.guard.begin()
-        journal = trial.watch.journal
-        trial.watch.claim(rest)
+        run.watch = watch.over(cluster)
+        run.watch.guard.begin()
+        journal = run.watch.journal
+        run.watch.claim(rest)
         if not cluster.confined_to:
-            writes = way_back(ground.remove_writes, "remove what the prober wrote", cluster, {"run": trial.id})
+            writes = rollback(ground.remove_writes, "remove what the prober wrote", cluster, {"run": run.id})
             journal.record("", writes)
-        if trial.fault.needs:
+        if run.fault.needs:
             cluster.open_nodes([])  # says what refuses a privileged pod, before anything is broken
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
-        ending.tidy(trial)
+        ending.tidy(run)
         raise NotBegunError(str(error)) from error
-    if troubles := trial.scene.troubles():
+    if troubles := run.context.troubles():
         raise NotBegunError(f"the cluster is not healthy: {'; '.join(troubles)}")

@@ -11,10 +11,10 @@ import yaml
 
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.clusters.lab import addons
 from evenkeel.clusters.nodes import engine, program
 from evenkeel.clusters.provider import NotPossible, Say
 from evenkeel.kube.kubeconfig import contexts, default_file
+from evenkeel.lab import addons
 
 PREFIX = "kind-"  # of every context that kind writes
 MADE = "evenkeel"  # the name of the clusters made here, to be broken

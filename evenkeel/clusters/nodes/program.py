@@ -6,8 +6,8 @@ import subprocess
 import tempfile
 from collections.abc import Mapping, Sequence
 
-from evenkeel import public
 from evenkeel.clusters.cluster import ClusterError, Completed
+from evenkeel.confidentiality import redact
 
 
 def run(
@@ -52,5 +52,5 @@ def output(done: Completed, what: str) -> str:
 
 def last_line(said: str) -> str:
     """The end of what a program said, without what may be a secret."""
-    lines = [line for line in public.message(said).strip().splitlines() if line.strip()]
+    lines = [line for line in redact.message(said).strip().splitlines() if line.strip()]
     return lines[-1].strip()[-300:] if lines else "it said nothing"

@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 FOLDER = "/run/evenkeel"
 PORT = 47_118

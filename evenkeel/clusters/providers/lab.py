@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from evenkeel.clusters import lab
+from evenkeel import lab
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.provider import NotPossible, Provider, Say
 
 
 def _open(kubeconfig: Path | None, context: str | None) -> Cluster:
-    from evenkeel.clusters.lab.lab import Lab
+    from evenkeel.lab.lab import Lab
 
     return Lab.open()
 
@@ -20,11 +20,11 @@ def _open(kubeconfig: Path | None, context: str | None) -> Cluster:
 @contextmanager
 def _during(timings: str, keep: bool, say: Say) -> Iterator[str]:
     """A lab for one run; one that was up before stays up."""
-    from evenkeel.clusters.lab import start, state, stop
-    from evenkeel.clusters.lab.lab import Lab
-    from evenkeel.clusters.lab.layout import Topology
-    from evenkeel.clusters.lab.supply import SupplyError, prepare
-    from evenkeel.clusters.lab.timings import TIMINGS
+    from evenkeel.lab import start, state, stop
+    from evenkeel.lab.artifacts import ArtifactError, prepare
+    from evenkeel.lab.lab import Lab
+    from evenkeel.lab.layout import Topology
+    from evenkeel.lab.timings import TIMINGS
 
     if timings not in TIMINGS:
         raise NotPossible(f"--timings {timings!r}: choose from {', '.join(TIMINGS)}")
@@ -41,7 +41,7 @@ def _during(timings: str, keep: bool, say: Say) -> Iterator[str]:
             say("interrupted; stopping the lab")
             stop.down(home)
             raise
-        except SupplyError as error:
+        except ArtifactError as error:
             raise NotPossible(str(error)) from error
         except ClusterError as error:
             raise ClusterError(f"the lab did not start: {error}") from error

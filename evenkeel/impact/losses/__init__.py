@@ -8,7 +8,7 @@ from evenkeel.impact.backend import Backend
 from evenkeel.impact.estimate import Estimate
 from evenkeel.impact.losses import drain, node, pod, rollout
 from evenkeel.impact.world import World
-from evenkeel.result.matrix import Loss
+from evenkeel.result.matrix import Scenario
 from evenkeel.snapshot.snapshot import NotApplicable
 
 
@@ -24,26 +24,26 @@ def _upgrade(backend: Backend, world: World) -> Estimate:
     return drain.estimate(backend, world)
 
 
-ESTIMATES: Mapping[Loss, Callable[[Backend, World], Estimate]] = {
-    Loss.POD: pod.estimate,
-    Loss.NODE: node.estimate,
-    Loss.ZONE: node.of_zone,
-    Loss.MASTER: node.of_master,
-    Loss.BALANCER: _balancer,
-    Loss.DRAIN: drain.estimate,
-    Loss.ROLLOUT: rollout.estimate,
-    Loss.UPGRADE: _upgrade,
+ESTIMATES: Mapping[Scenario, Callable[[Backend, World], Estimate]] = {
+    Scenario.POD: pod.estimate,
+    Scenario.NODE: node.estimate,
+    Scenario.ZONE: node.of_zone,
+    Scenario.MASTER: node.of_master,
+    Scenario.BALANCER: _balancer,
+    Scenario.DRAIN: drain.estimate,
+    Scenario.ROLLOUT: rollout.estimate,
+    Scenario.UPGRADE: _upgrade,
 }
 """They raise `NotApplicable` for what can't happen to a service."""
 
 FAULTS = {
-    Loss.POD: "F-01",
-    Loss.NODE: "F-04",
-    Loss.ZONE: "F-09",
-    Loss.MASTER: "F-10",
-    Loss.BALANCER: "F-20",
-    Loss.DRAIN: "F-08",
-    Loss.ROLLOUT: "F-26",
-    Loss.UPGRADE: "",  # no single fault does it
+    Scenario.POD: "F-01",
+    Scenario.NODE: "F-04",
+    Scenario.ZONE: "F-09",
+    Scenario.MASTER: "F-10",
+    Scenario.BALANCER: "F-20",
+    Scenario.DRAIN: "F-08",
+    Scenario.ROLLOUT: "F-26",
+    Scenario.UPGRADE: "",  # no single fault does it
 }
 """The fault that tests a loss, whose budget says how long it may last."""

@@ -17,7 +17,8 @@ from typing import Any, Literal
 import msgspec
 import yaml
 
-from evenkeel import bounded_yaml, public
+from evenkeel.confidentiality import redact
+from evenkeel.inputs import bounded_yaml
 from evenkeel.kube import key_files
 from evenkeel.kube.connection.credentials import Credentials, CredentialsError
 from evenkeel.kube.connection.fields import Exec, Server, pem
@@ -80,7 +81,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
     except subprocess.TimeoutExpired:
         raise CredentialsError(f"{name} timed out after {timeout_s:g} s; log in with kubectl first") from None
     if done.returncode:
-        message = public.message((done.stderr or b"").decode(errors="replace").strip())
+        message = redact.message((done.stderr or b"").decode(errors="replace").strip())
         raise CredentialsError(f"{name} failed with exit code {done.returncode}: {message or 'log in again'}")
     try:
         return _parse(done.stdout, plugin)

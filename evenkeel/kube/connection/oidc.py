@@ -15,14 +15,14 @@ from urllib.parse import quote_plus, urlencode, urlsplit
 import msgspec
 import urllib3
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
+from evenkeel.inputs.limits import MIB
 from evenkeel.kube.connection import proxy
 from evenkeel.kube.connection.credentials import AHEAD_S, Credentials, CredentialsError
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.connection.fields import AuthProvider, pem
 from evenkeel.kube.connection.pool import Pool
 from evenkeel.kube.tls import Tls
-from evenkeel.limits import MIB
 
 TIMEOUT = urllib3.Timeout(connect=10, read=10)
 
@@ -41,7 +41,7 @@ def fetch(provider: AuthProvider) -> Credentials:
         except KeyError as error:
             reason = f"{error} is missing; log in again"
         except Exception as error:  # of the loader, the network or a malformed response
-            reason = public.message(str(error))
+            reason = redact.message(str(error))
     if _expiry(config) < time.time():
         raise CredentialsError(f"the OIDC token has expired and was not refreshed: {reason}")
     return Credentials(authorization=f"Bearer {config['id-token']}", expires=_expiry(config))
@@ -94,5 +94,5 @@ def _request(url: str, tls: Tls, headers: dict[str, str], form: dict[str, str] |
         response = pool.send(method, url.removeprefix(origin), fields, TIMEOUT, body)
         content = response.read(MIB)
     if response.status != 200:
-        raise CredentialsError(f"{public.address(url)} responded with {response.status}; log in again")
+        raise CredentialsError(f"{redact.address(url)} responded with {response.status}; log in again")
     return msgspec.json.decode(content)

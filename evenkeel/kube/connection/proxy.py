@@ -17,7 +17,7 @@ from functools import lru_cache
 from ipaddress import ip_address, ip_network
 from urllib.parse import unquote, urlsplit
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.kube.tls import Tls
 
 PORTS = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
@@ -101,7 +101,7 @@ def _matches(entry: str, host: str, port: int) -> bool:
 def _socks(proxy: str, destination: tuple[str, int], timeout_s: float | None) -> socket.socket:
     import socks
 
-    parts, name = urlsplit(proxy), f"proxy {public.address(proxy)}"
+    parts, name = urlsplit(proxy), f"proxy {redact.address(proxy)}"
     host, port = address(proxy)
     try:
         stream = socks.create_connection(
@@ -134,7 +134,7 @@ def _http(proxy: str, destination: tuple[str, int], tls: Tls, timeout_s: float |
             if urlsplit(proxy).scheme == "https":
                 stream = on_error.enter_context(_context(tls).wrap_socket(stream, server_hostname=address(proxy)[0]))
         except OSError as error:
-            raise ProxyError(f"proxy {public.address(proxy)} can't be reached: {error}") from None
+            raise ProxyError(f"proxy {redact.address(proxy)} can't be reached: {error}") from None
         _request_tunnel(stream, proxy, destination)
         on_error.pop_all()
     if not isinstance(stream, ssl.SSLSocket):
@@ -153,7 +153,7 @@ def _context(tls: Tls) -> ssl.SSLContext:
 
 
 def _request_tunnel(stream: socket.socket, proxy: str, destination: tuple[str, int]) -> None:
-    parts, name = urlsplit(proxy), f"proxy {public.address(proxy)}"
+    parts, name = urlsplit(proxy), f"proxy {redact.address(proxy)}"
     host, port = destination
     authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
     lines = [f"CONNECT {authority} HTTP/1.1", f"Host: {authority}"]

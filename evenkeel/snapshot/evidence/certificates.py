@@ -6,7 +6,7 @@ import ssl
 from datetime import datetime
 from typing import Any
 
-from evenkeel import public
+from evenkeel.confidentiality import redact
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.snapshot.evidence import api, etcd, forward
@@ -23,7 +23,7 @@ def ask(client: Client) -> dict[str, Any]:
     unseen: list[str] = []
     if client.host.startswith("https:"):
         try:
-            found.append(_entry("API endpoint", public.address(client.host), _served(client)))
+            found.append(_entry("API endpoint", redact.address(client.host), _served(client)))
         except (OSError, ValueError) as error:
             unseen.append(f"the API endpoint's: {error}")
     for component, port in PORTS.items():

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
+from evenkeel.inputs.limits import ANSWER_MIB, MIB
 from evenkeel.kube import pod_stream
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import FORBIDDEN, StreamError
-from evenkeel.limits import ANSWER_MIB, MIB
 from evenkeel.snapshot.role import ALLOWED_BY
 from evenkeel.snapshot.snapshot import Unreadable
 

@@ -16,11 +16,11 @@ from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos.checks import seen_meanwhile
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.control_plane import own_webhook
 from evenkeel.chaos.faults.control_plane.certificates import certify
 from evenkeel.chaos.faults.control_plane.webhook_dead import CREATE, WebhookDead
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
@@ -68,7 +68,7 @@ def test_its_certificate_is_for_its_service_and_its_own_authority() -> None:
 
 def test_pods_are_asked_for_and_never_made(api: FakeApi, tmp_path: Path) -> None:
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
-    [target] = FAULT.probes(Scene(cluster, Rest.of(cluster), []))
+    [target] = FAULT.probes(ExperimentContext(cluster, Rest.of(cluster), []))
     assert (target.kind, target.method) == (CREATE, "POST")
     assert target.url == f"{api.url}/api/v1/namespaces/evenkeel/pods?dryRun=All"
     assert FAULT.stops == {CREATE}
@@ -113,7 +113,7 @@ def test_a_server_that_never_gets_ready_is_named(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(own_pods, "endpoints", lambda rest, webhook: [])
     rest = SimpleNamespace(post=lambda path, body: b"")
     with pytest.raises(ClusterError, match="webhook w does not answer after 0 s; Ready endpoints: none"):
-        own_webhook.stand(cast(Scene, SimpleNamespace(rest=rest)), "w")
+        own_webhook.stand(cast(ExperimentContext, SimpleNamespace(rest=rest)), "w")
 
 
 @pytest.mark.parametrize(("about", "verdict"), [("webhook-1", "pass"), ("webhook-2", "fail")])

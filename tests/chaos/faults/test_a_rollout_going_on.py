@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.scene import rolling
+from evenkeel.chaos.context import rolling
 from evenkeel.kube.objects.base import Metadata
 from evenkeel.kube.objects.workload import Deployment, DeploymentSpec, WorkloadStatus
 

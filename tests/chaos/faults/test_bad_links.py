@@ -9,13 +9,13 @@ import pytest
 
 from evenkeel import profile
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink
-from evenkeel.chaos.scene import Scene
 from evenkeel.prober.sample import Outcome, Sample
 from tests.chaos.faults.victims import MASTER
 
-SCENE = cast(Scene, None)
+SCENE = cast(ExperimentContext, None)
 VICTIM = Victim(kind="Link", name="worker-1", node="worker-1", target="loss")
 
 

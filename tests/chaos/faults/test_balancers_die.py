@@ -7,10 +7,10 @@ from typing import Any, cast
 
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.faults.network.balancer_kill import BalancerKill
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Balancer, Cluster
 from evenkeel.safety.undo import resolve
 from tests.chaos.faults.victims import MASTER, due, seen
@@ -54,8 +54,8 @@ def pair() -> Pair:
 
 
 @pytest.fixture
-def scene(pair: Pair) -> Scene:
-    return cast(Scene, SimpleNamespace(cluster=pair))
+def context(pair: Pair) -> ExperimentContext:
+    return cast(ExperimentContext, SimpleNamespace(cluster=pair))
 
 
 def moved(at: float, old: tuple[str, ...], new: tuple[str, ...]) -> Change:
@@ -63,46 +63,50 @@ def moved(at: float, old: tuple[str, ...], new: tuple[str, ...]) -> Change:
 
 
 @pytest.mark.parametrize("target", ["machine", "process"])
-def test_it_is_proven_by_the_victims_death_and_undone_by_a_start(pair: Pair, scene: Scene, target: str) -> None:
+def test_it_is_proven_by_the_victims_death_and_undone_by_a_start(
+    pair: Pair, context: ExperimentContext, target: str
+) -> None:
     fault = BalancerKill()
-    victim = fault.choose(scene, target)
-    before = fault.evidence(scene, victim)
-    assert not fault.proven(MASTER, before, fault.evidence(scene, victim))
-    fault.inject(scene, victim)
-    assert fault.proven(MASTER, before, fault.evidence(scene, victim))
-    back = fault.way_back(scene, victim)
+    victim = fault.choose(context, target)
+    before = fault.evidence(context, victim)
+    assert not fault.proven(MASTER, before, fault.evidence(context, victim))
+    fault.inject(context, victim)
+    assert fault.proven(MASTER, before, fault.evidence(context, victim))
+    back = fault.rollback(context, victim)
     assert back is not None
     resolve(back.function)(cast(Cluster, pair), **back.args)
     assert pair.dead == {}
 
 
 @pytest.mark.parametrize("target", ["machine", "process"])
-def test_it_is_proven_where_nobody_takes_the_address_over(pair: Pair, scene: Scene, target: str) -> None:
+def test_it_is_proven_where_nobody_takes_the_address_over(pair: Pair, context: ExperimentContext, target: str) -> None:
     fault = BalancerKill()
-    victim = fault.choose(scene, target)
-    before = fault.evidence(scene, victim)
-    fault.inject(scene, victim)
+    victim = fault.choose(context, target)
+    before = fault.evidence(context, victim)
+    fault.inject(context, victim)
     pair.holders = [victim.name]
-    assert fault.proven(MASTER, before, fault.evidence(scene, victim))
+    assert fault.proven(MASTER, before, fault.evidence(context, victim))
 
 
-def test_an_address_that_moved_by_itself_proves_nothing(pair: Pair, scene: Scene) -> None:
-    before = BalancerKill().evidence(scene, MACHINE)
+def test_an_address_that_moved_by_itself_proves_nothing(pair: Pair, context: ExperimentContext) -> None:
+    before = BalancerKill().evidence(context, MACHINE)
     pair.holders = ["lb-2"]
-    assert not BalancerKill().proven(MASTER, before, BalancerKill().evidence(scene, MACHINE))
+    assert not BalancerKill().proven(MASTER, before, BalancerKill().evidence(context, MACHINE))
 
 
 @pytest.mark.parametrize("holders", [[], ["lb-1", "lb-2"]])
-def test_without_exactly_one_holder_there_is_no_active_balancer(pair: Pair, scene: Scene, holders: list[str]) -> None:
+def test_without_exactly_one_holder_there_is_no_active_balancer(
+    pair: Pair, context: ExperimentContext, holders: list[str]
+) -> None:
     pair.holders = holders
     with pytest.raises(NoVictimError, match="not by one"):
-        BalancerKill().choose(scene, "machine")
+        BalancerKill().choose(context, "machine")
 
 
-def test_the_last_serving_balancer_is_spared(pair: Pair, scene: Scene) -> None:
-    assert BalancerKill().blast(scene, MACHINE) == []
+def test_the_last_serving_balancer_is_spared(pair: Pair, context: ExperimentContext) -> None:
+    assert BalancerKill().blast(context, MACHINE) == []
     pair.dead["lb-2"] = False
-    [refusal] = BalancerKill().blast(scene, MACHINE)
+    [refusal] = BalancerKill().blast(context, MACHINE)
     assert "no other balancer serves" in str(refusal)
 
 

@@ -10,17 +10,17 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, workers
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import NoVictimError
 from evenkeel.chaos.procedure import preparation
-from evenkeel.chaos.scene import Scene
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError, Node
 from evenkeel.kube.objects import cluster as model
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.safety.preflight import Scenery
+from evenkeel.safety.preflight import ClusterState
 from evenkeel.safety.undo import call
 
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
@@ -31,8 +31,8 @@ MASTER = "node-role.kubernetes.io/control-plane"
 def leader(monkeypatch: pytest.MonkeyPatch) -> None:
     """master-2 leads etcd and the scheduler."""
     leads = etcd.Leadership(leader="master-2", term=3)
-    monkeypatch.setattr(etcd, "leadership", lambda scene: leads)
-    monkeypatch.setattr(elections, "leads", lambda scene, node: ["kube-scheduler"] if node == "master-2" else [])
+    monkeypatch.setattr(etcd, "leadership", lambda context: leads)
+    monkeypatch.setattr(elections, "leads", lambda context, node: ["kube-scheduler"] if node == "master-2" else [])
 
 
 def cluster(zones: Sequence[str] = "abc") -> list[Node]:
@@ -48,21 +48,21 @@ def pod(node: str, **labels: str) -> Pod:
     return msgspec.convert(body, Pod)
 
 
-def stage(nodes: Sequence[Node], pods: Mapping[str, int]) -> Scene:
+def stage(nodes: Sequence[Node], pods: Mapping[str, int]) -> ExperimentContext:
     app = [pod(node) for node, count in pods.items() for _ in range(count)]
     provider = SimpleNamespace(name="made-up", nodes=lambda: list(nodes), reference=lambda: {"provider": "made-up"})
-    seen = scenery(nodes)
-    parts = {"cluster": provider, "app_pods": lambda: app, "scenery": lambda: seen}
-    return cast(Scene, SimpleNamespace(app="Deployment shop/web", **parts))
+    seen = cluster_state(nodes)
+    parts = {"cluster": provider, "app_pods": lambda: app, "cluster_state": lambda: seen}
+    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", **parts))
 
 
-def scenery(nodes: Sequence[Node]) -> Scenery:
+def cluster_state(nodes: Sequence[Node]) -> ClusterState:
     def labels(node: Node) -> dict[str, str]:
         return {MASTER: ""} if node.role == "master" else {}
 
     seen: list[Any] = [{"metadata": {"name": n.name, "labels": labels(n)}, "status": READY} for n in nodes]
     members = [pod(n.name, component="etcd") for n in nodes if n.role == "master"]
-    return Scenery(nodes=msgspec.convert(seen, list[model.Node]), control_plane=members)
+    return ClusterState(nodes=msgspec.convert(seen, list[model.Node]), control_plane=members)
 
 
 def test_the_leader_s_zone_falls_whatever_runs_there() -> None:
@@ -78,7 +78,7 @@ def test_of_the_others_the_one_with_most_pods_falls() -> None:
 
 @pytest.mark.parametrize(("node", "target"), [("worker-2", "leader"), ("worker-3", "follower")])
 def test_prove_hits_the_zone_with_the_pods(node: str, target: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(preparation, "open_trial", lambda *_: SimpleNamespace(scene=stage(cluster(), {node: 3})))
+    monkeypatch.setattr(preparation, "open_run", lambda *_: SimpleNamespace(context=stage(cluster(), {node: 3})))
     assert runner.busiest_target("F-09", Settings()) == target
 
 
@@ -88,22 +88,22 @@ def test_the_only_zone_is_not_taken() -> None:
 
 
 def test_a_zone_may_fall_when_quorum_and_replicas_stay() -> None:
-    scene = stage(cluster(), {"worker-1": 2, "worker-2": 2})
-    assert ZoneOutage().blast(scene, ZoneOutage().choose(scene, "leader")) == []
+    context = stage(cluster(), {"worker-1": 2, "worker-2": 2})
+    assert ZoneOutage().blast(context, ZoneOutage().choose(context, "leader")) == []
 
 
 def test_a_zone_that_holds_the_quorum_must_not_fall() -> None:
     nodes = cluster("abb")  # masters 2 and 3 share a zone
-    scene = stage(nodes, {"worker-1": 2, "worker-2": 2})
-    refusals = ZoneOutage().blast(scene, ZoneOutage().choose(scene, "leader"))
+    context = stage(nodes, {"worker-1": 2, "worker-2": 2})
+    refusals = ZoneOutage().blast(context, ZoneOutage().choose(context, "leader"))
     assert [str(r).split(";")[0] for r in refusals] == [
         "etcd (3 members): 1 healthy without master-2, master-3, worker-2, worker-3, quorum needs 2"
     ]
 
 
 def test_the_blast_radius_of_a_zone_includes_all_its_nodes_at_once() -> None:
-    scene = stage(cluster(), {"worker-2": 4})
-    [footprint] = ZoneOutage().footprints(scene, ZoneOutage().choose(scene, "leader"))
+    context = stage(cluster(), {"worker-2": 4})
+    [footprint] = ZoneOutage().footprints(context, ZoneOutage().choose(context, "leader"))
     assert footprint.nodes == ["master-2", "worker-2"]
 
 
@@ -115,10 +115,10 @@ def test_all_nodes_lose_power_though_one_can_not_be_reached() -> None:
         if node == "master-2":
             raise ClusterError("master-2 does not answer")
 
-    scene = stage(cluster(), {"worker-3": 4})
-    cast(Any, scene.cluster).power_off = power_off
+    context = stage(cluster(), {"worker-3": 4})
+    cast(Any, context.cluster).power_off = power_off
     with pytest.raises(ClusterError, match="master-2"):
-        ZoneOutage().inject(scene, ZoneOutage().choose(scene, "leader"))
+        ZoneOutage().inject(context, ZoneOutage().choose(context, "leader"))
     assert sorted(off) == ["master-2", "worker-2"]
 
 
@@ -130,8 +130,8 @@ def test_the_way_back_switches_every_node_on_though_one_fails() -> None:
         if node == "master-2":
             raise ClusterError("master-2 did not boot")
 
-    scene = stage(cluster(), {"worker-3": 4})
-    back = ZoneOutage().way_back(scene, ZoneOutage().choose(scene, "leader"))
+    context = stage(cluster(), {"worker-3": 4})
+    back = ZoneOutage().rollback(context, ZoneOutage().choose(context, "leader"))
     assert back is not None
     assert back.function == f"{workers.__name__}:switch_on"
     again = cast(Cluster, SimpleNamespace(power_on=power_on))

@@ -7,10 +7,10 @@ from typing import Any, cast
 
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.faults.nodes.clock_skew import SKEWS, ClockSkew
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.undo import resolve
 from tests.chaos.faults.victims import MASTER, seen
@@ -58,7 +58,7 @@ def test_it_is_undone_where_there_is_still_a_process(power: str, mended: list[tu
         reference=lambda: {"provider": "lab"},
     )
     victim = Victim(kind="Process", name="kube-scheduler", node="master-1")
-    back = ClockSkew().way_back(cast(Scene, SimpleNamespace(cluster=cluster)), victim)
+    back = ClockSkew().rollback(cast(ExperimentContext, SimpleNamespace(cluster=cluster)), victim)
     assert back is not None
     resolve(back.function)(cast(Cluster, cluster), **back.args)
     assert did == mended

@@ -9,15 +9,15 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod as node_shell
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety.preflight import Scenery
+from evenkeel.safety.preflight import ClusterState
 from tests.chaos.faults.victims import MASTER
 
 FULL = RestError("POST …/eviction: 429 Cannot evict pod as it would violate the pod's disruption budget.", 429)
@@ -159,7 +159,7 @@ def test_a_drain_is_proven_by_a_closed_and_empty_node(takes: str, left: str, pro
     assert NodeDrain().proven(MASTER, before, dict(zip(keys, (takes, left), strict=True))) is proven
 
 
-def stage(api: Api, allowed: int = 1) -> Scene:
+def stage(api: Api, allowed: int = 1) -> ExperimentContext:
     """A scene with two workers, and replicas of the application on both."""
     budget = {
         "metadata": {"name": "web", "namespace": "shop"},
@@ -175,12 +175,15 @@ def stage(api: Api, allowed: int = 1) -> Scene:
 
     api.items = items  # type: ignore[method-assign]
     app = [SimpleNamespace(ready=True, spec=SimpleNamespace(node_name=f"worker-{n}")) for n in (1, 2)]
-    return cast(Scene, SimpleNamespace(rest=api, app="Deployment shop/web", app_pods=lambda: app, scenery=scenery))
+    return cast(
+        ExperimentContext,
+        SimpleNamespace(rest=api, app="Deployment shop/web", app_pods=lambda: app, cluster_state=cluster_state),
+    )
 
 
-def scenery() -> Scenery:
+def cluster_state() -> ClusterState:
     nodes = [{"metadata": {"name": n}, "status": {"conditions": [READY]}} for n in ("worker-1", "worker-2")]
-    return Scenery(nodes=msgspec.convert(nodes, list[Node]), control_plane=[])
+    return ClusterState(nodes=msgspec.convert(nodes, list[Node]), control_plane=[])
 
 
 READY = {"type": "Ready", "status": "True"}

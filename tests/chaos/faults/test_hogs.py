@@ -17,8 +17,8 @@ from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.faults.nodes.neighbours import Neighbour
 from evenkeel.chaos.faults.nodes.resource_hog import CPU, DISK, INODES, MEMORY, ResourceHog, held_back
 from evenkeel.clusters.cluster import Capability, Cluster, Completed
-from evenkeel.clusters.lab.supply.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.lab.artifacts.versions import IMAGES
 from tests.chaos.faults.victims import change, due, seen
 
 FAULT = ResourceHog()

@@ -8,13 +8,13 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.cluster import several_at_once
 from evenkeel.chaos.faults.cluster.several_at_once import SeveralAtOnce, one_at_a_time
 from evenkeel.chaos.faults.cluster.whole_cluster_power_cut import NAMES, WholeClusterPowerCut
 from evenkeel.chaos.faults.elections import LEADERS
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod, Change
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -62,7 +62,7 @@ class Power(Cluster):
         self.rebooted.append(node)
 
 
-def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True, deletes: bool = False) -> Scene:
+def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True, deletes: bool = False) -> ExperimentContext:
     """Each worker has one pod, whose container is another one after a reboot, unless the API does not hear of it."""
 
     def items(path: str, kind: type[Pod], query: dict[str, str]) -> list[Pod]:
@@ -75,7 +75,7 @@ def in_turn(cluster: Power, troubles: list[str], *, reports: bool = True, delete
         return [msgspec.convert({"metadata": {"name": name}}, Node) for name in names]
 
     rest = SimpleNamespace(items=items)
-    return cast(Scene, SimpleNamespace(cluster=cluster, troubles=lambda: troubles, nodes=nodes, rest=rest))
+    return cast(ExperimentContext, SimpleNamespace(cluster=cluster, troubles=lambda: troubles, nodes=nodes, rest=rest))
 
 
 def test_the_next_node_goes_when_all_is_well_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -111,9 +111,9 @@ def test_a_deleted_node_without_replacement_is_the_last_one_to_be_rebooted(monke
 
 def test_one_worker_alone_is_no_turn() -> None:
     nodes = [SimpleNamespace(name="w1", control_plane=False)]
-    scene = cast(Scene, SimpleNamespace(nodes=lambda: nodes, cluster=SimpleNamespace(name="lab")))
+    context = cast(ExperimentContext, SimpleNamespace(nodes=lambda: nodes, cluster=SimpleNamespace(name="lab")))
     with pytest.raises(NoVictimError, match=r"lab has 1 worker\(s\)"):
-        SeveralAtOnce().choose(scene, "rolling")
+        SeveralAtOnce().choose(context, "rolling")
 
 
 def test_a_pair_asks_for_takeovers_and_replacements_as_a_zone_does() -> None:
@@ -157,5 +157,5 @@ def test_names_that_can_not_be_asked_for_are_silent_not_unseen(monkeypatch: pyte
     def nobody() -> list[Any]:
         raise RestError("no answer")
 
-    [watched] = WholeClusterPowerCut().watches(cast(Scene, SimpleNamespace(app_pods=nobody, rest=Rest)))
+    [watched] = WholeClusterPowerCut().watches(cast(ExperimentContext, SimpleNamespace(app_pods=nobody, rest=Rest)))
     assert watched.look() == {NAMES: "silent"}

@@ -8,12 +8,12 @@ from typing import cast
 
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.etcd.etcd import Leadership
 from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Victim
 from evenkeel.chaos.faults.network.partition import CABLE, Partition
 from evenkeel.chaos.observing.observer import AppPod
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, Direction, Node
 from evenkeel.safety.undo import resolve
 from tests.chaos.faults.victims import MASTER, change, due, seen
@@ -57,13 +57,13 @@ def test_a_member_that_may_be_cut_off_is_never_asked(
     """It would answer only when the time for a proof is over."""
     avoided: list[Sequence[str]] = []
 
-    def asked(scene: Scene, avoid: Sequence[str] = ()) -> Leadership:
+    def asked(context: ExperimentContext, avoid: Sequence[str] = ()) -> Leadership:
         avoided.append(avoid)
         return Leadership(leader="master-2", term=3)
 
     monkeypatch.setattr(etcd, "leadership", asked)
-    scene = cast(Scene, SimpleNamespace(cluster=SimpleNamespace(vanished=lambda: 0)))
-    assert Partition().evidence(scene, HALF) == cut(0, "master-2", 3, "master-1,worker-1")
+    context = cast(ExperimentContext, SimpleNamespace(cluster=SimpleNamespace(vanished=lambda: 0)))
+    assert Partition().evidence(context, HALF) == cut(0, "master-2", 3, "master-1,worker-1")
     assert avoided == [["master-1", "worker-1"]]
 
 
@@ -146,15 +146,15 @@ def test_each_target_cuts_what_it_says_and_has_a_way_back(
     target: str, cut_off: tuple[object, ...], mended: tuple[object, ...], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wires = Wires()
-    scene = cast(Scene, SimpleNamespace(cluster=wires, app="Deployment reference/web"))
+    context = cast(ExperimentContext, SimpleNamespace(cluster=wires, app="Deployment reference/web"))
     monkeypatch.setattr(
         "evenkeel.chaos.faults.etcd.etcd.leadership", lambda _: SimpleNamespace(leader="master-2", term=3)
     )
     monkeypatch.setattr("evenkeel.chaos.faults.elections.leads", lambda *_: [])
     monkeypatch.setattr("evenkeel.chaos.faults.workers.busiest", lambda _: WORKER)
-    victim = Partition().choose(scene, target)
-    Partition().inject(scene, victim)
-    back = Partition().way_back(scene, victim)
+    victim = Partition().choose(context, target)
+    Partition().inject(context, victim)
+    back = Partition().rollback(context, victim)
     assert back is not None
     resolve(back.function)(cast(Cluster, wires), **back.args)
     assert wires.did == [cut_off, mended]
@@ -166,4 +166,4 @@ def test_without_a_second_zone_there_are_no_halves(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd.leadership", lambda _: SimpleNamespace(leader="m", term=3))
     monkeypatch.setattr("evenkeel.chaos.faults.elections.leads", lambda *_: [])
     with pytest.raises(NoVictimError, match="no second zone"):
-        Partition().choose(cast(Scene, SimpleNamespace(cluster=wires)), "halves")
+        Partition().choose(cast(ExperimentContext, SimpleNamespace(cluster=wires)), "halves")

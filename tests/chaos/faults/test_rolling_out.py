@@ -11,13 +11,13 @@ import pytest
 
 from evenkeel.audit.application.rollout import Rollout, standing
 from evenkeel.chaos.conclusion.observed import claimed
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.revisions import MARK, Rolling
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.scene import Scene
-from evenkeel.chaos.trial import Trial
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError
@@ -167,8 +167,8 @@ def test_a_new_revision_is_proven_by_its_replica_set() -> None:
 )
 def test_an_update_that_would_never_begin_is_refused(spec: dict[str, Any], said: str) -> None:
     deployment = msgspec.convert({"spec": {"replicas": 4, **spec}}, Deployment)
-    scene = cast(Scene, SimpleNamespace(app="Deployment reference/web", deployment=lambda: deployment))
-    refusals = RollingUpdate().blast(scene, victim("good"))
+    context = cast(ExperimentContext, SimpleNamespace(app="Deployment reference/web", deployment=lambda: deployment))
+    refusals = RollingUpdate().blast(context, victim("good"))
     assert [said in str(r) for r in refusals] == ([True] if said else [])
 
 
@@ -232,5 +232,5 @@ def test_a_claim_that_can_not_be_looked_at_is_unknown(monkeypatch: pytest.Monkey
         raise RestError("GET …: no answer")
 
     monkeypatch.setattr(RollingUpdate, "claims", nobody)
-    [check] = claimed(cast(Trial, SimpleNamespace(fault=RollingUpdate(), observed=None)))
+    [check] = claimed(cast(ExperimentRun, SimpleNamespace(fault=RollingUpdate(), observed=None)))
     assert (check.verdict, "F-26" in check.message) == ("unknown", True)

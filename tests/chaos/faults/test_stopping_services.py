@@ -10,13 +10,13 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import inside, killed_pods
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.faults.network.coredns_kill import CorednsKill
 from evenkeel.chaos.faults.nodes import kubelet_stop
 from evenkeel.chaos.faults.nodes.kubelet_stop import KubeletStop
 from evenkeel.chaos.observing.observer import AppPod
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
@@ -26,8 +26,8 @@ KUBELET = Victim(kind="Service", name="kubelet", node="worker-1")
 RUNTIME = Victim(kind="Service", name="containerd", node="worker-1")
 
 
-def scene(**parts: Any) -> Scene:
-    return cast(Scene, SimpleNamespace(app="Deployment shop/web", inside=(), **parts))
+def context(**parts: Any) -> ExperimentContext:
+    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", inside=(), **parts))
 
 
 def asks(answer: Callable[[str], bytes]) -> SimpleNamespace:
@@ -64,20 +64,20 @@ def test_a_kubelet_that_stopped_renews_its_lease_no_more(
         assert (node, namespace) == ("worker-1", "kube-node-lease")
         return SimpleNamespace(spec=SimpleNamespace(renew_time=left.pop(0), lease_duration_seconds=4))
 
-    assert KubeletStop().evidence(scene(lease=lease), KUBELET) == {"Lease kube-node-lease/worker-1": said}
+    assert KubeletStop().evidence(context(lease=lease), KUBELET) == {"Lease kube-node-lease/worker-1": said}
     assert slept == [2.0]  # two renewals fit in
 
 
 def test_a_runtime_that_stopped_is_what_its_kubelet_can_not_ask() -> None:
     key = "running pods of worker-1"
-    assert KubeletStop().evidence(scene(rest=asks(lambda path: b"{}")), RUNTIME) == {key: "known"}
-    gone = scene(rest=asks(refuse("rpc error: connection refused", 500)))
+    assert KubeletStop().evidence(context(rest=asks(lambda path: b"{}")), RUNTIME) == {key: "known"}
+    gone = context(rest=asks(refuse("rpc error: connection refused", 500)))
     assert KubeletStop().evidence(gone, RUNTIME) == {key: "unknown to its kubelet"}
 
 
 def test_a_kubelet_that_does_not_answer_proves_nothing_about_its_runtime() -> None:
     with pytest.raises(RestError):
-        KubeletStop().evidence(scene(rest=asks(refuse("bad gateway", 502))), RUNTIME)
+        KubeletStop().evidence(context(rest=asks(refuse("bad gateway", 502))), RUNTIME)
 
 
 def test_a_service_is_started_again() -> None:
@@ -91,7 +91,7 @@ def test_a_service_is_started_again() -> None:
 def test_each_killed_pod_must_be_gone_a_new_one_of_the_same_name_is_not_the_old_one() -> None:
     victim = Victim.of(pod("dns-1", "u1"), pod("dns-2", "u2"))
     there = {"dns-1": pod("dns-1", "other"), "dns-2": pod("dns-2", "u2")}
-    found = CorednsKill().evidence(scene(pod=lambda namespace, name: there.get(name)), victim)
+    found = CorednsKill().evidence(context(pod=lambda namespace, name: there.get(name)), victim)
     assert found == {"UID of dns-1": "gone", "UID of dns-2": "u2"}
     assert not CorednsKill().proven(MASTER, {"UID of dns-1": "u1", "UID of dns-2": "u2"}, found)
 
@@ -99,7 +99,7 @@ def test_each_killed_pod_must_be_gone_a_new_one_of_the_same_name_is_not_the_old_
 def test_only_the_pods_chosen_are_killed_each_by_its_uid() -> None:
     deleted: list[tuple[str, str]] = []
     rest = SimpleNamespace(delete_this=lambda path, uid, **how: deleted.append((path, uid)))
-    CorednsKill().inject(scene(rest=rest), Victim.of(pod("dns-1", "u1")))
+    CorednsKill().inject(context(rest=rest), Victim.of(pod("dns-1", "u1")))
     assert deleted == [("/api/v1/namespaces/kube-system/pods/dns-1", "u1")]
 
 
@@ -116,8 +116,8 @@ def test_killed_pods_are_replaced_when_as_many_are_ready_as_before() -> None:
     assert told(CorednsKill(), seen(changes, 0.5, victim)) == [("detected", 1.0), ("acted", 2.0), ("recovered", 3.0)]
 
 
-def names(answer: Callable[[str], bytes]) -> Scene:
-    return scene(app_pods=lambda: [pod("web-1", "u9")], rest=asks(answer))
+def names(answer: Callable[[str], bytes]) -> ExperimentContext:
+    return context(app_pods=lambda: [pod("web-1", "u9")], rest=asks(answer))
 
 
 def test_a_lookup_that_fails_is_told_from_an_application_that_can_not_be_asked() -> None:
@@ -128,14 +128,14 @@ def test_a_lookup_that_fails_is_told_from_an_application_that_can_not_be_asked()
 
 
 def test_without_a_way_to_ask_for_names_dns_is_not_broken(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(killed_pods, "of_service", lambda scene, selector: [pod("dns-1", "u1")])
+    monkeypatch.setattr(killed_pods, "of_service", lambda context, selector: [pod("dns-1", "u1")])
     with pytest.raises(NoVictimError, match=r"can't be measured: Deployment shop/web does not answer /dial"):
         CorednsKill().choose(names(refuse("404 page not found", 404)), "all")
     assert CorednsKill().probes(names(refuse("404 page not found", 404))) == []
 
 
 def test_target_all_takes_every_dns_pod_and_target_one_only_the_first(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(killed_pods, "of_service", lambda scene, selector: [pod("dns-1", "u1"), pod("dns-2", "u2")])
+    monkeypatch.setattr(killed_pods, "of_service", lambda context, selector: [pod("dns-1", "u1"), pod("dns-2", "u2")])
     well = names(lambda path: b"{}")
     assert CorednsKill().choose(well, "one").name == "dns-1"
     assert CorednsKill().choose(well, "all").name == "dns-1,dns-2"
@@ -146,5 +146,5 @@ def test_a_dns_pod_that_is_being_deleted_does_not_make_dns_reduced(
     monkeypatch: pytest.MonkeyPatch, deleted: str | None, refusals: int
 ) -> None:
     pods = [pod("dns-1", "u1"), pod("dns-2", "u2"), pod("dns-0", "u0", ready=False, deleted=deleted)]
-    monkeypatch.setattr(killed_pods, "of_service", lambda scene, selector: pods)
-    assert len(CorednsKill().blast(scene(), MASTER)) == refusals
+    monkeypatch.setattr(killed_pods, "of_service", lambda context, selector: pods)
+    assert len(CorednsKill().blast(context(), MASTER)) == refusals

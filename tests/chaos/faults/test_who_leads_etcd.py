@@ -9,17 +9,17 @@ from typing import Any, cast
 
 import pytest
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.scene import Scene
 
 
-def asked(monkeypatch: pytest.MonkeyPatch, **leaders: int) -> Scene:
+def asked(monkeypatch: pytest.MonkeyPatch, **leaders: int) -> ExperimentContext:
     """A cluster with these members of etcd, each with the number of the member that it takes for the leader, or 0 if it
     knows none.
     """
     ids = {name: number for number, name in enumerate(leaders, 1)}
 
-    def answer(_: Scene, pod: Any, *command: str) -> Any:
+    def answer(_: ExperimentContext, pod: Any, *command: str) -> Any:
         if command[0] == "member":
             return {"members": [{"ID": number, "name": name} for name, number in ids.items()]}
         header = {"cluster_id": 1, "member_id": ids[pod.name]}
@@ -27,7 +27,7 @@ def asked(monkeypatch: pytest.MonkeyPatch, **leaders: int) -> Scene:
 
     monkeypatch.setattr(etcd, "_ask", answer)
     pods = [SimpleNamespace(name=name, ready=True, spec=SimpleNamespace(node_name=name)) for name in leaders]
-    return cast(Scene, SimpleNamespace(scenery=lambda: SimpleNamespace(component=lambda _: pods)))
+    return cast(ExperimentContext, SimpleNamespace(cluster_state=lambda: SimpleNamespace(component=lambda _: pods)))
 
 
 def test_the_first_member_that_knows_a_leader_is_believed(monkeypatch: pytest.MonkeyPatch) -> None:

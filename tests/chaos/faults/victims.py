@@ -6,12 +6,14 @@ from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any, cast
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Fault, Observation, Victim
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.scene import Scene
 
 MASTER = Victim(kind="Node", name="master-1", node="master-1")
-SCENE = cast(Scene, SimpleNamespace(app_name="web", app_namespace="reference", app="Deployment reference/web"))
+SCENE = cast(
+    ExperimentContext, SimpleNamespace(app_name="web", app_namespace="reference", app="Deployment reference/web")
+)
 
 
 def change(at: float, subject: str, old: Any, new: Any) -> Change:

@@ -8,7 +8,6 @@ from unittest.mock import create_autospec
 import pytest
 
 from evenkeel.clusters.cluster import ClusterError, Node
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.clusters.nodes import timer
 from evenkeel.clusters.nodes.shells.ssh import Ssh
 from evenkeel.clusters.nodes.switches.command import CommandSwitch
@@ -17,6 +16,7 @@ from evenkeel.clusters.nodes.switches.switch import Switch
 from evenkeel.clusters.nodes.verbs import NodeVerbs
 from evenkeel.clusters.nodes.ways import Ways
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from evenkeel.profile import Power
 
 NODE = Node(name="n1", role="worker", address="10.0.0.7")

@@ -12,14 +12,14 @@ import pytest
 import yaml
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab import addons
-from evenkeel.clusters.lab import systems as package
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import DOOR_NODE_PORTS
-from evenkeel.clusters.lab.supply.versions import IMAGES
-from evenkeel.clusters.lab.systems import deploy, volumes
-from evenkeel.clusters.lab.systems.catalogue import find, led, systems, with_needs
-from evenkeel.clusters.lab.systems.system import LABEL, NAMESPACE, Addition, System, documents
+from evenkeel.lab import addons
+from evenkeel.lab import systems as package
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import DOOR_NODE_PORTS
+from evenkeel.lab.systems import deploy, volumes
+from evenkeel.lab.systems.catalogue import find, led, systems, with_needs
+from evenkeel.lab.systems.system import LABEL, NAMESPACE, Addition, System, documents
 from evenkeel.load.manifests import NODE_PORTS
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -30,7 +30,7 @@ WRITTEN_HERE = [system for name, system in systems().items() if name not in ("ar
 """Other projects wrote the objects of the rest."""
 EVERY = pytest.mark.parametrize("name", OURS)
 NEW = """
-from evenkeel.clusters.lab.systems.redis import SYSTEM as LIKE
+from evenkeel.lab.systems.redis import SYSTEM as LIKE
 from msgspec.structs import replace
 
 SYSTEM = replace(LIKE, name="valkey", title="Valkey ×3")
@@ -108,7 +108,7 @@ def test_a_new_system_is_one_module_and_its_manifest(tmp_path: Path) -> None:
     (tmp_path / "valkey.py").write_text(NEW)
     (tmp_path / "valkey.yaml").write_text(systems()["redis"].manifest.read_text())
     program = (
-        "import sys; from evenkeel.clusters.lab import systems; systems.__path__.append(sys.argv.pop(1));"
+        "import sys; from evenkeel.lab import systems; systems.__path__.append(sys.argv.pop(1));"
         "from evenkeel.chaos.faults.catalogue import fault; print(fault('F-27').targets['valkey']);"
         "from evenkeel.cli.main import main; main()"
     )

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.lab.supply import java
-from evenkeel.clusters.lab.supply.cache import cache_root, directory, key
+from evenkeel.lab.artifacts import java
+from evenkeel.lab.artifacts.cache import cache_root, directory, key
 from tests.data.servers import Line, Server, free_ports
 
 CLUSTER = "ZXZlbmtlZWwgdGVzdHMuLg"  # 16 bytes in base64

@@ -9,8 +9,8 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import lru_cache
 from typing import Any
 
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.lab import Lab
 
 Object = dict[str, Any]
 Deed = Callable[[Lab, Rest], AbstractContextManager[None]]

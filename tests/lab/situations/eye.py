@@ -15,10 +15,10 @@ from evenkeel.audit.control import Control
 from evenkeel.audit.nouns import given
 from evenkeel.audit.verdict import judge
 from evenkeel.clusters import reach
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.clusters.providers.lab import PROVIDER
 from evenkeel.kube.client import connect
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from evenkeel.profile import Profile
 from evenkeel.snapshot import live
 from evenkeel.snapshot.snapshot import Snapshot

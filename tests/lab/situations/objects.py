@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from typing import Any
 
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
 from tests.lab.situations.deeds import IMAGE, Deed, Object, patched
 from tests.lab.situations.shop import SHOP, WEB, named
 

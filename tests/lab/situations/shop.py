@@ -9,9 +9,9 @@ from typing import Any
 
 import yaml
 
-from evenkeel.clusters.lab import addons
-from evenkeel.clusters.lab.readiness import wait_for, workload_missing
 from evenkeel.kube.rest import Rest
+from evenkeel.lab import addons
+from evenkeel.lab.readiness import wait_for, workload_missing
 from tests.lab.situations import deeds
 from tests.lab.situations.deeds import Object
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from evenkeel.clusters.lab.supply.versions import IMAGES
+from evenkeel.lab.artifacts.versions import IMAGES
 from tests.lab.situations.deeds import Deed, both, made, patched, removed, rewritten
 from tests.lab.situations.shop import named
 

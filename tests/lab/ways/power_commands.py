@@ -18,7 +18,7 @@ from threading import Thread
 
 import yaml
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from evenkeel.profile import Power
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -18,15 +18,15 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.application import parse
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.workers import busiest
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.lab import Lab
 from evenkeel.safety import leftovers
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.state import journal_paths
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 from tests.cloud.ec2 import Ec2, served
 from tests.lab import killing
 from tests.lab.ways.power_commands import examples
@@ -44,7 +44,7 @@ class Instance:
 
     def __init__(self, lab: Lab, ec2: Ec2) -> None:
         self.lab, self.ec2, self.rest = lab, ec2, Rest.of(lab)
-        self.name = busiest(Scene(lab, self.rest, parse("reference/web"))).node
+        self.name = busiest(ExperimentContext(lab, self.rest, parse("reference/web"))).node
         self.path = f"/api/v1/nodes/{self.name}"
         self.node = self.rest.get(self.path, Node)
         self.id = ec2.launch()

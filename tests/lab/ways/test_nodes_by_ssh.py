@@ -13,7 +13,7 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from evenkeel.profile import load
 from tests.lab import condition, killing
 from tests.lab.ways import power_commands, ssh

@@ -10,8 +10,8 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.clusters.cluster import ClusterError, Node
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.clusters.nodes.switches.command import CommandSwitch
+from evenkeel.lab.lab import Lab
 from tests import programs
 from tests.lab.ways import power_commands
 

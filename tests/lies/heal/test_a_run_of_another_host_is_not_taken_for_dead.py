@@ -10,7 +10,7 @@ from evenkeel.safety import journal as journals
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.leftovers import State, find, undo
 from evenkeel.safety.process import Process
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 from tests.safety.breakables import remove
 
 
@@ -21,7 +21,7 @@ def test_a_run_of_another_host_is_not_taken_for_dead(tmp_path: Path) -> None:
     journal = Journal(tmp_path / "run.jsonl")
     opened = journals.Opened(role=journals.RUNNER, process=elsewhere, at="2026-01-01T00:00:00Z")
     journal.path.write_bytes(msgspec.json.encode(opened) + b"\n")
-    journal.record("F-00", way_back(remove, "mend", args={"path": str(broken)}))
+    journal.record("F-00", rollback(remove, "mend", args={"path": str(broken)}))
     [left] = find([journal.path])
     outcome = undo(left, patience_s=1.0)
     assert outcome.state is State.ELSEWHERE

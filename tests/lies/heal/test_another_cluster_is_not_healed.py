@@ -9,7 +9,7 @@ import pytest
 from evenkeel.chaos.faults.nodes.eviction import uncordon
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.safety.journal import Journal
-from evenkeel.safety.undo import way_back
+from evenkeel.safety.undo import rollback
 from tests.chaos.fake_api import FakeApi
 from tests.lies.heal.conftest import Heal
 
@@ -24,7 +24,7 @@ def left(tmp_path: Path, api: FakeApi) -> dict[str, Path]:
         file.write_text(file.read_text().replace('"fake"', f'"{name}"').replace(api.url, server))
         journal = Journal(tmp_path / "state" / "undo" / f"run-{name}.jsonl")
         cluster = KubeconfigCluster.open(file, name)
-        journal.record("F-08", way_back(uncordon, f"open worker-1 of {name}", cluster, {"node": "worker-1"}))
+        journal.record("F-08", rollback(uncordon, f"open worker-1 of {name}", cluster, {"node": "worker-1"}))
         found[name] = file
     api.objects["/api/v1/nodes/worker-1"]["spec"]["unschedulable"] = True
     return found

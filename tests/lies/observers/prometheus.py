@@ -12,9 +12,9 @@ import pytest
 
 from evenkeel import profile as profiles
 from evenkeel.chaos.corroboration import corroborate
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.sight import NEVER
 from evenkeel.chaos.result import Check, Corroboration
-from evenkeel.chaos.trial import Trial
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.prometheus.client import Clock
 from evenkeel.prometheus.series import Series
@@ -94,9 +94,9 @@ class Asked:
     def corroborate(self) -> tuple[Corroboration, Check]:
         """And the check that is judged by it."""
         node = msgspec.convert({"metadata": {"name": "worker-1"}, "status": {"addresses": []}}, Node)
-        trial: Any = SimpleNamespace(
+        run: Any = SimpleNamespace(
             settings=SimpleNamespace(prometheus_url=self.said.address),
-            scene=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
+            context=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
             profile=profiles.load("lab"),
             clock=SimpleNamespace(wall=lambda monotonic: monotonic + DAY),
             injected=INJECTED,
@@ -104,7 +104,7 @@ class Asked:
             steady_since=INJECTED - 5,
             probed_until=NEVER,
         )
-        said, checks = corroborate.corroborate(cast("Trial", trial), [])
+        said, checks = corroborate.corroborate(cast("ExperimentRun", run), [])
         return said, next(check for check in checks if check.name == corroborate.NAME)
 
     def not_believed(self, why: str) -> None:

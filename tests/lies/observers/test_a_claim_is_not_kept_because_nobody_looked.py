@@ -6,13 +6,13 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from evenkeel.chaos.conclusion import observed
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.cluster.several_at_once import ROLLING, SeveralAtOnce
 from evenkeel.chaos.faults.fault import Observation, Victim
 from evenkeel.chaos.observing.observer import NODES, Change
 from evenkeel.chaos.observing.sight import Sight
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
-from evenkeel.chaos.trial import Trial
 
 THROUGHOUT = tuple(n / 2 for n in range(100))
 
@@ -20,14 +20,14 @@ THROUGHOUT = tuple(n / 2 for n in range(100))
 def claimed(*seen: float, changes: Any = ()) -> Check:
     """Injected after 10 s, healed after 40."""
     victim = Victim(kind="Nodes", name="", node="worker-1,worker-2", target=ROLLING)
-    trial = SimpleNamespace(
+    run = SimpleNamespace(
         fault=SeveralAtOnce(),
-        observed=Observation(cast("Scene", None), victim, changes, 10.0),
+        observed=Observation(cast("ExperimentContext", None), victim, changes, 10.0),
         observer=SimpleNamespace(until=50.0, kinds=[NODES], sight=lambda what: Sight(what=what, seen=list(seen))),
         injected=10.0,
         healing=40.0,
     )
-    [check] = observed.claimed(cast("Trial", trial))
+    [check] = observed.claimed(cast("ExperimentRun", run))
     return check
 
 

@@ -13,8 +13,8 @@ import pytest
 
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.checks import single_leader
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.observer import LEASES, Observer
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters import open_cluster
 from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
@@ -38,8 +38,8 @@ def renew(api: FakeApi, version: Any) -> None:
 
 def test_an_answer_that_nobody_foresaw_is_no_proof(api: FakeApi, tmp_path: Path) -> None:
     cluster = open_cluster("kubeconfig", api.kubeconfig(tmp_path), "fake")
-    scene = Scene(cluster, Rest.of(cluster), parse("reference/web"))
-    observer = Observer(scene)
+    context = ExperimentContext(cluster, Rest.of(cluster), parse("reference/web"))
+    observer = Observer(context)
     renew(api, "1")
     observer.start(LabelSelector(match_labels={"app": "web"}))
     time.sleep(0.5)

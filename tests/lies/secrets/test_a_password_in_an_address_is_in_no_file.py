@@ -7,9 +7,9 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel import public
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.auditing import audit
+from evenkeel.confidentiality import redact
 from evenkeel.load import runner
 from tests.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
 from tests.load.simulated import SimulatedCluster
@@ -64,4 +64,4 @@ def test_of_a_prometheus_that_an_audit_asks(tmp_path: Path) -> None:
 
 
 def test_a_password_with_an_unescaped_slash_is_not_taken_for_a_port_and_a_path() -> None:
-    assert public.address("http://bob:12/secret@127.0.0.1:1") == public.HIDDEN
+    assert redact.address("http://bob:12/secret@127.0.0.1:1") == redact.HIDDEN

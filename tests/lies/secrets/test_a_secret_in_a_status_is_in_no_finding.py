@@ -10,8 +10,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel import public
 from evenkeel.audit import catalogue
+from evenkeel.confidentiality import redact
 from tests.controls.case_file import Case
 from tests.controls.test_mutants import CASES, judged
 
@@ -65,4 +65,4 @@ def test_whatever_a_controller_says_no_finding_repeats_a_secret() -> None:
     ],
 )
 def test_names_and_settings_are_no_secrets(harmless: str) -> None:
-    assert public.text(harmless) == harmless
+    assert redact.text(harmless) == harmless

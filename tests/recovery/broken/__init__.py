@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 from tests.lab.bad_subjects import Deployed
 from tests.recovery.broken import applications, cluster, etcd, front
 

@@ -8,9 +8,9 @@ from contextlib import contextmanager
 import msgspec
 
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.layout import API_PORT, BALANCED_ADDRESS
 from evenkeel.kube.rest import Rest
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.layout import API_PORT, BALANCED_ADDRESS
 from tests.lab.bad_subjects import Deployed, Subject, deployed
 from tests.recovery.broken.front import followers
 

@@ -21,10 +21,10 @@ from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.nodes import resource_hog
 from evenkeel.chaos.faults.pods import autoscaled, endpoints
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.lab.lab import Lab
-from evenkeel.clusters.lab.supply.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, name
+from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.lab.lab import Lab
 
 PROXY = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 SERVING = "/api/v1/namespaces/reference/pods"

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from evenkeel.chaos.faults import aside, static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.static_pods import ETCD
-from evenkeel.clusters.lab.lab import Lab
+from evenkeel.lab.lab import Lab
 
 
 @contextmanager

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.clusters.lab.lab import Lab
 from evenkeel.kube.rest import Rest, RestError
+from evenkeel.lab.lab import Lab
 
 WITHIN_S = 60.0
 

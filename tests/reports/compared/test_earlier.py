@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from evenkeel.report import changes, html, markdown, runs, text
-from evenkeel.result.matrix import Cell, Effect, Loss, Matrix, Row
+from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Cluster, Control, Run, State, Verdict
 
 SHOP = Cluster(name="shop", provider="kubeconfig")
@@ -25,7 +25,7 @@ def run(name: str, *cells: Cell, down: str = "", verdict: str = "pass") -> Run:
 
 
 def cell(effect: str, seconds: float | None = None, *, possible: bool = False) -> Cell:
-    return Cell(loss=Loss.NODE, effect=Effect(effect), seconds=seconds, possible=possible, allowed_s=5)
+    return Cell(loss=Scenario.NODE, effect=Effect(effect), seconds=seconds, possible=possible, allowed_s=5)
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def cell(effect: str, seconds: float | None = None, *, possible: bool = False) -
 )
 def test_a_loss_that_costs_more_is_worse(before: Cell, after: Cell, worse: bool) -> None:
     [change] = changes.of_losses(run("a", before), run("b", after))
-    assert (change.service, change.loss, change.worse) == ("shop/web", Loss.NODE, worse)
+    assert (change.service, change.loss, change.worse) == ("shop/web", Scenario.NODE, worse)
 
 
 def test_other_seconds_alone_are_no_change() -> None:

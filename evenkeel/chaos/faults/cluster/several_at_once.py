@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
@@ -12,7 +13,6 @@ from evenkeel.chaos.faults.fault import NoVictimError, Observation, Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import NODES
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.blast_radius import Footprint
@@ -40,34 +40,34 @@ class SeveralAtOnce(ZoneOutage):
     claims_by = (NODES,)
     permissions = (*ZoneOutage.permissions, Permission("list", "pods"))
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         if target == PAIR:
-            leader = etcd.leadership(scene).leader
-            pair = workers.masters(scene, [leader, workers.busiest(scene).name], leader, "Nodes")
-            return msgspec.structs.replace(workers.with_replicas(scene, pair), target=target)
-        nodes = sorted(n.name for n in scene.nodes() if not n.control_plane)
+            leader = etcd.leadership(context).leader
+            pair = workers.masters(context, [leader, workers.busiest(context).name], leader, "Nodes")
+            return msgspec.structs.replace(workers.with_replicas(context, pair), target=target)
+        nodes = sorted(n.name for n in context.nodes() if not n.control_plane)
         if len(nodes) < 2:
-            raise NoVictimError(f"{scene.cluster.name} has {len(nodes)} worker(s): in turn needs two at least")
+            raise NoVictimError(f"{context.cluster.name} has {len(nodes)} worker(s): in turn needs two at least")
         return Victim("Nodes", ", ".join(nodes), node=",".join(nodes), why="one after the other", target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         if victim.target == PAIR:
-            return super().blast(scene, victim)
-        scenery = scene.scenery()
-        return [r for n in victim.nodes for r in survivors(scenery, [n])]
+            return super().blast(context, victim)
+        cluster_state = context.cluster_state()
+        return [r for n in victim.nodes for r in survivors(cluster_state, [n])]
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         if victim.target == PAIR:
-            return super().footprints(scene, victim)
+            return super().footprints(context, victim)
         return [Footprint(nodes=[node]) for node in victim.nodes]
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """In turn: returns when the last one is back. Raises `ClusterError` when one does not get well."""
         if victim.target == PAIR:
-            super().inject(scene, victim)
+            super().inject(context, victim)
             return
         for node in victim.nodes:
-            _reboot_and_wait(scene, node)
+            _reboot_and_wait(context, node)
 
     def over(self, seen: Observation) -> bool:
         return seen.victim.target == ROLLING or super().over(seen)
@@ -76,13 +76,13 @@ class SeveralAtOnce(ZoneOutage):
         return [one_at_a_time(seen)] if seen.victim.target == ROLLING else []
 
 
-def _reboot_and_wait(scene: Scene, node: str) -> None:
+def _reboot_and_wait(context: ExperimentContext, node: str) -> None:
     """Reboot a node, and wait until it or its replacement is in service. Raises `ClusterError` after a timeout."""
-    containers = _containers(scene, node)
-    rebooted = VictimNodes(scene.nodes(), [node])
-    scene.cluster.reboot(node)
+    containers = _containers(context, node)
+    rebooted = VictimNodes(context.nodes(), [node])
+    context.cluster.reboot(node)
     workers.await_well(
-        lambda: scene.troubles() or rebooted.poll(scene) or _silent(scene, node, containers),
+        lambda: context.troubles() or rebooted.poll(context) or _silent(context, node, containers),
         HEALTHY_WITHIN_S,
         SETTLED_S,
         f"the reboot of {node}",
@@ -104,15 +104,15 @@ def one_at_a_time(seen: Observation) -> Check:
     return checked("one-at-a-time", True, "of the nodes rebooted in turn never two were not Ready together")
 
 
-def _containers(scene: Scene, node: str) -> set[str]:
+def _containers(context: ExperimentContext, node: str) -> set[str]:
     """Ids of those that run on a node, as its kubelet reported them last. Raises `RestError`."""
-    pods = scene.rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
+    pods = context.rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
     return {c.container_id for p in pods if not p.finished for c in p.status.container_statuses or () if c.container_id}
 
 
-def _silent(scene: Scene, node: str, before: set[str]) -> list[str]:
+def _silent(context: ExperimentContext, node: str, before: set[str]) -> list[str]:
     try:
-        same = before & _containers(scene, node)
+        same = before & _containers(context, node)
     except RestError as error:
         return [str(error)]
     return [f"{node} has not reported since its reboot"] if same else []

@@ -7,11 +7,11 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, inside
 from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.workers import PowerCut, switch_on
 from evenkeel.chaos.observing.observer import Watched
-from evenkeel.chaos.scene import Scene
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.preflight import Refusal
 
@@ -37,30 +37,30 @@ class WholeClusterPowerCut(PowerCut):
     watches_leaders = True
     permissions = (inside.PERMISSION,)
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        nodes = sorted(n.name for n in scene.cluster.nodes())
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        nodes = sorted(n.name for n in context.cluster.nodes())
         if not nodes:
-            raise NoVictimError(f"{scene.cluster.name} has no nodes that its provider knows")
-        inside.require(scene)
+            raise NoVictimError(f"{context.cluster.name} has no nodes that its provider knows")
+        inside.require(context)
         return Victim(
             "Cluster",
-            scene.cluster.name,
+            context.cluster.name,
             node=",".join(nodes),
             why=f"{len(nodes)} nodes",
             leads=elections.LEADERS,
-            replicas=sum(pod.ready for pod in scene.app_pods()),
+            replicas=sum(pod.ready for pod in context.app_pods()),
         )
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """None: nothing has to be left, and `exceeds` asks for the permission."""
         return []
 
-    def watches(self, scene: Scene) -> list[Watched]:
+    def watches(self, context: ExperimentContext) -> list[Watched]:
         """A pod resolves the API's name and calls it by its ClusterIP: DNS, proxies and pod network in one."""
 
         def look() -> Mapping[str, Any]:
             try:
-                return {NAMES: ANSWERED if inside.answered(scene) else SILENT}
+                return {NAMES: ANSWERED if inside.answered(context) else SILENT}
             except RestError:
                 return {NAMES: SILENT}
 
@@ -70,10 +70,10 @@ class WholeClusterPowerCut(PowerCut):
         """Every node has booted anew."""
         return super().proven(victim, before, after) and "off" not in after.values()
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        super().inject(scene, victim)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        super().inject(context, victim)
         time.sleep(DARK_S)
-        switch_on(scene.cluster, victim.nodes)
+        switch_on(context.cluster, victim.nodes)
 
     def steps(self, seen: Observation) -> list[Step]:
         answered = seen.first(NAMES, lambda said: said == ANSWERED)

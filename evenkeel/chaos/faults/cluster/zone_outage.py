@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
 from evenkeel.chaos.faults.workers import MastersHit, PowerCut, masters, with_replicas
-from evenkeel.chaos.scene import Scene
 
 
 class ZoneOutage(MastersHit, PowerCut):
@@ -29,16 +29,20 @@ class ZoneOutage(MastersHit, PowerCut):
     soaks = True
     replaced_in_time = False
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         zones: dict[str, list[str]] = defaultdict(list)
-        for node in scene.cluster.nodes():
+        for node in context.cluster.nodes():
             if node.zone:
                 zones[node.zone].append(node.name)
         if len(zones) < 2:
-            raise NoVictimError(f"{scene.cluster.name} has {len(zones)} zone(s): losing the only one loses everything")
-        leader = etcd.leadership(scene).leader
+            raise NoVictimError(
+                f"{context.cluster.name} has {len(zones)} zone(s): losing the only one loses everything"
+            )
+        leader = etcd.leadership(context).leader
         wanted = {zone: sorted(nodes) for zone, nodes in zones.items() if (leader in nodes) == (target == "leader")}
         if not wanted:
             raise NoVictimError(f"etcd is led by {leader!r}, which is in none of the zones {', '.join(sorted(zones))}")
-        found = [with_replicas(scene, masters(scene, nodes, leader, "Zone", zone)) for zone, nodes in wanted.items()]
+        found = [
+            with_replicas(context, masters(context, nodes, leader, "Zone", zone)) for zone, nodes in wanted.items()
+        ]
         return min(found, key=lambda victim: (-victim.replicas, victim.name))

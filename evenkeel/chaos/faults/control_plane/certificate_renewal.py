@@ -7,16 +7,16 @@ import time
 from cryptography import x509
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.aside import shell
 from evenkeel.chaos.faults.control_plane import certificates
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
 from evenkeel.chaos.faults.workers import await_well
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.preflight import Refusal, quorum
-from evenkeel.waiting import attempts, together
+from evenkeel.timing.waiting import attempts, together
 
 # In this order: who only asks first; then the API server, which says goodbye to its clients before it ends, and etcd
 # behind it while nobody asks it.
@@ -42,38 +42,38 @@ class CertificateRenewal(Fault):
     watches_leaders = True
     asks_to_end = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        nodes = members.masters(scene.cluster)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        nodes = members.masters(context.cluster)
         if len(nodes) < 2:
             raise NoVictimError(f"{len(nodes)} control-plane node(s): with fewer than two nobody serves meanwhile")
         return Victim("Certificates", ",".join(nodes), node=",".join(nodes), why="one node after the other")
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        scenery = scene.scenery()
-        return [refusal for node in victim.nodes for refusal in quorum(scenery, [node])][:1]
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        cluster_state = context.cluster_state()
+        return [refusal for node in victim.nodes for refusal in quorum(cluster_state, [node])][:1]
 
     def restarts(self, victim: Victim) -> set[str]:
         return {f"{component}-{node}" for node in victim.nodes for component in COMPONENTS}
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Serial number and end of each certificate below the nodes' pki, the authorities' left out."""
-        found = together(lambda node: _serials(scene.cluster, node), victim.nodes)
+        found = together(lambda node: _serials(context.cluster, node), victim.nodes)
         return {f"{name} of {node}": one for node, serials in found.items() for name, one in serials.items()}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Every single one must be another, and none may end sooner."""
         return super().proven(victim, before, after) and all(_end(after[one]) >= _end(before[one]) for one in before)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         for node in victim.nodes:
-            certificates.renew(scene.cluster, node)
+            certificates.renew(context.cluster, node)
             for component in COMPONENTS:
-                _restart(scene.cluster, node, component)
-            _await_ready(scene, node)
+                _restart(context.cluster, node, component)
+            _await_ready(context, node)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """No certificate that is left has expired."""
-        first = min(_end(one) for one in self.evidence(scene, victim).values())
+        first = min(_end(one) for one in self.evidence(context, victim).values())
         return [checked("renewed", first > time.strftime("%Y-%m-%d"), f"the first certificate ends {first}")]
 
 
@@ -105,11 +105,11 @@ def _restart(cluster: Cluster, node: str, component: str) -> None:
     cluster.kill(node, component)
 
 
-def _await_ready(scene: Scene, node: str) -> None:
+def _await_ready(context: ExperimentContext, node: str) -> None:
     """The next node's turn comes when this one's is over. Raises `ClusterError`."""
 
     def troubles() -> list[str]:
-        running = all(members.process(scene.cluster, node, c) != members.NOBODY for c in COMPONENTS)
-        return scene.troubles() if running else [f"not every component runs on {node}"]
+        running = all(members.process(context.cluster, node, c) != members.NOBODY for c in COMPONENTS)
+        return context.troubles() if running else [f"not every component runs on {node}"]
 
     await_well(troubles, READY_WITHIN_S, SETTLED_S, f"the certificates of {node} were renewed")

@@ -6,16 +6,16 @@ What runs knows where its peers are: proxies keep their rules, kubelets their co
 from __future__ import annotations
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.aside import shell
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import api_stopped
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
 from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.safety.undo import Undo, undoes, way_back
-from evenkeel.waiting import together
+from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.timing.waiting import together
 
 MANIFEST = f"/etc/kubernetes/manifests/{API_SERVER}.yaml"
 ASIDE = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, and out of the kubelet's sight
@@ -39,28 +39,28 @@ class ControlPlaneDown(Fault):
     proof = (members.NOBODY,)
     watches_leaders = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        nodes = sorted({p.spec.node_name for p in scene.scenery().component(API_SERVER)})
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        nodes = sorted({p.spec.node_name for p in context.cluster_state().component(API_SERVER)})
         if not nodes:
             raise NoVictimError(f"no pod of {API_SERVER} in kube-system; is the control plane visible here?")
         return Victim("Nodes", ",".join(nodes), why=f"the {len(nodes)} that run an API server")
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         nodes = victim.name.split(",")
-        return way_back(put_back, f"start {API_SERVER} on {', '.join(nodes)} again", scene.cluster, {"nodes": nodes})
+        return rollback(put_back, f"start {API_SERVER} on {', '.join(nodes)} again", context.cluster, {"nodes": nodes})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         nodes = victim.name.split(",")
-        return {f"{API_SERVER} on {node}": members.process(scene.cluster, node, API_SERVER) for node in nodes}
+        return {f"{API_SERVER} on {node}": members.process(context.cluster, node, API_SERVER) for node in nodes}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         nodes = victim.name.split(",")
         for node in nodes:
-            shell(scene.cluster, node, f"mv {MANIFEST} {ASIDE}")
+            shell(context.cluster, node, f"mv {MANIFEST} {ASIDE}")
         for node in nodes:
-            scene.cluster.kill(node, API_SERVER)
+            context.cluster.kill(node, API_SERVER)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         return api_stopped(aftermath)
 
 

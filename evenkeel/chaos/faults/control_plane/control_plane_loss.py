@@ -8,15 +8,15 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, workers
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import name
 from evenkeel.safety.preflight import Permission, Refusal, survivors
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 
 class ControlPlaneLoss(member_replacement.MemberLost):
@@ -34,39 +34,42 @@ class ControlPlaneLoss(member_replacement.MemberLost):
     needs = {Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC}
     permissions = (elections.PERMISSION, Permission("delete", "nodes"))
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        member = super().choose(scene, target)
-        node = workers.masters(scene, member.nodes, leader=member.node if target == "leader" else "")
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        member = super().choose(context, target)
+        node = workers.masters(context, member.nodes, leader=member.node if target == "leader" else "")
         return msgspec.structs.replace(node, uid=member.uid, mark=member.mark)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return super().blast(scene, victim) + survivors(scene.scenery(), victim.nodes, least=2)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return super().blast(context, victim) + survivors(context.cluster_state(), victim.nodes, least=2)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         arguments = member_replacement.arguments(victim)
-        return way_back(replace_control_plane, f"join a new machine as {victim.node}", scene.cluster, arguments)
+        return rollback(replace_control_plane, f"join a new machine as {victim.node}", context.cluster, arguments)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        uids = [n.metadata.uid for n in scene.nodes() if n.name == victim.node]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        uids = [n.metadata.uid for n in context.nodes() if n.name == victim.node]
         return {
-            **super().evidence(scene, victim),
-            f"boot id of {victim.node}": scene.cluster.boot_id(victim.node) or "off",
+            **super().evidence(context, victim),
+            f"boot id of {victim.node}": context.cluster.boot_id(victim.node) or "off",
             f"UID of Node {victim.node}": ", ".join(uids) or members.NOBODY,
         }
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.wipe(victim.node)
-        member_replacement.forget(scene.cluster, victim.node, victim.uid)
-        scene.rest.delete(f"/api/v1/nodes/{name(victim.node)}", timeout_s=30.0)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.wipe(victim.node)
+        member_replacement.forget(context.cluster, victim.node, victim.uid)
+        context.rest.delete(f"/api/v1/nodes/{name(victim.node)}", timeout_s=30.0)
 
     def steps(self, seen: Observation) -> list[Step]:
         return elections.takeovers(seen)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Also as many control planes as before."""
-        ready, on = sorted(n.name for n in scene.nodes() if n.control_plane and n.ready), members.masters(scene.cluster)
+        ready, on = (
+            sorted(n.name for n in context.nodes() if n.control_plane and n.ready),
+            members.masters(context.cluster),
+        )
         replaced = checked("control-plane-replaced", ready == on, f"control planes Ready: {', '.join(ready)} of {on}")
-        return [*super().examine(scene, victim, aftermath), replaced]
+        return [*super().examine(context, victim, aftermath), replaced]
 
 
 @undoes

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, static_pods
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability
 from evenkeel.safety.preflight import Refusal
 
@@ -23,21 +23,21 @@ class LeaderKill(Fault):
     watches_leaders = True
     permissions = (elections.PERMISSION,)
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        return elections.leader(scene, self.targets[target])
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        return elections.leader(context, self.targets[target])
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return elections.no_successor(scene, victim.name, victim.node)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return elections.no_successor(context, victim.name, victim.node)
 
     def restarts(self, victim: Victim) -> set[str]:
         return {f"{victim.name}-{victim.node}"}
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        lease = scene.lease(victim.name).spec
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        lease = context.lease(victim.name).spec
         return {f"holder of Lease {victim.name}": lease.holder_identity, "leaseTransitions": lease.lease_transitions}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        static_pods.kill(scene.cluster, victim, victim.name)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        static_pods.kill(context.cluster, victim, victim.name)
 
     def steps(self, seen: Observation) -> list[Step]:
         return elections.takeovers(seen)

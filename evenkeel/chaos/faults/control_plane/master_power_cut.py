@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.faults.workers import MastersHit, PowerCut, master
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.undo import undoes
 
@@ -23,12 +23,12 @@ class MasterPowerCut(MastersHit, PowerCut):
     observe_s = (8, 90)
     soaks = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        return master(scene, leads=target == "leader")
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        return master(context, leads=target == "leader")
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        boots = super().evidence(scene, victim)
-        return {**boots, **etcd.evidence(scene, avoid=victim.nodes if "off" in boots.values() else ())}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        boots = super().evidence(context, victim)
+        return {**boots, **etcd.evidence(context, avoid=victim.nodes if "off" in boots.values() else ())}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """The boot id must differ; and where the node led etcd, somebody else must lead it in a later term."""

@@ -6,15 +6,15 @@ import base64
 from pathlib import Path
 from typing import Any
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.control_plane.certificates import certify
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError, name, resource
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import Permission, allow
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 ROLE = "webhook"
 PORT = 8443
@@ -56,9 +56,9 @@ def creation(rest: Rest, labels: dict[str, str] | None = None) -> str:
     return "allowed"
 
 
-def stand(scene: Scene, webhook: str) -> None:
+def stand(context: ExperimentContext, webhook: str) -> None:
     """Server, Service and certificate; then the configuration, and every API server asks. Raises `ClusterError`."""
-    rest = scene.rest
+    rest = context.rest
     certificate, key = certify(f"{webhook}.{NAMESPACE}.svc")
     *server, configuration = objects(webhook, certificate, key)
     for one in server:

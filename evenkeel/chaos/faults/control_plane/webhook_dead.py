@@ -10,13 +10,13 @@ import secrets
 import msgspec
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.control_plane import own_webhook
 from evenkeel.chaos.faults.fault import Evidence, Fault, Victim
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.prober.config import Target
-from evenkeel.safety.undo import Undo, way_back
+from evenkeel.safety.undo import Undo, rollback
 
 CREATE = "pod-create"
 HEARD_S = 2.0  # until each API server knows that the webhook has no endpoint any more: they hear of it one by one
@@ -38,14 +38,14 @@ class WebhookDead(Fault):
     stops = {CREATE}
     foreseen_by = ("SYS-23",)
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         name = f"evenkeel-webhook-{secrets.token_hex(4)}"
         return Victim("ValidatingWebhookConfiguration", name, why="our own, with one server")
 
-    def probes(self, scene: Scene) -> list[Target]:
+    def probes(self, context: ExperimentContext) -> list[Target]:
         """Pods that are asked for and, being dry runs, never made."""
         return [
-            scene.api_target(
+            context.api_target(
                 f"{own_pods.PATH}?dryRun=All",
                 name=CREATE,
                 kind=CREATE,
@@ -57,18 +57,18 @@ class WebhookDead(Fault):
             )
         ]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         text = f"remove webhook {victim.name} and its server"
-        return way_back(own_webhook.remove, text, scene.cluster, {"webhook": victim.name})
+        return rollback(own_webhook.remove, text, context.cluster, {"webhook": victim.name})
 
-    def set_up(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.provide([own_pods.AGNHOST])
-        own_webhook.stand(scene, victim.name)
+    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.provide([own_pods.AGNHOST])
+        own_webhook.stand(context, victim.name)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {
-            f"endpoints of {victim.name}": ", ".join(own_pods.endpoints(scene.rest, victim.name)) or "none",
-            "creation of a pod": own_webhook.creation(scene.rest),
+            f"endpoints of {victim.name}": ", ".join(own_pods.endpoints(context.rest, victim.name)) or "none",
+            "creation of a pod": own_webhook.creation(context.rest),
         }
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
@@ -76,9 +76,9 @@ class WebhookDead(Fault):
         gone, refused = after.values()
         return super().proven(victim, before, after) and gone == "none" and "failed calling webhook" in refused
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        own_pods.remove(scene.cluster, victim.name)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        own_pods.remove(context.cluster, victim.name)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """None may slip through while it must answer, and all must be let in again once it is out of the way."""
         return [aftermath.refused(CREATE, heard_s=HEARD_S), aftermath.returned(CREATE)]

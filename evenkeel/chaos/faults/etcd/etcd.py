@@ -9,8 +9,8 @@ from typing import Any, TypeVar
 import msgspec
 
 from evenkeel.audit.system.etcd import Member
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube import pod_stream
 from evenkeel.kube.objects.pod import Pod
@@ -72,14 +72,14 @@ class EtcdSilentError(ClusterError):
     """No member could be asked, or there is no leader; the text says what each said."""
 
 
-def leadership(scene: Scene, avoid: Collection[str] = ()) -> Leadership:
+def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leadership:
     """Who leads etcd, as the first member that knows a leader says. Members on the nodes in `avoid` are not asked.
     Raises `EtcdSilentError`.
     """
-    pods = [p for p in scene.scenery().component("etcd") if p.ready and p.spec.node_name not in avoid]
+    pods = [p for p in context.cluster_state().component("etcd") if p.ready and p.spec.node_name not in avoid]
 
     def ask(pod: Pod) -> Leadership:
-        found = known_by(partial(_ask, scene, pod))
+        found = known_by(partial(_ask, context, pod))
         if found.leader == NOBODY:
             raise EtcdSilentError(f"{pod.name} knows no leader at the moment")
         return found
@@ -121,17 +121,17 @@ def _understood(said: Any, kind: type[T]) -> T:
         raise EtcdSilentError(f"etcdctl was not understood: {error}: {said!r:.200}") from error
 
 
-def known(scene: Scene) -> Leadership | None:
+def known(context: ExperimentContext) -> Leadership | None:
     """The same; None where it can't be known."""
     try:
-        return leadership(scene)
+        return leadership(context)
     except ClusterError:
         return None
 
 
-def evidence(scene: Scene, avoid: Collection[str]) -> Evidence:
+def evidence(context: ExperimentContext, avoid: Collection[str]) -> Evidence:
     """Whom members follow; those on the nodes `avoid` are not asked."""
-    found = leadership(scene, avoid)
+    found = leadership(context, avoid)
     return {"etcd leader": found.leader, "etcd term": found.term}
 
 
@@ -142,10 +142,10 @@ def follows_another(before: Evidence, after: Evidence, nodes: Collection[str]) -
     return bool(after["etcd leader"] != before["etcd leader"] and after["etcd term"] > before["etcd term"])
 
 
-def _ask(scene: Scene, pod: Pod, *command: str) -> Any:
+def _ask(context: ExperimentContext, pod: Pod, *command: str) -> Any:
     try:
         _, out, said = pod_stream.run(
-            scene.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=ANSWER_S
+            context.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=ANSWER_S
         )
     except StreamError as error:
         raise EtcdSilentError(f"{pod.name}: {error}") from error

@@ -11,15 +11,15 @@ from __future__ import annotations
 from contextlib import suppress
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import aside, static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import EtcdSilentError
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.faults.static_pods import ETCD
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.undo import Undo, UndoError, undoes, way_back
+from evenkeel.safety.undo import Undo, UndoError, rollback, undoes
 
 PREFIX = "/evenkeel-filler/"
 MEBIBYTE = 1 << 20
@@ -46,18 +46,18 @@ class EtcdFull(members.MemberHit):
     stops = {"api-write"}
     seen_by = ("SYS-11",)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         text = f"empty etcd again, give {victim.node} its quota back and disarm the alarm"
-        return way_back(make_room, text, scene.cluster, {"node": victim.node})
+        return rollback(make_room, text, context.cluster, {"node": victim.node})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return {"etcd alarms": ", ".join(alarms(scene.cluster)) or members.NOBODY}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {"etcd alarms": ", ".join(alarms(context.cluster)) or members.NOBODY}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return "NOSPACE" not in before["etcd alarms"] and "NOSPACE" in after["etcd alarms"]
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        cluster, node = scene.cluster, victim.node
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        cluster, node = context.cluster, victim.node
         quota = members.view(cluster, node).database + ROOM
         old, manifest = members.process(cluster, node), aside.original(cluster, node, ETCD)
         text = static_pods.with_flag(manifest, "quota-backend-bytes", str(quota))
@@ -68,9 +68,9 @@ class EtcdFull(members.MemberHit):
                 return
         raise ClusterError(f"etcd on {node} took {FILLED >> 20} MiB with a quota of {quota >> 20} MiB and no alarm")
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """No write acknowledged while the alarm is on, refused at once, back when it is off, and no alarm left."""
-        left = ", ".join(alarms(scene.cluster))
+        left = ", ".join(alarms(context.cluster))
         return [
             aftermath.refused("api-write"),
             aftermath.hanging(("api-write",)),

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import restarts, static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import Watched
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability
 
 
@@ -23,12 +23,12 @@ class EtcdMemberKill(members.MemberHit):
     needs = {Capability.NODE_EXEC}
     watches_leaders = True
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [members.watched(scene)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [members.watched(context)]
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        seen = members.leadership(scene.cluster, avoid=victim.nodes)
-        process = members.process(scene.cluster, victim.node)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        seen = members.leadership(context.cluster, avoid=victim.nodes)
+        process = members.process(context.cluster, victim.node)
         return {f"etcd's process on {victim.node}": process, "etcd leader": seen.leader, "etcd term": seen.term}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
@@ -38,8 +38,8 @@ class EtcdMemberKill(members.MemberHit):
         elected = leads and after["etcd term"] > before["etcd term"]
         return bool(after[process] != before[process] and (elected or not led))
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        static_pods.kill(scene.cluster, victim, "etcd")
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        static_pods.kill(context.cluster, victim, "etcd")
 
     def steps(self, seen: Observation) -> list[Step]:
         must = members.WATCHED if seen.victim.leads else ""

@@ -3,11 +3,11 @@ operator does: a new member is added as a learner, fills itself from the leader,
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.etcd import member_replacement
 from evenkeel.chaos.faults.fault import Evidence, Victim
-from evenkeel.chaos.scene import Scene
-from evenkeel.safety.undo import Undo, way_back
+from evenkeel.safety.undo import Undo, rollback
 
 
 class EtcdMemberLoss(member_replacement.MemberLost):
@@ -24,16 +24,16 @@ class EtcdMemberLoss(member_replacement.MemberLost):
     healthy_within_s = 240
     needs = static_pods.NEEDS
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         text, arguments = f"give etcd a new member on {victim.node}", member_replacement.arguments(victim)
-        return way_back(member_replacement.replace_member, text, scene.cluster, arguments)
+        return rollback(member_replacement.replace_member, text, context.cluster, arguments)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Also the directory that the member's log is in."""
-        data = member_replacement.inode(scene.cluster, victim.node)
-        return {**super().evidence(scene, victim), f"data of etcd on {victim.node}": data}
+        data = member_replacement.inode(context.cluster, victim.node)
+        return {**super().evidence(context, victim), f"data of etcd on {victim.node}": data}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        static_pods.hold(scene.cluster, victim.node, static_pods.API_SERVER, "etcd")
-        member_replacement.lose(scene.cluster, victim.node)
-        member_replacement.forget(scene.cluster, victim.node, victim.uid)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        static_pods.hold(context.cluster, victim.node, static_pods.API_SERVER, "etcd")
+        member_replacement.lose(context.cluster, victim.node)
+        member_replacement.forget(context.cluster, victim.node, victim.uid)

@@ -6,15 +6,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
 from evenkeel.chaos.faults.static_pods import RUNTIME
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.undo import Undo, undoes, way_back
-from evenkeel.waiting import together
+from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.timing.waiting import together
 
 LEAST = 3  # members: fewer have no majority to lose a part of
 API = ("api-read", "api-read-reused", "api-write")
@@ -38,9 +38,9 @@ class EtcdQuorumLoss(Fault):
     stops = {"api-read", "api-write"}
     proof = (members.NOBODY,)
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        leader = members.leading(scene.cluster)
-        nodes = sorted(p.spec.node_name for p in scene.scenery().component("etcd") if p.ready)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        leader = members.leading(context.cluster)
+        nodes = sorted(p.spec.node_name for p in context.cluster_state().component("etcd") if p.ready)
         if len(nodes) < LEAST:
             raise NoVictimError(f"etcd has {len(nodes)} Ready pod(s) in kube-system; {LEAST} or more are needed")
         order = sorted(nodes, key=lambda node: ((node != leader) == (target == "leader"), node))
@@ -48,19 +48,19 @@ class EtcdQuorumLoss(Fault):
         why = f"{len(lost)} of {len(nodes)} members" + (", the leader among them" if leader in lost else "")
         return Victim("Pods", ",".join(f"etcd-{node}" for node in lost), "kube-system", ",".join(lost), why=why)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(start_members, f"start etcd on {victim.node} again", scene.cluster, {"nodes": victim.nodes})
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return rollback(start_members, f"start etcd on {victim.node} again", context.cluster, {"nodes": victim.nodes})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """By a member that stays: with a quorum it knows a leader, without one it can't."""
-        leader = members.leadership(scene.cluster, avoid=victim.nodes).leader
-        running = together(lambda node: members.process(scene.cluster, node), victim.nodes)
+        leader = members.leadership(context.cluster, avoid=victim.nodes).leader
+        running = together(lambda node: members.process(context.cluster, node), victim.nodes)
         return {"etcd leader": leader, **{f"etcd's process on {node}": pid for node, pid in running.items()}}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        stop_members(scene.cluster, victim.nodes)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        stop_members(context.cluster, victim.nodes)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Nothing acknowledged without a quorum, refusals without waiting, and back soon after the members are."""
         return [aftermath.hanging(API), *api_stopped(aftermath)]
 

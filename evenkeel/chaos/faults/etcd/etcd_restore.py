@@ -14,16 +14,16 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.aside import shell
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import api_stopped, start_members, stop_members
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.undo import Undo, undoes, way_back
-from evenkeel.waiting import together
+from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.timing.waiting import together
 
 GAP_S = 2.0  # between the snapshot and the loss, so that there is something to be lost
 BUMP = 1_000_000_000  # revisions: more than any cluster writes between its snapshot and its loss
@@ -50,9 +50,9 @@ class EtcdRestore(Fault):
     proof = (members.NOBODY,)
     forgets = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        leader, masters = members.leading(scene.cluster), members.masters(scene.cluster)
-        nodes = sorted(m.name for m in members.listed(scene.cluster, leader))
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        leader, masters = members.leading(context.cluster), members.masters(context.cluster)
+        nodes = sorted(m.name for m in members.listed(context.cluster, leader))
         if nodes != masters:
             raise NoVictimError(f"etcd's members are {nodes}, the control-plane nodes that are on {masters}")
         return Victim(
@@ -60,33 +60,33 @@ class EtcdRestore(Fault):
             ",".join(f"etcd-{node}" for node in nodes),
             "kube-system",
             ",".join(nodes),
-            uid=_cluster_id(scene.cluster, leader),
+            uid=_cluster_id(context.cluster, leader),
             mark=f"{leader} {secrets.token_hex(4)}",
             why="all of them",
         )
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         source, token = victim.mark.split()
-        peers = {m.name: m.peers for m in members.listed(scene.cluster, source)}
+        peers = {m.name: m.peers for m in members.listed(context.cluster, source)}
         arguments = {"peers": peers, "source": source, "token": f"evenkeel-{token}"}
-        return way_back(restore, "restore etcd from the snapshot on every member", scene.cluster, arguments)
+        return rollback(restore, "restore etcd from the snapshot on every member", context.cluster, arguments)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        found = together(partial(member_replacement.inode, scene.cluster), victim.nodes)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        found = together(partial(member_replacement.inode, context.cluster), victim.nodes)
         return {f"data of etcd on {node}": directory for node, directory in found.items()}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        cluster, source = scene.cluster, victim.mark.split()[0]
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        cluster, source = context.cluster, victim.mark.split()[0]
         file = _snapshot(cluster, source)
         members.tell(cluster, source, "snapshot", "save", file, f"--command-timeout={SAVE_S:.0f}s", timeout_s=SAVE_S)
         time.sleep(GAP_S)
         stop_members(cluster, victim.nodes)
         together(partial(member_replacement.lose, cluster), victim.nodes)
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Another cluster id than before, as only a restore makes; nothing acknowledged while there was no etcd."""
-        now = members.ask_any(scene.cluster, partial(_cluster_id, scene.cluster))
-        voting = sorted(m.name for m in member_replacement.by_others(scene.cluster) if m.votes)
+        now = members.ask_any(context.cluster, partial(_cluster_id, context.cluster))
+        voting = sorted(m.name for m in member_replacement.by_others(context.cluster) if m.votes)
         said = f"cluster id {victim.uid} became {now}; voting: {', '.join(voting)}"
         return [checked("restored", now != victim.uid and voting == victim.nodes, said), *api_stopped(aftermath)]
 

@@ -14,6 +14,7 @@ import msgspec
 
 from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import aside, static_pods
 from evenkeel.chaos.faults.aside import shell
 from evenkeel.chaos.faults.etcd import members
@@ -21,10 +22,9 @@ from evenkeel.chaos.faults.etcd.etcd import EtcdSilentError
 from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Victim
 from evenkeel.chaos.faults.static_pods import ETCD, KUBELET
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.safety.undo import UndoError, undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 JOINS_WITHIN_S = 60.0
 HEALTHY_WITHIN_S = 20.0
@@ -37,22 +37,24 @@ class MemberLost(members.MemberHit):
 
     watches_leaders = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        victim = super().choose(scene, target)
-        listed = members.listed(scene.cluster, victim.node)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        victim = super().choose(context, target)
+        listed = members.listed(context.cluster, victim.node)
         member = next((m for m in listed if m.name == victim.node), None)
         if member is None:
             raise NoVictimError(f"no member of etcd is called {victim.node}, but {[m.name for m in listed]}")
         return msgspec.structs.replace(victim, uid=member.hex, mark=",".join(member.peers))
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """As the others know it."""
-        ids = [m.hex for m in by_others(scene.cluster, victim.node) if victim.mark in m.peers or m.name == victim.node]
+        ids = [
+            m.hex for m in by_others(context.cluster, victim.node) if victim.mark in m.peers or m.name == victim.node
+        ]
         return {f"member id of etcd on {victim.node}": ", ".join(ids) or members.NOBODY}
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """As many voting members as before, the lost one's place taken by a new one."""
-        listed = by_others(scene.cluster)
+        listed = by_others(context.cluster)
         good = all(m.name for m in listed) and any(
             m.name == victim.node and m.hex != victim.uid and m.votes for m in listed
         )

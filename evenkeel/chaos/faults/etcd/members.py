@@ -14,15 +14,15 @@ from typing import Any, TypeVar
 import msgspec
 
 from evenkeel.audit.system.etcd import Member
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.etcd.etcd import ETCDCTL, EtcdSilentError, Leadership, Status
 from evenkeel.chaos.faults.etcd.etcd import NOBODY as NOBODY
 from evenkeel.chaos.faults.fault import Fault, NoVictimError, Observation, Victim
 from evenkeel.chaos.observing.observer import Watched
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import CONTROL_PLANE, Cluster, ClusterError, Unsupported
 from evenkeel.safety.preflight import Refusal, quorum
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 LEADER = "etcd/leader"  # subject of the observer's changes
 WATCHED = "etcd-leader"  # and the name of the looks that show them
@@ -35,9 +35,9 @@ T = TypeVar("T")
 class MemberHit(Fault):
     """A fault of one member: the one that leads, or the first that follows."""
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        led_by = leading(scene.cluster)
-        pods = sorted((p for p in scene.scenery().component("etcd") if p.ready), key=lambda p: p.name)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        led_by = leading(context.cluster)
+        pods = sorted((p for p in context.cluster_state().component("etcd") if p.ready), key=lambda p: p.name)
         wanted = [p for p in pods if (p.spec.node_name == led_by) == (target == "leader")]
         if not wanted:
             raise NoVictimError(f"etcd is led by {led_by!r}; no Ready pod of etcd in kube-system is the {target}")
@@ -45,8 +45,8 @@ class MemberHit(Fault):
         why = "leads etcd" if leads else "follows in etcd"
         return Victim.of(wanted[0], container="etcd", why=why, leads=("etcd",) if leads else ())
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return quorum(scene.scenery(), victim.nodes)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return quorum(context.cluster_state(), victim.nodes)
 
 
 class Reign(msgspec.Struct, frozen=True):
@@ -131,15 +131,15 @@ def await_restart(cluster: Cluster, node: str, old: str) -> None:
     raise ClusterError(f"etcd on {node} did not come back within {RESTART_S:.0f} s: {said}")
 
 
-def watched(scene: Scene) -> Watched:
+def watched(context: ExperimentContext) -> Watched:
     """Who leads, a `Reign` of subject `LEADER`. Whoever answered last without leading is asked first: leaders are what
     dies."""
-    order = deque(masters(scene.cluster))
+    order = deque(masters(context.cluster))
 
     def look() -> Mapping[str, Any]:
         for _ in range(len(order)):
             try:
-                seen = view(scene.cluster, order[0])
+                seen = view(context.cluster, order[0])
             except EtcdSilentError:
                 order.rotate(-1)
                 continue

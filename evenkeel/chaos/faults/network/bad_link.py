@@ -6,14 +6,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, Netem
 from evenkeel.prober.config import ONLY_WATCHED
 from evenkeel.prober.latency import latency
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 IMPAIRMENTS: Mapping[str, Netem] = {
     "loss": Netem(loss_percent=5),
@@ -43,19 +43,19 @@ class BadLink(workers.NodesHit):
     healthy_within_s = 60
     needs = {Capability.NETEM}
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         """Counts no replicas: a bad link is borne, not repaired."""
-        worker = workers.busiest(scene)
-        by = scene.cluster.impaired_by(IMPAIRMENTS[target])
+        worker = workers.busiest(context)
+        by = context.cluster.impaired_by(IMPAIRMENTS[target])
         why = f"{self.targets[target]}, made by {by}; {worker.why}"
         return Victim("Link", worker.name, node=worker.name, why=why, target=target)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(mend, f"mend the link of {victim.node}", scene.cluster, {"node": victim.node})
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return rollback(mend, f"mend the link of {victim.node}", context.cluster, {"node": victim.node})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """What the link did to packets, as whoever does it counts them."""
-        return dict(scene.cluster.impaired(victim.node))
+        return dict(context.cluster.impaired(victim.node))
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Enough packets met it, and of loss and noise some were hit: a rule that touches nothing is no fault."""
@@ -63,10 +63,10 @@ class BadLink(workers.NodesHit):
         met = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
         return met >= ENOUGH and (not hits or any(hits))
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.impair(victim.node, IMPAIRMENTS[victim.target])
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.impair(victim.node, IMPAIRMENTS[victim.target])
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         judged = [name for name in aftermath.samples if not name.startswith(ONLY_WATCHED)]
         return [check for name in judged for check in _borne(name, aftermath)]
 

@@ -3,12 +3,12 @@ one succeeds."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import Watched
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 SUBJECT = "balanced-address"
 MACHINE, PROCESS = "Balancer", "Proxy"
@@ -33,35 +33,35 @@ class BalancerKill(Fault):
     needs = {Capability.LOAD_BALANCER}
     watches_leaders = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        holders = scene.cluster.balanced_by()
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        holders = context.cluster.balanced_by()
         if len(holders) != 1:
-            held = f"the balanced address of {scene.cluster.name} is held by {holders or 'nobody'}"
+            held = f"the balanced address of {context.cluster.name} is held by {holders or 'nobody'}"
             raise NoVictimError(f"{held}, not by one")
         kind = MACHINE if target == "machine" else PROCESS
         return Victim(kind, holders[0], node=holders[0], why="has the balanced address")
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        others = [b for b in scene.cluster.balancers() if b.name != victim.name]
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        others = [b for b in context.cluster.balancers() if b.name != victim.name]
         if any(b.power == "on" and b.serves for b in others):
             return []
         value = f"no other balancer serves: {', '.join(b.name for b in others) or 'there is none'}"
         return [Refusal(str(victim), value, "nobody could take the address over: start a second one")]
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [Watched(SUBJECT, lambda: {SUBJECT: tuple(scene.cluster.balanced_by())}, LOOK_S)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [Watched(SUBJECT, lambda: {SUBJECT: tuple(context.cluster.balanced_by())}, LOOK_S)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(start_again, f"start {victim.name} again", scene.cluster, {"balancer": victim.name})
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return rollback(start_again, f"start {victim.name} again", context.cluster, {"balancer": victim.name})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """What became of the victim. Whether anybody takes the address over is the question, not the proof."""
-        found = next(b for b in scene.cluster.balancers() if b.name == victim.name)
+        found = next(b for b in context.cluster.balancers() if b.name == victim.name)
         state = found.power if victim.kind == MACHINE else ("runs" if found.serves else "dead")
         return {f"{victim.kind.lower()} {victim.name}": state}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.stop_balancer(victim.name, whole=victim.kind == MACHINE)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.stop_balancer(victim.name, whole=victim.kind == MACHINE)
 
     def steps(self, seen: Observation) -> list[Step]:
         """By the first look at which only others had the address."""

@@ -11,18 +11,18 @@ from typing import Any
 from urllib.parse import urljoin
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.aside import shell
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.clusters.nodes.cut import chain, table
+from evenkeel.confidentiality.redact import address
 from evenkeel.kube.rest import RestError
-from evenkeel.public import address
 from evenkeel.safety.preflight import APP, Permission
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 TABLE = "inet evenkeel_endpoint"
 ACTIONS: Mapping[str, str] = {
@@ -55,41 +55,41 @@ class EndpointFailure(Fault):
     needs = {Capability.NODE_EXEC}
     permissions = (Permission("get", "pods", "", APP),)
 
-    def absent(self, scene: Scene) -> str:
-        if scene.outside:
+    def absent(self, context: ExperimentContext) -> str:
+        if context.outside:
             return ""
         return (
-            f"no address is known at which clients outside reach {scene.app}: name that of its balancer, gateway or "
+            f"no address is known at which clients outside reach {context.app}: name that of its balancer, gateway or "
             "mesh with --app-url. A Service alone sends to every Ready pod"
         )
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        ready = app_pods.ready(scene)
-        return Victim.of(ready[0], why=f"one of {len(ready)} Ready pods of {scene.app}", target=target)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        ready = app_pods.ready(context)
+        return Victim.of(ready[0], why=f"one of {len(ready)} Ready pods of {context.app}", target=target)
 
-    def watches(self, scene: Scene) -> list[Watched]:
+    def watches(self, context: ExperimentContext) -> list[Watched]:
         def look() -> Mapping[str, Any]:
-            return {ANSWERING: _answering(scene.outside)}
+            return {ANSWERING: _answering(context.outside)}
 
         return [Watched(ANSWERING, look)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(mend, f"let clients reach {victim.name} again", scene.cluster, {"node": victim.node})
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return rollback(mend, f"let clients reach {victim.name} again", context.cluster, {"node": victim.node})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """The packet filter goes on counting until it is taken away."""
-        said = scene.cluster.exec(victim.node, ["nft", "list", "table", *TABLE.split()]).stdout
+        said = context.cluster.exec(victim.node, ["nft", "list", "table", *TABLE.split()]).stdout
         found = re.search(r"counter met \{\s*packets (\d+)", said)
         return {f"packets that {victim.name} did not get as they were sent": int(found[1]) if found else 0}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        pod = scene.pod(victim.namespace, victim.name)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod = context.pod(victim.namespace, victim.name)
         own = pod.status.pod_ip if pod is not None and pod.metadata.uid == victim.uid else ""
         if not own:
             raise ClusterError(f"{victim} is gone, or has no address")
-        shell(scene.cluster, victim.node, breaking(own, victim.target))
+        shell(context.cluster, victim.node, breaking(own, victim.target))
         time.sleep(HELD_S)
-        shell(scene.cluster, victim.node, f"nft flush chain {TABLE} forward")
+        shell(context.cluster, victim.node, f"nft flush chain {TABLE} forward")
 
     def steps(self, seen: Observation) -> list[Step]:
         """Nobody waits for it where answers don't say which pod gave them: those of agnhost's netexec do, at
@@ -112,7 +112,7 @@ class EndpointFailure(Fault):
             )
         ]
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Judges only clients outside the cluster. Those inside use the Service, which sends to every Ready pod."""
         return [taken_out(name, aftermath) for name in aftermath.samples if name.startswith("app")]
 

@@ -4,9 +4,9 @@ notice."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import inside, killed_pods, workers
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.prober.config import Target
 
@@ -23,17 +23,17 @@ class KubeProxyKill(killed_pods.SystemPodsKill):
     soaks = True
     selector = "k8s-app=kube-proxy"
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        worker = workers.busiest(scene)
-        for pod in killed_pods.of_service(scene, self.selector):
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        worker = workers.busiest(context)
+        for pod in killed_pods.of_service(context, self.selector):
             if pod.ready and pod.spec.node_name == worker.name:
                 return Victim.of(pod, why=f"of {worker.name}, which {worker.why}")
         missing = f"no Ready pod of kube-proxy ({self.selector}) in kube-system on {worker.name}"
         raise NoVictimError(f"{missing}: something else serves Services here")
 
-    def probes(self, scene: Scene) -> list[Target]:
+    def probes(self, context: ExperimentContext) -> list[Target]:
         """A pod on the worker that loses its proxy. None where it can't be asked; the rest is judged without it."""
         try:
-            return inside.targets(scene, workers.busiest(scene).name)
+            return inside.targets(context, workers.busiest(context).name)
         except ClusterError:
             return []

@@ -7,12 +7,12 @@ from collections.abc import Mapping
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, Direction
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 CABLE = "Cable"  # the kind of a victim that is one node, unplugged
 DIRECTIONS: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
@@ -39,28 +39,28 @@ class Partition(workers.MastersHit):
     settle_s = 12
     needs = {Capability.NODE_LINK, Capability.PARTITION}
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         if target == "worker":
-            return msgspec.structs.replace(workers.busiest(scene), kind=CABLE)
-        master = workers.master(scene, leads=target != "minority-master")
+            return msgspec.structs.replace(workers.busiest(context), kind=CABLE)
+        master = workers.master(context, leads=target != "minority-master")
         if target == "halves":
-            return workers.masters(scene, _zone(scene, master.name), master.name, "Network")
+            return workers.masters(context, _zone(context, master.name), master.name, "Network")
         return msgspec.structs.replace(master, kind="Inbound" if target == "one-way" else "Network")
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         if victim.kind == CABLE:
-            return plugged_in(scene, victim)
-        return way_back(rejoin, f"let {victim.name} talk to the others again", scene.cluster)
+            return plugged_in(context, victim)
+        return rollback(rejoin, f"let {victim.name} talk to the others again", context.cluster)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Of a cable: whether it is plugged in. Else what the rules swallowed, and whom the others follow now.
 
         Only the others are asked, before the cut as well: right after it nothing has been swallowed yet, and a member
         that is cut off answers neither yes nor no until the time for a proof is over.
         """
         if victim.kind == CABLE:
-            return cable(scene, victim)
-        return {_swallowed(victim): scene.cluster.vanished(), **etcd.evidence(scene, avoid=victim.nodes)}
+            return cable(context, victim)
+        return {_swallowed(victim): context.cluster.vanished(), **etcd.evidence(context, avoid=victim.nodes)}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Packets must have vanished; and where etcd's leader was cut off, the others must follow another one."""
@@ -69,32 +69,32 @@ class Partition(workers.MastersHit):
         swallowed = _swallowed(victim)
         return after[swallowed] > before[swallowed] and etcd.follows_another(before, after, victim.nodes)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.kind == CABLE:
-            scene.cluster.link_down(victim.node)
+            context.cluster.link_down(victim.node)
         else:
-            scene.cluster.isolate(victim.nodes, DIRECTIONS[victim.kind])
+            context.cluster.isolate(victim.nodes, DIRECTIONS[victim.kind])
 
 
-def cable(scene: Scene, victim: Victim) -> Evidence:
-    return {f"cable of {victim.node}": "plugged in" if scene.cluster.link_is_up(victim.node) else "pulled"}
+def cable(context: ExperimentContext, victim: Victim) -> Evidence:
+    return {f"cable of {victim.node}": "plugged in" if context.cluster.link_is_up(victim.node) else "pulled"}
 
 
-def plugged_in(scene: Scene, victim: Victim) -> Undo:
-    return way_back(plug_in, f"plug {victim.node} in again", scene.cluster, {"node": victim.node})
+def plugged_in(context: ExperimentContext, victim: Victim) -> Undo:
+    return rollback(plug_in, f"plug {victim.node} in again", context.cluster, {"node": victim.node})
 
 
 def _swallowed(victim: Victim) -> str:
     return f"packets swallowed around {victim.node}"
 
 
-def _zone(scene: Scene, master: str) -> list[str]:
+def _zone(context: ExperimentContext, master: str) -> list[str]:
     """Every node of a master's zone. Raises `NoVictimError` where there is no other zone."""
-    everyone = scene.cluster.nodes()
+    everyone = context.cluster.nodes()
     zone = next(n.zone for n in everyone if n.name == master)
     inside = sorted(n.name for n in everyone if n.zone == zone)
     if not zone or len(inside) == len(everyone):
-        raise NoVictimError(f"{scene.cluster.name} has no second zone that {master}'s could be cut off from")
+        raise NoVictimError(f"{context.cluster.name} has no second zone that {master}'s could be cut off from")
     return inside
 
 

@@ -11,15 +11,15 @@ from email.utils import parsedate_to_datetime
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.observing.observer import LEASES
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 TOLERANCE_S = 30  # of what is reported, which is as old as the last renewal, or as a busy machine's answer
 MANAGER, SCHEDULER = elections.LEADERS
@@ -53,27 +53,27 @@ class ClockSkew(Fault):
     claims_by = (LEASES,)
     permissions = (elections.PERMISSION,)
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         """Nobody has to recover, because nothing may break: the victim counts no leaders."""
         component, _ = SKEWS[target]
-        leader = elections.leader(scene, MANAGER if component == API_SERVER else component)
+        leader = elections.leader(context, MANAGER if component == API_SERVER else component)
         why = f"{self.targets[target]}, on {leader.node}"
         return msgspec.structs.replace(leader, name=component, why=why, leads=(), target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """Whoever can't bear it must have somebody who takes over."""
-        return elections.no_successor(scene, victim.name, victim.node)
+        return elections.no_successor(context, victim.name, victim.node)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         text = f"set the clock of {victim.name} on {victim.node} right"
-        return way_back(set_right, text, scene.cluster, {"node": victim.node, "process": victim.name})
+        return rollback(set_right, text, context.cluster, {"node": victim.node, "process": victim.name})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """By how much the component's own words are off: a renewal's timestamp, an answer's date."""
         if victim.name == API_SERVER:
-            who, said = f"date of {victim.name} on {victim.node}", _date(scene, victim.node)
+            who, said = f"date of {victim.name} on {victim.node}", _date(context, victim.node)
         else:
-            lease = scene.lease(victim.name).spec
+            lease = context.lease(victim.name).spec
             who, said = f"renewal by {lease.holder_identity}", datetime.fromisoformat(lease.renew_time or "")
         return {f"seconds that the {who} is off": round((said - datetime.now(UTC)).total_seconds())}
 
@@ -85,9 +85,9 @@ class ClockSkew(Fault):
             for key in keys
         )
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.skew_clock(victim.node, victim.name, SKEWS[victim.target][1])
-        if not any(scene.cluster.clock_skew(victim.node, victim.name).values()):
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.skew_clock(victim.node, victim.name, SKEWS[victim.target][1])
+        if not any(context.cluster.clock_skew(victim.node, victim.name).values()):
             raise ClusterError(f"node {victim.node} runs no process {victim.name}; is {victim.uid!r} on another node?")
 
     def steps(self, seen: Observation) -> list[Step]:
@@ -100,10 +100,10 @@ class ClockSkew(Fault):
         return [checked("leader-stays", not taken, said)]
 
 
-def _date(scene: Scene, node: str) -> datetime:
+def _date(context: ExperimentContext, node: str) -> datetime:
     """Asked of that very API server, on its node: the balanced address may lead to any. Raises `ClusterError`."""
     argv = ["kubectl", "--server=https://127.0.0.1:6443", "--request-timeout=4s", "get", "--raw=/readyz", "--v=8"]
-    done = scene.cluster.exec(node, argv, timeout_s=8.0)
+    done = context.cluster.exec(node, argv, timeout_s=8.0)
     date = re.search(r"\bDate: (.* GMT)", done.stderr)
     if date is None:
         raise ClusterError(f"the API server on {node} says no date: {(done.stderr or done.stdout).strip()[-200:]}")

@@ -14,7 +14,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, name, resource
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 MIRROR = "kubernetes.io/config.mirror"
 PAUSE_S = 0.5

@@ -5,14 +5,14 @@ from __future__ import annotations
 
 import time
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import replacements
 from evenkeel.chaos.faults.fault import Evidence, Observation, Victim
 from evenkeel.chaos.faults.workers import NodesHit, busiest
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import RestError, name
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 from evenkeel.snapshot.views.leases import HEARTBEATS
 
 SERVICES = {"kubelet": "kubelet", "runtime": "containerd"}
@@ -38,47 +38,47 @@ class KubeletStop(NodesHit):
     permissions = (Permission("get", "nodes/proxy"), Permission("get", "leases", "coordination.k8s.io", HEARTBEATS))
     proof_within_s = 120.0
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         """Counts no replicas: what was not lost need not be replaced."""
-        worker = busiest(scene)
+        worker = busiest(context)
         return Victim("Service", SERVICES[target], node=worker.name, why=f"of {worker.name}, which {worker.why}")
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         text = f"start {victim.name} of {victim.node} again"
-        return way_back(start_service, text, scene.cluster, {"node": victim.node, "service": victim.name})
+        return rollback(start_service, text, context.cluster, {"node": victim.node, "service": victim.name})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """A kubelet that runs renews its node's Lease; one whose runtime is gone can't say which pods run."""
         if victim.name == SERVICES["kubelet"]:
-            return {f"Lease {HEARTBEATS}/{victim.node}": _renewing(scene, victim.node)}
-        return {f"running pods of {victim.node}": _lists_pods(scene, victim.node)}
+            return {f"Lease {HEARTBEATS}/{victim.node}": _renewing(context, victim.node)}
+        return {f"running pods of {victim.node}": _lists_pods(context, victim.node)}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.stop_service(victim.node, victim.name)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.stop_service(victim.node, victim.name)
 
     def over(self, seen: Observation) -> bool:
         """When the pods of the node that seems dead are replaced."""
         return replacements.RESTORED in replacements.happened(seen)
 
 
-def _renewing(scene: Scene, node: str) -> str:
+def _renewing(context: ExperimentContext, node: str) -> str:
     """Whether the node's Lease is renewed: looked at twice, half its duration apart, while a kubelet renews it after a
     quarter. Raises `RestError`."""
     try:
-        before = scene.lease(node, HEARTBEATS)
+        before = context.lease(node, HEARTBEATS)
         time.sleep((before.spec.lease_duration_seconds or 40) / 2)
-        after = scene.lease(node, HEARTBEATS)
+        after = context.lease(node, HEARTBEATS)
     except RestError as error:
-        if error.status != 404 or any(one.name == node for one in scene.nodes()):
+        if error.status != 404 or any(one.name == node for one in context.nodes()):
             raise
         return "was deleted with its node"
     return "stands still" if after.spec.renew_time == before.spec.renew_time else "is renewed"
 
 
-def _lists_pods(scene: Scene, node: str) -> str:
+def _lists_pods(context: ExperimentContext, node: str) -> str:
     """Whether the kubelet gets an answer from its runtime. Raises `RestError` when the kubelet can't be asked."""
     try:
-        scene.rest.request("GET", f"/api/v1/nodes/{name(node)}/proxy/runningpods/", timeout_s=ANSWER_S)
+        context.rest.request("GET", f"/api/v1/nodes/{name(node)}/proxy/runningpods/", timeout_s=ANSWER_S)
     except RestError as error:
         if error.status == 500:  # the kubelet itself answered
             return "unknown to its kubelet"

@@ -7,10 +7,10 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Observation
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource
@@ -28,15 +28,15 @@ class Neighbour(msgspec.Struct, frozen=True, kw_only=True):
     reason: str  # why it failed as a whole
 
 
-def _paths(scene: Scene) -> list[str]:
+def _paths(context: ExperimentContext) -> list[str]:
     """Pods of the application's namespace and of the cluster's own."""
-    return [resource("pods", one) for one in sorted({scene.app_namespace, "kube-system"})]
+    return [resource("pods", one) for one in sorted({context.app_namespace, "kube-system"})]
 
 
-def watched(scene: Scene) -> Watched:
+def watched(context: ExperimentContext) -> Watched:
     """The subjects are `neighbour/NAMESPACE/NAME`."""
 
-    lists = [CachedList(scene.rest, path, Pod) for path in _paths(scene)]
+    lists = [CachedList(context.rest, path, Pod) for path in _paths(context)]
 
     def look() -> Mapping[str, Any]:
         found: dict[str, Any] = {"neighbours": ""}
@@ -49,10 +49,10 @@ def watched(scene: Scene) -> Watched:
     return Watched(WATCHED, look, 0.5)
 
 
-def count(scene: Scene, node: str) -> int:
+def count(context: ExperimentContext, node: str) -> int:
     """How many of them there are on a node. Raises `RestError`."""
     here = {"fieldSelector": f"spec.nodeName={node}"}
-    return sum(len(scene.rest.items(path, Pod, here)) for path in _paths(scene))
+    return sum(len(context.rest.items(path, Pod, here)) for path in _paths(context))
 
 
 def harms(seen: Observation) -> list[tuple[float, str]]:

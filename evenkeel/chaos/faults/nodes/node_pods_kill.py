@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.killed_pods import PodsKill
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.chaos.scene import Scene
 from evenkeel.safety.preflight import Refusal
 
 
@@ -22,13 +22,13 @@ class NodePodsKill(PodsKill):
     targets = {"kill": "without grace, on the worker that runs most of them"}
     soaks = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        worker = workers.busiest(scene)
-        here = [pod for pod in app_pods.ready(scene) if pod.spec.node_name == worker.name]
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        worker = workers.busiest(context)
+        here = [pod for pod in app_pods.ready(context) if pod.spec.node_name == worker.name]
         return Victim.of(*here, why=f"{worker.name} {worker.why}")
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """A budget speaks of what is done on purpose, and this plays an accident: it may exceed one, as a node that
         dies would, but not when one is spent already."""
-        pods = scene.app_pods()
-        return [] if app_pods.takes_all(victim, pods) else app_pods.spent(scene, pods)
+        pods = context.app_pods()
+        return [] if app_pods.takes_all(victim, pods) else app_pods.spent(context, pods)

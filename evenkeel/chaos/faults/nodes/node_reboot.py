@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Observation, Victim
 from evenkeel.chaos.faults.workers import PowerCut, noticed
-from evenkeel.chaos.scene import Scene
 
 
 class NodeReboot(PowerCut):
@@ -18,13 +18,13 @@ class NodeReboot(PowerCut):
     observe_s = (8, 460)
     soaks = True
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.reboot(victim.node)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.reboot(victim.node)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """An instance that its node group terminated while it was off never boots again."""
-        boots = super().evidence(scene, victim)
-        if "off" in boots.values() and scene.cluster.is_terminated(victim.node):
+        boots = super().evidence(context, victim)
+        if "off" in boots.values() and context.cluster.is_terminated(victim.node):
             return dict.fromkeys(boots, "terminated")
         return boots
 

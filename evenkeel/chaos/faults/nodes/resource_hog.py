@@ -13,18 +13,18 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods, workers
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import name
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 CPU, MEMORY, DISK, INODES = "cpu", "memory", "disk", "inodes"
 HOG = "hog"
@@ -63,33 +63,33 @@ class ResourceHog(Fault):
     permissions = (*own_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE))
     proof_within_s = 100.0
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         if target == CPU:
-            _require_metrics(scene)
-        worker = workers.busiest(scene)
+            _require_metrics(context)
+        worker = workers.busiest(context)
         why, mark = f"{self.targets[target]}; {worker.why}", f"{HOG}-{target}-{secrets.token_hex(4)}"
         return msgspec.structs.replace(worker, why=why, target=target, mark=mark)
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [own_pods.watched(scene, HOG), neighbours.watched(scene)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [own_pods.watched(context, HOG), neighbours.watched(context)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         arguments: dict[str, Any] = {"pod": victim.mark, "node": "", "total_inodes": 0}
         text = f"end pod {victim.mark}"
         if victim.target == INODES:
-            arguments |= {"node": victim.node, "total_inodes": inodes.total(scene.cluster, victim.node)}
+            arguments |= {"node": victim.node, "total_inodes": inodes.total(context.cluster, victim.node)}
             text = f"give {victim.node} its inodes back, and {text}"
-        return way_back(end, text, scene.cluster, arguments)
+        return rollback(end, text, context.cluster, arguments)
 
-    def set_up(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.provide([own_pods.RESOURCE_CONSUMER, own_pods.AGNHOST])
+    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.provide([own_pods.RESOURCE_CONSUMER, own_pods.AGNHOST])
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         if victim.target == CPU:
-            return {f"cores used by {victim.mark}": _cores(scene, victim)}
+            return {f"cores used by {victim.mark}": _cores(context, victim)}
         if victim.target == INODES:
-            return {f"free inodes of {inodes.STATE} on {victim.node}": inodes.free(scene.cluster, victim.node)}
-        return {f"pod {victim.mark}": own_pods.state(scene.pod(NAMESPACE, victim.mark))}
+            return {f"free inodes of {inodes.STATE} on {victim.node}": inodes.free(context.cluster, victim.node)}
+        return {f"pod {victim.mark}": own_pods.state(context.pod(NAMESPACE, victim.mark))}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         [was], [now] = before.values(), after.values()
@@ -99,10 +99,10 @@ class ResourceHog(Fault):
             return bool(was > NEARLY_NONE >= now)
         return str(now).startswith(ENDED)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.target == INODES:
-            inodes.fill(scene.cluster, victim.node, victim.mark)
-        own_pods.make(scene.rest, victim.mark, HOG, _hog(scene, victim), victim.node)
+            inodes.fill(context.cluster, victim.node, victim.mark)
+        own_pods.make(context.rest, victim.mark, HOG, _hog(context, victim), victim.node)
 
     def steps(self, seen: Observation) -> list[Step]:
         """Only memory and disk have somebody who must act; how soon, nobody promised."""
@@ -122,7 +122,7 @@ class ResourceHog(Fault):
 
     def claims(self, seen: Observation) -> list[Check]:
         node = seen.victim.node
-        beside = neighbours.count(seen.scene, node)
+        beside = neighbours.count(seen.context, node)
         found = [neighbours.unharmed(neighbours.harms(seen), beside, node, seen.injected)]
         return [*found, held_back(seen)] if seen.victim.target == INODES else found
 
@@ -148,10 +148,10 @@ def _states(seen: Observation) -> list[tuple[float, str]]:
     return [(change.at, str(change.new)) for change in seen.of(f"own/{seen.victim.mark}") if change.new]
 
 
-def _hog(scene: Scene, victim: Victim) -> dict[str, Any]:
+def _hog(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     lasting = ("--timeout", f"{LASTS_S}s")
     if victim.target == CPU:
-        node = next(n for n in scene.nodes() if n.name == victim.node)
+        node = next(n for n in context.nodes() if n.name == victim.node)
         threads = max(1, int((node.status.capacity or {}).get("cpu", "1")))
         return own_pods.spec(own_pods.RESOURCE_CONSUMER, [own_pods.STRESS, "--cpu", str(threads), *lasting])
     if victim.target == MEMORY:
@@ -163,16 +163,16 @@ def _hog(scene: Scene, victim: Victim) -> dict[str, Any]:
     return own_pods.spec(own_pods.AGNHOST, ["/agnhost", "pause"])
 
 
-def _require_metrics(scene: Scene) -> None:
+def _require_metrics(context: ExperimentContext) -> None:
     """Raises `NoVictimError` where nobody could see the hog at work, `RestError`."""
-    if scene.rest.find(METRICS, dict) is None:
+    if context.rest.find(METRICS, dict) is None:
         raise NoVictimError(
-            f"{scene.cluster.name} has no metrics API, which would show that the CPU is taken: install metrics-server, "
+            f"{context.cluster.name} has no metrics API, which shows that the CPU is in use: install metrics-server, "
             f"or use --target {MEMORY}"
         )
 
 
-def _cores(scene: Scene, victim: Victim) -> float:
+def _cores(context: ExperimentContext, victim: Victim) -> float:
     """As the metrics API has it: some ten or twenty seconds late, none until then. Raises `RestError`."""
-    found: Any = scene.rest.find(f"{METRICS}/namespaces/{NAMESPACE}/pods/{name(victim.mark)}", dict)
+    found: Any = context.rest.find(f"{METRICS}/namespaces/{NAMESPACE}/pods/{name(victim.mark)}", dict)
     return round(float(sum(quantity(c["usage"].get("cpu", "0")) for c in found["containers"])), 2) if found else 0.0

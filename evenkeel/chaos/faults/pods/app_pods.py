@@ -5,27 +5,27 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import NoVictimError, Victim
-from evenkeel.chaos.scene import Scene
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.preflight import Refusal, budgets, room
 
 
-def ready(scene: Scene, order: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
+def ready(context: ExperimentContext, order: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
     """Those that may be chosen from, in order. Raises `NoVictimError` when there is none."""
-    found = sorted((p for p in scene.app_pods() if p.ready), key=order)
+    found = sorted((p for p in context.app_pods() if p.ready), key=order)
     if not found:
-        raise NoVictimError(f"{scene.app} has no Ready pod; deploy it or wait for it")
+        raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
     return found
 
 
-def needed(scene: Scene, chosen: Victim) -> list[Refusal]:
+def needed(context: ExperimentContext, chosen: Victim) -> list[Refusal]:
     """Return a refusal for each PodDisruptionBudget that does not allow the loss of the chosen pod."""
-    pods = scene.app_pods()
+    pods = context.app_pods()
     if takes_all(chosen, pods):
         return []
-    return room(budgets(scene.rest, chosen.namespace), [p for p in pods if p.metadata.uid == chosen.uid])
+    return room(budgets(context.rest, chosen.namespace), [p for p in pods if p.metadata.uid == chosen.uid])
 
 
 def takes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
@@ -33,7 +33,7 @@ def takes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
     return all(pod.metadata.uid in victim.uid.split(",") for pod in pods if pod.ready)
 
 
-def spent(scene: Scene, pods: Sequence[Pod]) -> list[Refusal]:
+def spent(context: ExperimentContext, pods: Sequence[Pod]) -> list[Refusal]:
     """Disruption budgets of these pods that allow nothing now."""
     return [
         Refusal(
@@ -42,7 +42,7 @@ def spent(scene: Scene, pods: Sequence[Pod]) -> list[Refusal]:
             "wait until all its pods are Ready; one that never allows any blocks every maintenance",
         )
         for namespace in sorted({p.namespace for p in pods})
-        for one in budgets(scene.rest, namespace)
+        for one in budgets(context.rest, namespace)
         if any(p.namespace == namespace and matches(one.spec.selector, p.labels) for p in pods)
         and not (one.status and one.status.disruptions_allowed)
     ]

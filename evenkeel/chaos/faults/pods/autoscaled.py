@@ -8,18 +8,18 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.fault import Observation
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import ANSWER_S, Rest, name, resource
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import allow
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 FEWEST = 1
 ACTED_WITHIN_S = 180.0
@@ -51,11 +51,11 @@ def make(rest: Rest, workload: str) -> None:
         own_pods.post(rest, one)
 
 
-def await_action(scene: Scene, workload: str) -> None:
+def await_action(context: ExperimentContext, workload: str) -> None:
     """Until the autoscaler has scaled by what it measured. Raises `ClusterError` with its own words."""
     seen = None
     for _ in attempts(ACTED_WITHIN_S, every_s=1.0):
-        seen = look(scene).get(_subject(workload))
+        seen = look(context).get(_subject(workload))
         if seen is not None and seen.size != FEWEST and seen.active == "True":
             return
     raise ClusterError(
@@ -64,20 +64,20 @@ def await_action(scene: Scene, workload: str) -> None:
     )
 
 
-def look(scene: Scene) -> dict[str, Any]:
+def look(context: ExperimentContext) -> dict[str, Any]:
     """Every workload of this role with its autoscaler. Raises `RestError`."""
     selector = {"labelSelector": f"{own_pods.LABEL}={ROLE}"}
-    workloads = scene.rest.items(DEPLOYMENTS, Deployment, selector, timeout_s=ANSWER_S)
-    scalers = scene.rest.items(SCALERS, HorizontalPodAutoscaler, selector, timeout_s=ANSWER_S)
+    workloads = context.rest.items(DEPLOYMENTS, Deployment, selector, timeout_s=ANSWER_S)
+    scalers = context.rest.items(SCALERS, HorizontalPodAutoscaler, selector, timeout_s=ANSWER_S)
     active = {scaler.name: _active(scaler) for scaler in scalers}
     return {_subject(w.name): Scaled(w.spec.replicas or 0, active[w.name]) for w in workloads if w.name in active}
 
 
-def watched(scene: Scene) -> Watched:
+def watched(context: ExperimentContext) -> Watched:
     """The subjects are `scaled/NAME`."""
 
     def seen() -> Mapping[str, Any]:
-        return {"scaled": "", **look(scene)}
+        return {"scaled": "", **look(context)}
 
     return Watched(WATCHED, seen, 0.5)
 

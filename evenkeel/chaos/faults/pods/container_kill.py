@@ -3,10 +3,10 @@ address."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.fault import NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.safety.preflight import APP, Permission, Refusal
 
@@ -33,9 +33,9 @@ class ContainerKill(restarts.ContainerRestart):
     soaks = True
     permissions = (Permission("get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP))
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         """The kubelet restarts a container at once the first time, and ever later after that."""
-        ready = app_pods.ready(scene, order=lambda p: (p.restarts, p.name))
+        ready = app_pods.ready(context, order=lambda p: (p.restarts, p.name))
         pod = ready[0]
         containers = pod.status.container_statuses
         if not containers or not containers[0].container_id:
@@ -43,12 +43,12 @@ class ContainerKill(restarts.ContainerRestart):
         why = f"container {containers[0].name}, {pod.restarts} restart(s) before, one of {len(ready)} Ready"
         return Victim.of(pod, why=why, container=containers[0].name)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return app_pods.needed(scene, victim)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return app_pods.needed(context, victim)
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        bare = restarts.container(scene, victim).container_id.rpartition("/")[2]
-        done = scene.cluster.exec(victim.node, ["sh", "-c", KILL, "sh", bare])
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        bare = restarts.container(context, victim).container_id.rpartition("/")[2]
+        done = context.cluster.exec(victim.node, ["sh", "-c", KILL, "sh", bare])
         if not done.stdout.split():
             raise ClusterError(
                 f"no process of container {bare[:12]} of {victim} was found on {victim.node}: {done.stderr.strip()}"

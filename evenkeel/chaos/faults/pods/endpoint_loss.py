@@ -5,19 +5,19 @@ from __future__ import annotations
 
 import time
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.faults.pods import endpoints
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import name
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.undo import Undo, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import Undo, rollback
+from evenkeel.timing.waiting import attempts
 
 DELETED, UNREADY = "deleted", "unready"
 HELD_S = 4.0  # how long it is not ready: traffic has time to come, if it still comes
@@ -39,39 +39,39 @@ class EndpointLoss(Fault):
     claims_by = (endpoints.SUBJECT,)
     proof_within_s = 60.0
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         why = f"made for it with {endpoints.REPLICAS} pods, one of which is {target}"
         return Victim("Service", endpoints.SERVICE, NAMESPACE, why=why, target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         there = Refusal(str(victim), "is there already", "a run that died left it: `evenkeel chaos heal`")
-        return [there] if endpoints.pods(scene) else []
+        return [there] if endpoints.pods(context) else []
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [endpoints.watched(scene)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [endpoints.watched(context)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return way_back(endpoints.remove, f"remove Service {NAMESPACE}/{victim.name} and its pods", scene.cluster)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return rollback(endpoints.remove, f"remove Service {NAMESPACE}/{victim.name} and its pods", context.cluster)
 
-    def set_up(self, scene: Scene, victim: Victim) -> None:
-        endpoints.make(scene)
+    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
+        endpoints.make(context)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Which pods there are, and since when each is Ready: a moment of not being ready shows for good."""
-        return {"pods of the Service": ", ".join(f"{p.name} {_since(p)}" for p in endpoints.pods(scene))}
+        return {"pods of the Service": ", ".join(f"{p.name} {_since(p)}" for p in endpoints.pods(context))}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        pod = endpoints.pods(scene)[0].name
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod = endpoints.pods(context)[0].name
         if victim.target == DELETED:
-            scene.rest.delete(f"{own_pods.PATH}/{name(pod)}", missing_ok=False)
+            context.rest.delete(f"{own_pods.PATH}/{name(pod)}", missing_ok=False)
             return
-        endpoints.gate(scene.rest, pod, open=False)
+        endpoints.gate(context.rest, pod, open=False)
         if not any(
-            pod not in own_pods.endpoints(scene.rest, victim.name) for _ in attempts(LEAVES_WITHIN_S, every_s=0.1)
+            pod not in own_pods.endpoints(context.rest, victim.name) for _ in attempts(LEAVES_WITHIN_S, every_s=0.1)
         ):
             raise ClusterError(f"pod {NAMESPACE}/{pod} is not ready, and an endpoint after {LEAVES_WITHIN_S:.0f} s")
         time.sleep(HELD_S)
-        endpoints.gate(scene.rest, pod, open=True)
+        endpoints.gate(context.rest, pod, open=True)
 
     def steps(self, seen: Observation) -> list[Step]:
         """The list was first shorter, and then complete again."""

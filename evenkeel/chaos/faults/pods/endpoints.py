@@ -10,18 +10,18 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.fault import Observation
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import ANSWER_S, Rest, RestError, name, resource
 from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.preflight import Permission, allow
 from evenkeel.safety.undo import undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 REPLICAS = 3
 PORT = 8080
@@ -55,9 +55,9 @@ class _Dialled(msgspec.Struct):
     responses: list[str] = []
 
 
-def make(scene: Scene) -> None:
+def make(context: ExperimentContext) -> None:
     """The Service and its pods; returns when all are in its list. Raises `RestError`, `ClusterError`."""
-    scene.cluster.provide([own_pods.AGNHOST])
+    context.cluster.provide([own_pods.AGNHOST])
     pod = own_pods.spec(
         own_pods.AGNHOST,
         ["/agnhost", "netexec", f"--http-port={PORT}"],
@@ -66,30 +66,30 @@ def make(scene: Scene) -> None:
     )
     pod["readinessGates"] = [{"conditionType": SERVES}]
     for one in own_pods.objects(Path(__file__).with_suffix(".yaml"), replicas=REPLICAS, pod=pod):
-        own_pods.post(scene.rest, one)
+        own_pods.post(context.rest, one)
     seen = "no pod"
     for _ in attempts(MADE_WITHIN_S, every_s=0.3):
         try:
-            if len(own_pods.endpoints(scene.rest, SERVICE)) >= REPLICAS:
+            if len(own_pods.endpoints(context.rest, SERVICE)) >= REPLICAS:
                 return
-            admit(scene)
-            seen = ", ".join(f"{p.name} {own_pods.state(p)}" for p in pods(scene)) or seen
+            admit(context)
+            seen = ", ".join(f"{p.name} {own_pods.state(p)}" for p in pods(context)) or seen
         except RestError as error:  # late once, it is asked again
             seen = str(error)
     raise ClusterError(f"Service {NAMESPACE}/{SERVICE} has no {REPLICAS} endpoints in time: {seen}")
 
 
-def pods(scene: Scene) -> list[Pod]:
+def pods(context: ExperimentContext) -> list[Pod]:
     """Those that are there to stay, in order of name. Raises `RestError`."""
-    found = scene.rest.items(own_pods.PATH, Pod, {"labelSelector": f"{own_pods.LABEL}={SERVICE}"}, timeout_s=ANSWER_S)
+    found = context.rest.items(own_pods.PATH, Pod, {"labelSelector": f"{own_pods.LABEL}={SERVICE}"}, timeout_s=ANSWER_S)
     return sorted((p for p in found if not p.metadata.deletion_timestamp), key=lambda p: p.name)
 
 
-def admit(scene: Scene) -> None:
+def admit(context: ExperimentContext) -> None:
     """Open the readiness gate of every pod that has none open. Raises `RestError`."""
-    for pod in pods(scene):
+    for pod in pods(context):
         if not any(c.type == SERVES for c in pod.status.conditions or ()):
-            gate(scene.rest, pod.name, open=True)
+            gate(context.rest, pod.name, open=True)
 
 
 def gate(rest: Rest, pod: str, *, open: bool) -> None:  # noqa: A002 - a gate is open
@@ -100,23 +100,25 @@ def gate(rest: Rest, pod: str, *, open: bool) -> None:  # noqa: A002 - a gate is
     rest.request("PATCH", path, body=body, content_type="application/strategic-merge-patch+json")
 
 
-def watched(scene: Scene) -> Watched:
+def watched(context: ExperimentContext) -> Watched:
     """Every look is a change of `own-service`: its list, and who answered through it just then. Pods that replace
     others are let in."""
 
     def look() -> Mapping[str, Any]:
-        began, here = time.monotonic(), pods(scene)
+        began, here = time.monotonic(), pods(context)
         if not here:
             return {SUBJECT: None}
-        admit(scene)
+        admit(context)
         return {
-            SUBJECT: Serving(began=began, listed=own_pods.endpoints(scene.rest, SERVICE), reached=_dial(scene, here))
+            SUBJECT: Serving(
+                began=began, listed=own_pods.endpoints(context.rest, SERVICE), reached=_dial(context, here)
+            )
         }
 
     return Watched(SUBJECT, look, 0.2)
 
 
-def _dial(scene: Scene, here: Sequence[Pod]) -> frozenset[str]:
+def _dial(context: ExperimentContext, here: Sequence[Pod]) -> frozenset[str]:
     """Who answers through the Service, asked from one of the pods behind it: the last one, which is left alone."""
     asking = max((p.name for p in here if p.ready), default="")
     if not asking:
@@ -125,7 +127,7 @@ def _dial(scene: Scene, here: Sequence[Pod]) -> frozenset[str]:
     host = f"{SERVICE}.{NAMESPACE}.svc.cluster.local"
     query: dict[str, str | int] = {"host": host, "port": 80, "protocol": "http", "request": "hostname", "tries": TRIES}
     try:
-        answer = scene.rest.request("GET", path, query, timeout_s=ANSWER_S)
+        answer = context.rest.request("GET", path, query, timeout_s=ANSWER_S)
     except RestError:
         return frozenset()
     return frozenset(msgspec.json.decode(answer, type=_Dialled).responses)

@@ -11,14 +11,14 @@ import secrets
 from urllib.error import URLError
 from urllib.request import urlopen
 
-from evenkeel import public
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import own_pods
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.pods import autoscaled
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability, Cluster
+from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.pod import Pod
@@ -27,8 +27,8 @@ from evenkeel.kube.rest import Rest, resource
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, UndoError, undoes, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import Undo, UndoError, rollback, undoes
+from evenkeel.timing.waiting import attempts
 
 SERVER, PROMETHEUS = "metrics-server", "prometheus"
 GONE, SILENT = "none", "no answer"
@@ -65,57 +65,57 @@ class MetricsGone(Fault):
     proof = (GONE, SILENT)  # not merely replaced
     proof_within_s = 60.0
 
-    def choose(self, scene: Scene, target: str) -> Victim:
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
         if target == PROMETHEUS:
-            url = scene.cluster.entrances().prometheus
+            url = context.cluster.entrances().prometheus
             if url is None or _started(url) == SILENT:
-                raise NoVictimError(f"no Prometheus answers beside {scene.cluster.name}")
+                raise NoVictimError(f"no Prometheus answers beside {context.cluster.name}")
             return Victim("Prometheus", url, target=target)
-        served = _serves(scene)
+        served = _serves(context)
         why, mark = f"serves {API} with {served.spec.replicas} replica(s)", f"scaled-{secrets.token_hex(4)}"
         return Victim("Deployment", served.name, served.namespace, why=why, target=target, mark=mark)
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         if victim.target == PROMETHEUS:
             return []
-        selector = _serves(scene).spec.selector
-        pods = scene.rest.items(resource("pods", victim.namespace), Pod)
+        selector = _serves(context).spec.selector
+        pods = context.rest.items(resource("pods", victim.namespace), Pod)
         uids = {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
         return [Footprint(uids=uids, namespace=victim.namespace)]
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [autoscaled.watched(scene)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [autoscaled.watched(context)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         if victim.target == PROMETHEUS:
-            return way_back(start, "start Prometheus again", scene.cluster)
+            return rollback(start, "start Prometheus again", context.cluster)
         arguments = {
             "namespace": victim.namespace,
             "deployment": victim.name,
-            "replicas": _serves(scene).spec.replicas,
+            "replicas": _serves(context).spec.replicas,
             "workload": victim.mark,
         }
-        return way_back(scale_back, f"scale {victim.namespace}/{victim.name} back", scene.cluster, arguments)
+        return rollback(scale_back, f"scale {victim.namespace}/{victim.name} back", context.cluster, arguments)
 
-    def set_up(self, scene: Scene, victim: Victim) -> None:
+    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.target == SERVER:
-            scene.cluster.provide([own_pods.RESOURCE_CONSUMER])
-            autoscaled.make(scene.rest, victim.mark)
-            autoscaled.await_action(scene, victim.mark)
+            context.cluster.provide([own_pods.RESOURCE_CONSUMER])
+            autoscaled.make(context.rest, victim.mark)
+            autoscaled.await_action(context, victim.mark)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         if victim.target == PROMETHEUS:
             return {f"Prometheus at {victim.name}": _started(victim.name)}
-        wanted = _serves(scene).spec.selector
-        pods = scene.rest.items(resource("pods", victim.namespace), Pod)
+        wanted = _serves(context).spec.selector
+        pods = context.rest.items(resource("pods", victim.namespace), Pod)
         uids = sorted(p.metadata.uid for p in pods if matches(wanted, p.labels))
         return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or GONE}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.target == PROMETHEUS:
-            scene.cluster.stop_monitoring()
+            context.cluster.stop_monitoring()
         else:
-            _scale(scene.rest, victim.namespace, victim.name, 0)
+            _scale(context.rest, victim.namespace, victim.name, 0)
 
     def steps(self, seen: Observation) -> list[Step]:
         if seen.victim.target == PROMETHEUS:
@@ -153,24 +153,24 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
         available = rest.get(_APISERVICE, APIService).available
         if available is not None and available.status == "True":
             return
-        why = public.message(available.message) if available else "nothing is said about it"
+        why = redact.message(available.message) if available else "nothing is said about it"
     raise UndoError(f"APIService {API} is not available after {BACK_WITHIN_S:.0f} s: {why}")
 
 
 _APISERVICE = f"/apis/apiregistration.k8s.io/v1/apiservices/{API}"
 
 
-def _serves(scene: Scene) -> Deployment:
+def _serves(context: ExperimentContext) -> Deployment:
     """The Deployment behind the metrics API. Raises `NoVictimError`, `RestError`."""
-    served = scene.rest.find(_APISERVICE, APIService)
+    served = context.rest.find(_APISERVICE, APIService)
     if served is None:
-        raise NoVictimError(f"{scene.cluster.name} has no APIService {API}; install metrics-server")
+        raise NoVictimError(f"{context.cluster.name} has no APIService {API}; install metrics-server")
     behind = served.spec.service
     if behind is None:
         raise NoVictimError(f"APIService {API} is served by the API server itself")
-    service = scene.rest.get(resource("services", behind.namespace, behind.name), Service)
+    service = context.rest.get(resource("services", behind.namespace, behind.name), Service)
     wanted = (service.spec.selector or {}).items()
-    for one in scene.rest.items(resource("apps/v1/deployments", behind.namespace), Deployment):
+    for one in context.rest.items(resource("apps/v1/deployments", behind.namespace), Deployment):
         if wanted and wanted <= (one.spec.template.metadata.labels or {}).items():
             return one
     raise NoVictimError(f"no Deployment stands behind Service {behind.namespace}/{behind.name}, which serves {API}")

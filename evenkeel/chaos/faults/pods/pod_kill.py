@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Victim
 from evenkeel.chaos.faults.killed_pods import DELETE, PodsKill
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.chaos.scene import Scene
 from evenkeel.safety.preflight import Refusal
 
 KILL = "kill"
@@ -23,10 +23,10 @@ class PodKill(PodsKill):
     targets = {KILL: "without grace, as when its process crashes for good", DELETE: "with its own grace period"}
     soaks = True
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        ready = app_pods.ready(scene)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        ready = app_pods.ready(context)
         how = "without grace" if target == KILL else "gracefully"
         return Victim.of(ready[0], why=f"one of {len(ready)} Ready, {how}", target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return app_pods.needed(scene, victim)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return app_pods.needed(context, victim)

@@ -12,15 +12,15 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.application.rollout import REVISION, Rollout, of_deployment, standing
+from evenkeel.chaos.context import ExperimentContext, replicas
 from evenkeel.chaos.faults.fault import Observation
 from evenkeel.chaos.observing.observer import Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene, replicas
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource
 from evenkeel.safety.undo import UndoError, undoes
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 MARK = "evenkeel.dev/revision"
 WATCHED = "revisions"  # the name of the observer's looks
@@ -101,16 +101,16 @@ def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> l
     return rest.items(path, ReplicaSet, timeout_s=timeout_s)
 
 
-def watched(scene: Scene) -> Watched:
+def watched(context: ExperimentContext) -> Watched:
     """The application's pods by revision; the subject is `revisions/NAME`."""
 
     def look() -> Mapping[str, Any]:
-        deployment = scene.deployment()
-        pods = [p for p in scene.app_pods(deployment.spec.selector) if not p.metadata.deletion_timestamp]
+        deployment = context.deployment()
+        pods = [p for p in context.app_pods(deployment.spec.selector) if not p.metadata.deletion_timestamp]
         ours = [p for p in pods if MARK in p.annotations]
-        asked = sizes(scene.rest, scene.app_namespace)  # after the pods: room for one is made before it is
+        asked = sizes(context.rest, context.app_namespace)  # after the pods: room for one is made before it is
         return {
-            f"revisions/{scene.app_name}": Rolling(
+            f"revisions/{context.app_name}": Rolling(
                 ours_wanted=MARK in (deployment.spec.template.metadata.annotations or {}),
                 theirs=len(pods) - len(ours),
                 theirs_ready=sum(p.ready for p in pods if MARK not in p.annotations),
@@ -125,7 +125,7 @@ def watched(scene: Scene) -> Watched:
 
 def looks(seen: Observation) -> list[tuple[float, Rolling]]:
     """What was seen since the injection, whenever it was something new."""
-    return [(c.at, c.new) for c in seen.of(f"revisions/{seen.scene.app_name}") if c.new is not None]
+    return [(c.at, c.new) for c in seen.of(f"revisions/{seen.context.app_name}") if c.new is not None]
 
 
 def within_bounds(looks: Sequence[tuple[float, Rolling]], allowed: Rollout) -> Check:

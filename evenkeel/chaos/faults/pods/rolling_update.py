@@ -11,18 +11,18 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
 from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.revisions import Rolling
 from evenkeel.chaos.observing.observer import ENDPOINTS, Watched
 from evenkeel.chaos.result import Check
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.quantities import Malformed
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import APP, Permission, Refusal, allow
-from evenkeel.safety.undo import Undo, way_back
-from evenkeel.waiting import attempts
+from evenkeel.safety.undo import Undo, rollback
+from evenkeel.timing.waiting import attempts
 
 GOOD, BAD, ROLLBACK = "good", "bad", "rollback"
 SEEN_WITHIN_S = 60.0
@@ -53,61 +53,61 @@ class RollingUpdate(Fault):
     )
     proof_within_s = 60.0
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        deployment = scene.deployment()
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        deployment = context.deployment()
         revision = deployment.annotations.get("deployment.kubernetes.io/revision", "?")
         return Victim(
             "Deployment",
             deployment.name,
-            scene.app_namespace,
+            context.app_namespace,
             why=f"{self.targets[target]}, after revision {revision}",
             target=target,
             mark=f"{target}-{secrets.token_hex(4)}",
         )
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        deployment = scene.deployment()
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        deployment = context.deployment()
         if deployment.spec.paused:
             wait = "nothing would be rolled out: `kubectl rollout resume` it first"
-            return [Refusal(scene.app, "is paused", wait)]
+            return [Refusal(context.app, "is paused", wait)]
         try:
             bounds = revisions.bounds(deployment)
         except Malformed as error:
-            return [Refusal(scene.app, str(error), "correct its update strategy")]
+            return [Refusal(context.app, str(error), "correct its update strategy")]
         if bounds.wrong and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
-            return [Refusal(scene.app, bounds.wrong, "correct its update strategy: the rollout would never end")]
+            return [Refusal(context.app, bounds.wrong, "correct its update strategy: the rollout would never end")]
         return []
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         try:
-            unavailable = revisions.bounds(scene.deployment()).unavailable
+            unavailable = revisions.bounds(context.deployment()).unavailable
         except Malformed as error:
-            raise ClusterError(f"{scene.app}: {error}") from error
-        uids = {pod.metadata.uid for pod in scene.app_pods()}
+            raise ClusterError(f"{context.app}: {error}") from error
+        uids = {pod.metadata.uid for pod in context.app_pods()}
         return [Footprint(uids=uids, namespace=victim.namespace, max_pods=unavailable)]
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        return [revisions.watched(scene)]
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        return [revisions.watched(context)]
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        _, back = self._patches(scene, victim)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        _, back = self._patches(context, victim)
         text = f"roll {victim.namespace}/{victim.name} back to the template it had"
         which = {"namespace": victim.namespace, "deployment": victim.name}
-        return way_back(revisions.restore, text, scene.cluster, {**which, "mark": victim.mark, "back": back})
+        return rollback(revisions.restore, text, context.cluster, {**which, "mark": victim.mark, "back": back})
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """The ReplicaSet that only our template can have made."""
-        found = revisions.replica_sets(scene.rest, victim.namespace, victim.mark)
+        found = revisions.replica_sets(context.rest, victim.namespace, victim.mark)
         said = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in found]
         return {"ReplicaSet of the new revision": "; ".join(said) or "none"}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        forth, back = self._patches(scene, victim)
-        revisions.patch(scene.rest, victim.namespace, victim.name, forth)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        forth, back = self._patches(context, victim)
+        revisions.patch(context.rest, victim.namespace, victim.name, forth)
         if victim.target == ROLLBACK:
-            _wait_for_ours(scene)
+            _wait_for_ours(context)
             time.sleep(BEFORE_ROLLBACK_S)
-            revisions.roll_back(scene.rest, victim.namespace, victim.name, back)
+            revisions.roll_back(context.rest, victim.namespace, victim.name, back)
 
     def steps(self, seen: Observation) -> list[Step]:
         """How long it takes is the application's business: how soon its pods are Ready, and how many may go at once."""
@@ -131,15 +131,15 @@ class RollingUpdate(Fault):
         ]
 
     def claims(self, seen: Observation) -> list[Check]:
-        looks, allowed = revisions.looks(seen), revisions.bounds(seen.scene.deployment())
+        looks, allowed = revisions.looks(seen), revisions.bounds(seen.context.deployment())
         found = [revisions.within_bounds(looks, allowed)]
         if seen.victim.target != GOOD:
             found += [revisions.stopped(looks, allowed), revisions.no_traffic(seen)]
         return found
 
     @staticmethod
-    def _patches(scene: Scene, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
-        template = revisions.template(scene.rest, victim.namespace, victim.name)
+    def _patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
+        template = revisions.template(context.rest, victim.namespace, victim.name)
         return revisions.patches(template, victim.mark, deaf=victim.target != GOOD)
 
 
@@ -166,9 +166,9 @@ def _done(target: str, looks: Sequence[tuple[float, Rolling]]) -> tuple[float | 
     return asked, next((at for at, r in looks if (asked is None or at >= asked) and holds[target](r)), None)
 
 
-def _wait_for_ours(scene: Scene) -> None:
+def _wait_for_ours(context: ExperimentContext) -> None:
     """Raises `ClusterError` when no pod of ours is made in time, `RestError`."""
     for _ in attempts(SEEN_WITHIN_S, every_s=0.2):
-        if any(revisions.MARK in p.annotations for p in scene.app_pods()):
+        if any(revisions.MARK in p.annotations for p in context.app_pods()):
             return
-    raise ClusterError(f"{scene.app}: no pod of the new revision within {SEEN_WITHIN_S:.0f} s")
+    raise ClusterError(f"{context.app}: no pod of the new revision within {SEEN_WITHIN_S:.0f} s")

@@ -14,16 +14,16 @@ import msgspec
 
 from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.application import STATEFUL_SET
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.observing.observer import PODS, Watched
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.applied import LAST_APPLIED
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import ANSWER_S, Rest, RestError, name, resource
 from evenkeel.safety.preflight import APP, Permission, allow
-from evenkeel.safety.undo import Undo, undoes, way_back
+from evenkeel.safety.undo import Undo, rollback, undoes
 
 SUBJECT = "surplus"
 ABSENT, ALONE, ADOPTED, ENDED = "not there", "there", "adopted", "adopted and ended"
@@ -51,36 +51,36 @@ class SurplusPod(Fault):
         Permission("patch", "deployments", "apps", APP),
     )
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        controllers = [p.controller for p in scene.app_pods() if p.ready and p.controller is not None]
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        controllers = [p.controller for p in context.app_pods() if p.ready and p.controller is not None]
         if any(controller.kind == STATEFUL_SET for controller in controllers):
-            raise NoVictimError(f"{scene.app} adopts no pod of another name: name a Deployment with --app")
+            raise NoVictimError(f"{context.app} adopts no pod of another name: name a Deployment with --app")
         owners = {controller.name for controller in controllers}
         if len(owners) != 1:
             raise NoVictimError(
-                f"the Ready pods of {scene.app} belong to {len(owners)} ReplicaSets; wait for its rollout"
+                f"the Ready pods of {context.app} belong to {len(owners)} ReplicaSets; wait for its rollout"
             )
         [owner] = owners
         made = f"{owner}-surplus-{secrets.token_hex(3)}"
-        return Victim("Pod", made, scene.app_namespace, why=f"to be adopted by {owner}", mark=owner)
+        return Victim("Pod", made, context.app_namespace, why=f"to be adopted by {owner}", mark=owner)
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
         arguments = {"namespace": victim.namespace, "pod": victim.name}
-        return way_back(remove_surplus, f"remove {victim.namespace}/{victim.name}", scene.cluster, arguments)
+        return rollback(remove_surplus, f"remove {victim.namespace}/{victim.name}", context.cluster, arguments)
 
-    def watches(self, scene: Scene) -> list[Watched]:
+    def watches(self, context: ExperimentContext) -> list[Watched]:
         def look() -> Mapping[str, Any]:
-            pods = scene.rest.items(_pods(scene.app_namespace), Pod, timeout_s=ANSWER_S)
+            pods = context.rest.items(_pods(context.app_namespace), Pod, timeout_s=ANSWER_S)
             return {SUBJECT: _state(next((p for p in pods if MARK in p.annotations), None))}
 
         return [Watched(SUBJECT, look, 0.1)]
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return {f"pod {victim.name}": _state(scene.pod(victim.namespace, victim.name))}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {f"pod {victim.name}": _state(context.pod(victim.namespace, victim.name))}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
         path = resource("apps/v1/replicasets", victim.namespace, victim.mark)
-        template = scene.rest.get(path, dict)["spec"]["template"]
+        template = context.rest.get(path, dict)["spec"]["template"]
         metadata = {
             "name": victim.name,
             "labels": template["metadata"]["labels"],
@@ -88,7 +88,7 @@ class SurplusPod(Fault):
             "finalizers": [FINALIZER],
         }
         body = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": template["spec"]}
-        scene.rest.post(_pods(victim.namespace), body)
+        context.rest.post(_pods(victim.namespace), body)
 
     def steps(self, seen: Observation) -> list[Step]:
         adopted = seen.first(SUBJECT, lambda state: state == ADOPTED)
@@ -100,14 +100,14 @@ class SurplusPod(Fault):
 
     def claims(self, seen: Observation) -> list[Check]:
         """The pods that were there before are there at the end, and never fewer were Ready."""
-        looks = seen.of(f"pods/{seen.scene.app_name}")
+        looks = seen.of(f"pods/{seen.context.app_name}")
         before = {p.uid for p in looks[0].old or () if p.ready} if looks else set()
         lost = {uid for look in looks for uid in before - {p.uid for p in look.new or () if p.ready}}
         said = f"of {len(before)} pods that were Ready before {len(lost)} were not Ready all the time"
         return [checked("others-untouched", not lost, said if lost else "every pod that was Ready stayed Ready")]
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        return [applied_again(scene.rest, scene.app_namespace, scene.app_name)]
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
+        return [applied_again(context.rest, context.app_namespace, context.app_name)]
 
 
 def applied_again(rest: Rest, namespace: str, deployment: str) -> Check:

@@ -4,10 +4,10 @@ reach its successor."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.faults.network.partition import cable, plugged_in
 from evenkeel.chaos.faults.systems.leader_node_lost import LeaderNodeLost
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability
 from evenkeel.safety.undo import Undo
 
@@ -23,11 +23,11 @@ class LeaderCutOff(LeaderNodeLost):
     title = "cut a stateful system's leader off"
     needs = {Capability.NODE_LINK}
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return plugged_in(scene, victim)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return plugged_in(context, victim)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return {**self.led_by(scene), **cable(scene, victim)}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {**self.led_by(context), **cable(context, victim)}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.link_down(victim.node)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.link_down(victim.node)

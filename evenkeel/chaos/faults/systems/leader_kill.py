@@ -7,15 +7,15 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import replacements
 from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.killed_pods import PodsKill
 from evenkeel.chaos.observing.observer import Change, Watched, pods_of
-from evenkeel.chaos.scene import Scene
-from evenkeel.clusters.lab.systems.catalogue import led
-from evenkeel.clusters.lab.systems.system import LABEL, Led, Place
 from evenkeel.data import catalogue as clients
 from evenkeel.data.system import DataError
+from evenkeel.lab.systems.catalogue import led
+from evenkeel.lab.systems.system import LABEL, Led, Place
 from evenkeel.prober.config import Target
 from evenkeel.safety.preflight import APP, Permission, Refusal, budgets, room
 
@@ -43,53 +43,53 @@ class LeaderKill(PodsKill):
     )
     proof_within_s = 60.0
 
-    def absent(self, scene: Scene) -> str:
-        system, place = system_and_place(scene)
+    def absent(self, context: ExperimentContext) -> str:
+        system, place = system_and_place(context)
         if place.pods(system.name):
             return ""
         missing = f"no pod in namespace {place.namespace} has the label {LABEL}={system.name}"
         return f"{missing}; in the lab `evenkeel lab add {system.name}` makes it"
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        system, place = system_and_place(scene)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        system, place = system_and_place(context)
         leader = system.leader(place)
         pod = next((p for p in place.pods(system.name) if p.name == leader and p.ready), None)
         if pod is None:
             raise NoVictimError(f"{system.title} is led by {leader!r}, which is no Ready pod of it")
         return Victim.of(pod, why=f"leads {system.title}", target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """A majority must be left."""
-        system, place = system_and_place(scene)
+        system, place = system_and_place(context)
         pods = place.pods(system.name)
-        refusals = room(budgets(scene.rest, victim.namespace), [p for p in pods if p.metadata.uid == victim.uid])
+        refusals = room(budgets(context.rest, victim.namespace), [p for p in pods if p.metadata.uid == victim.uid])
         left, needed = sum(p.ready for p in pods if p.metadata.uid != victim.uid), len(pods) // 2 + 1
         if left < needed:
             value = f"{left} of {len(pods)} members Ready without {victim.name}, a majority is {needed}"
             refusals.append(Refusal(system.title, value, "wait until all members are Ready"))
         return refusals
 
-    def watches(self, scene: Scene) -> list[Watched]:
-        system, place = system_and_place(scene)
+    def watches(self, context: ExperimentContext) -> list[Watched]:
+        system, place = system_and_place(context)
 
         def look() -> Mapping[str, Any]:
             return {f"leader/{system.name}": system.leader(place)}
 
-        members = pods_of(scene, place.namespace, f"{LABEL}={system.name}")
+        members = pods_of(context, place.namespace, f"{LABEL}={system.name}")
         return [Watched(LEADERS, look, 0.5), members]
 
-    def probes(self, scene: Scene) -> list[Target]:
+    def probes(self, context: ExperimentContext) -> list[Target]:
         """What a client sees, where a way leads from here to the Service that clients use."""
-        system, place = system_and_place(scene)
-        if scene.cluster.door(system.node_port) is None or system.probe is None:
+        system, place = system_and_place(context)
+        if context.cluster.door(system.node_port) is None or system.probe is None:
             return []
         members = f"StatefulSet {place.namespace}/{system.name}"
         return [msgspec.structs.replace(system.probe(place), application=members)]
 
-    def writes_to(self, scene: Scene) -> str:
+    def writes_to(self, context: ExperimentContext) -> str:
         """The URL of the system whose leader is killed; empty when its client library is not installed."""
-        system, place = system_and_place(scene)
-        if system.keeps is None or scene.cluster.door(system.node_port) is None:
+        system, place = system_and_place(context)
+        if system.keeps is None or context.cluster.door(system.node_port) is None:
             return ""
         url = system.address_for_clients(place) + system.keeps
         try:
@@ -98,15 +98,15 @@ class LeaderKill(PodsKill):
             return ""
         return url
 
-    def led_by(self, scene: Scene) -> Evidence:
+    def led_by(self, context: ExperimentContext) -> Evidence:
         """The members are asked, not the victim, which may go on saying that it leads."""
-        system, place = system_and_place(scene)
+        system, place = system_and_place(context)
         return {f"leader of {system.name}": system.leader(place)}
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        pod = scene.pod(victim.namespace, victim.name)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        pod = context.pod(victim.namespace, victim.name)
         uid = pod.metadata.uid if pod is not None and pod.ready else "gone"
-        return {**self.led_by(scene), f"UID of {victim.name}": uid}
+        return {**self.led_by(context), f"UID of {victim.name}": uid}
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """It led until the end, and its pod is gone from the API and not only from there: another one leads, or its
@@ -149,5 +149,5 @@ def selector(seen: Observation) -> str:
     return f"{LABEL}={seen.victim.target}"
 
 
-def system_and_place(scene: Scene) -> tuple[Led, Place]:
-    return led()[scene.target], Place(cluster=scene.cluster, rest=scene.rest, namespace=scene.app_namespace)
+def system_and_place(context: ExperimentContext) -> tuple[Led, Place]:
+    return led()[context.target], Place(cluster=context.cluster, rest=context.rest, namespace=context.app_namespace)

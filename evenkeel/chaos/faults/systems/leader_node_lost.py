@@ -3,24 +3,24 @@
 from __future__ import annotations
 
 from evenkeel.chaos.aftermath import Aftermath
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import replacements, workers
 from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
 from evenkeel.chaos.faults.systems.leader_kill import LeaderKill, selector, system_and_place, takeover
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.scene import Scene
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Refusal, survivors
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 
 class LeaderNodeLost(LeaderKill):
     """The leader's disk is on that node, so its pod can't start on another one. The other members must serve until the
     node is back."""
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
-        return super().blast(scene, victim) + survivors(scene.scenery(), victim.nodes)
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        return super().blast(context, victim) + survivors(context.cluster_state(), victim.nodes)
 
-    def footprints(self, scene: Scene, victim: Victim) -> list[Footprint]:
+    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return [Footprint(nodes=victim.nodes)]
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
@@ -33,10 +33,10 @@ class LeaderNodeLost(LeaderKill):
         back = replacements.steps(seen, selector(seen), must=False)
         return [*workers.noticed(seen), takeover(seen), *back]
 
-    def examine(self, scene: Scene, victim: Victim, aftermath: Aftermath) -> list[Check]:
+    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
         """Whether the lost member has joined the others again. The cluster is healthy when this begins. Raises
         `RestError`."""
-        system, place = system_and_place(scene)
+        system, place = system_and_place(context)
         budget_s, pods = aftermath.budget("return"), place.pods(system.name)
         for _ in attempts(budget_s, every_s=0.5):
             pods = place.pods(system.name)

@@ -3,10 +3,10 @@ unless another member has it."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import workers
 from evenkeel.chaos.faults.fault import Evidence, Victim
 from evenkeel.chaos.faults.systems.leader_node_lost import LeaderNodeLost
-from evenkeel.chaos.scene import Scene
 from evenkeel.clusters.cluster import Capability
 from evenkeel.safety.undo import Undo
 
@@ -22,11 +22,11 @@ class LeaderPowerCut(LeaderNodeLost):
     title = "cut the power of a stateful system's leader"
     needs = {Capability.NODE_POWER}
 
-    def way_back(self, scene: Scene, victim: Victim) -> Undo:
-        return workers.switched_on(scene, victim)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
+        return workers.switched_on(context, victim)
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return {**self.led_by(scene), **workers.boots(scene, victim)}
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {**self.led_by(context), **workers.boots(context, victim)}
 
-    def inject(self, scene: Scene, victim: Victim) -> None:
-        scene.cluster.power_off(victim.node)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        context.cluster.power_off(victim.node)

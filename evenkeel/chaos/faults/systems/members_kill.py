@@ -3,11 +3,11 @@ everything that they acknowledged."""
 
 from __future__ import annotations
 
+from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import replacements
 from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
 from evenkeel.chaos.faults.killed_pods import PodsKill
 from evenkeel.chaos.faults.systems.leader_kill import LeaderKill, selector, system_and_place
-from evenkeel.chaos.scene import Scene
 from evenkeel.safety.preflight import Refusal
 
 
@@ -23,20 +23,20 @@ class MembersKill(LeaderKill):
     observe_s = (10.0, 180.0)
     exceeds = "every member of the system: it serves nobody until they are made anew"
 
-    def choose(self, scene: Scene, target: str) -> Victim:
-        system, place = system_and_place(scene)
+    def choose(self, context: ExperimentContext, target: str) -> Victim:
+        system, place = system_and_place(context)
         pods = place.pods(system.name)
         if not pods or not all(pod.ready for pod in pods):
             ready = sum(pod.ready for pod in pods)
             raise NoVictimError(f"{ready} of {len(pods)} members of {system.title} are Ready: wait until all are")
         return Victim.of(*pods, why=f"all members of {system.title}", target=target)
 
-    def blast(self, scene: Scene, victim: Victim) -> list[Refusal]:
+    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """None: no majority has to be left, and `exceeds` asks for the permission."""
         return []
 
-    def evidence(self, scene: Scene, victim: Victim) -> Evidence:
-        return PodsKill.evidence(self, scene, victim)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return PodsKill.evidence(self, context, victim)
 
     def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return Fault.proven(self, victim, before, after)

@@ -21,7 +21,7 @@ from evenkeel.kube import own_namespace, pod_stream
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import StreamError
 from evenkeel.kube.rest import Rest, RestError, name
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 NAMESPACE = "evenkeel-nodes"
 PATH = f"/api/v1/namespaces/{NAMESPACE}"

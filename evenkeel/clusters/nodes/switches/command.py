@@ -17,7 +17,7 @@ from evenkeel.clusters.nodes import program
 from evenkeel.clusters.nodes.switches.instance_state import InstanceState, parse
 from evenkeel.clusters.nodes.switches.switch import Switch
 from evenkeel.profile import Power
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.nodes")
 

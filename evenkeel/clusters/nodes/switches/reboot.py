@@ -10,7 +10,7 @@ from evenkeel.clusters.cluster import ClusterError, Node
 from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.clusters.nodes.shells.shell import Shell
 from evenkeel.clusters.nodes.switches.switch import Switch
-from evenkeel.waiting import attempts
+from evenkeel.timing.waiting import attempts
 
 BACK_WITHIN_S = 600.0
 LOOK_S = 2.0

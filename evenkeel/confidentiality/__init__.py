@@ -1,0 +1,1 @@
+"""Keeps secrets out of messages, and files readable by their owner only."""

@@ -1,0 +1,1 @@
+"""Reads untrusted input within limits on size and time."""

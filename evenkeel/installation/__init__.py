@@ -1,0 +1,1 @@
+"""Describes this installation of Evenkeel: its version, and where its content folders are."""

@@ -1,0 +1,22 @@
+"""VictoriaLogs, and its agent on each node, which reads the containers' logs and sends them to both stores."""
+
+from __future__ import annotations
+
+from evenkeel.lab.artifacts.extras import program
+from evenkeel.lab.artifacts.products import Binary, Product
+from evenkeel.lab.systems.system import System
+
+PROGRAMS = ("victoria-logs", "vlagent")
+PRODUCT = Product(
+    "victorialogs",
+    tuple(Binary(name, f"github.com/VictoriaMetrics/VictoriaLogs/app/{name}") for name in PROGRAMS),
+)
+SYSTEM = System(
+    name="victorialogs",
+    title="VictoriaLogs ×2 with an agent on each node",
+    purpose="logs",
+    images=tuple(program.of_go(f"docker.io/victoriametrics/{name}:v1.52.2", PRODUCT, name) for name in PROGRAMS),
+    everywhere=True,
+    node_port=30109,
+    url="http://{address}",
+)

@@ -1,0 +1,1 @@
+"""Clocks, polling and concurrent waiting."""
