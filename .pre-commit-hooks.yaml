@@ -4,9 +4,9 @@
 #     rev: VERSION
 #     hooks: [{id: evenkeel, args: [--manifests=deploy/]}]
 - id: evenkeel
-  name: what would a loss cost?
+  name: high-availability audit
   description: Audits Kubernetes manifests for high availability
   entry: evenkeel audit
   language: python
-  pass_filenames: false # a Deployment is judged with the Service and the budget that belong to it
+  pass_filenames: false # a Deployment is checked together with its Service and PodDisruptionBudget
   types: [yaml]

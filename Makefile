@@ -21,7 +21,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 on_lab := $(filter lab,$(or $(CLUSTER),lab))
 
-.PHONY: help inside keda setup run meanwhile chaos load reference test test-kind test-pythons nightly lint clean supply
+.PHONY: help prober keda setup run meanwhile chaos load reference test test-unit test-kind test-pythons nightly lint clean artifacts
 help:
 	@printf '%s\n' \
 	'make run      an HA cluster comes up on this machine, is audited, broken, measured and reported on (Linux, root)' \
@@ -32,6 +32,8 @@ help:
 	'make reference' \
 	'              the whole architecture, one set of systems after the other; their leaders are killed' \
 	'make test     lint, the tests that need no cluster, then those on the lab' \
+	'make test-unit' \
+	'              the quick tests, which need neither root nor a network (about 2 minutes on 2 cores)' \
 	'make test-kind' \
 	'              tests that break a kind cluster: the one of your current context, or one made for them' \
 	'make test-pythons' \
@@ -58,17 +60,17 @@ $(READY): $(VENV)/.bootstrapped requirements.lock pyproject.toml
 	@touch $@
 
 # What the lab is made of. Where it can't run, setup and test say so and go on (not under CI=true), the others do not.
-supply_options := --where-possible
-run chaos load: supply_options :=
+artifacts_options := --where-possible
+run chaos load: artifacts_options :=
 # Tests run on the Kubernetes that others download, also where it takes minutes to build.
 test nightly: version := EVENKEEL_KUBERNETES=newest
-supply: $(READY)
-	@$(version) $(PYTHON_HERE) -m evenkeel.lab.artifacts $(supply_options)
+artifacts: $(READY)
+	@$(version) $(PYTHON_HERE) -m evenkeel.lab.artifacts $(artifacts_options)
 
-setup: $(READY) supply
+setup: $(READY) prober artifacts
 
 # An autoscaler by any metric, for ELA-03 and ELA-07: ten minutes of building that not everybody wants.
-keda: supply
+keda: artifacts
 	@$(PYTHON_HERE) -m evenkeel.lab.artifacts --extra keda
 
 # Building takes minutes, the first time: there is something to see before it, and to do meanwhile.
@@ -80,14 +82,14 @@ meanwhile: $(READY)
 	'    $(VENV)/bin/evenkeel audit --manifests DIR' '' \
 	'Now the lab is built, once: a Kubernetes cluster, in about 4 minutes on 2 cores.'; }
 
-run: $(READY) $(if $(on_lab),meanwhile supply)
+run: $(READY) $(if $(on_lab),meanwhile artifacts) prober
 	@$(VENV)/bin/evenkeel run $(if $(on_lab),--cluster lab --allow-disruption,--cluster '$(CLUSTER)') \
 	$(if $(CONTEXT),--context '$(CONTEXT)') $(if $(on_lab),,$(if $(KUBECONFIG),--kubeconfig '$(KUBECONFIG)')) $(ARGS)
 
-chaos: $(READY) supply
+chaos: $(READY) prober artifacts
 	@$(VENV)/bin/evenkeel run --cluster lab --allow-disruption --set complete --controls REC $(ARGS)
 
-load: $(READY) supply
+load: $(READY) prober artifacts
 	@$(VENV)/bin/evenkeel run --cluster lab --allow-disruption --set complete --controls ELA $(ARGS)
 
 # As `evenkeel lab systems` lists them; those joined by a comma run together. Their objects are audited, and those that have a
@@ -99,7 +101,7 @@ AUDIT := --controls ACC,LCM
 REFERENCE := reports/runs/reference
 # With three control planes the lab keeps half of two processors busy at rest: the systems are then too slow to be judged.
 CONTROL_PLANES ?= $(shell [ $$(nproc) -ge 4 ] && echo 3 || echo 1)
-reference: $(READY) supply
+reference: $(READY) prober artifacts
 	@if $(VENV)/bin/evenkeel lab status >/dev/null 2>&1; then \
 	echo 'a lab is running already: end it with `evenkeel lab down`' >&2; exit 1; fi
 	@rm -rf $(REFERENCE); trap '$(VENV)/bin/evenkeel lab down' EXIT; $(VENV)/bin/evenkeel lab up --control-planes $(CONTROL_PLANES); \
@@ -110,19 +112,23 @@ reference: $(READY) supply
 	$(VENV)/bin/evenkeel lab remove $${set//,/ }; done; \
 	$(VENV)/bin/evenkeel report join $(REFERENCE)/*/ --out $(REFERENCE)
 
-# The program that probes from inside clusters, after a change of its source: a compiler is fetched for it (100 MB).
-PROBER := evenkeel/prober/inside
-inside: $(READY)
-	@$(UV) pip install --quiet --require-hashes --target build/zig --requirement $(PROBER)/requirements.lock
-	@for built in x86_64:amd64 aarch64:arm64; do PYTHONPATH=build/zig $(PYTHON_HERE) -m ziglang cc \
-	-target $${built%:*}-linux-musl -std=c11 -Os -Wall -Wextra -Werror -static -s \
-	-DSOURCE='"'$$(sha256sum < $(PROBER)/prober.c | cut -c1-64)'"' -o $(PROBER)/prober.$${built#*:} $(PROBER)/prober.c; done
+# The prober that runs in pods. Its binaries are not in git; they are compiled when they are missing or stale.
+prober: $(READY)
+	@$(PYTHON_HERE) evenkeel/prober/inside/build.py
 
 lint: $(READY)
 	$(VENV)/bin/ruff check .
 	$(VENV)/bin/ruff format --check .
 	$(VENV)/bin/mypy
 	$(VENV)/bin/lint-imports --no-logo --no-cache
+	$(VENV)/bin/mkdocs build --strict
+	$(VENV)/bin/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/*.yml
+	$(VENV)/bin/zizmor --offline --quiet --strict-collection --config .github/zizmor.yml .github/workflows
+
+# Needs no root and, once .venv exists, no network. The variable makes a test fail if it asks for a program to be fetched.
+test-unit: $(READY) prober
+	EVENKEEL_UNIT_TESTS=1 $(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
+	-m "not (integration or timed or lab or nightly or kind)" $(ARGS)
 
 test: setup lint
 	$(PYTHON_HERE) -m pytest tests -m "not lab and not nightly and not kind and not timed" -n logical --dist loadfile $(ARGS)
@@ -130,11 +136,11 @@ test: setup lint
 	$(PYTHON_HERE) -m pytest tests -m "lab and not nightly" $(ARGS)
 
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
-test-kind: $(READY)
+test-kind: $(READY) prober
 	$(PYTHON_HERE) -m pytest tests/kind -m kind $(ARGS)
 
 # Part of `make nightly` too.
-test-pythons: $(READY)
+test-pythons: $(READY) prober
 	$(PYTHON_HERE) -m pytest tests/portability/test_pythons.py $(ARGS)
 
 # What takes long on the lab, or needs a machine that does nothing else: load tests, and recoveries that must fail.
@@ -149,4 +155,5 @@ ifeq ($(CACHE),1)
 	@if [ -x $(PYTHON_HERE) ]; then $(PYTHON_HERE) -m evenkeel.lab.artifacts --remove; fi
 endif
 	@rm -rf $(VENV) build *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis
+	@rm -f evenkeel/prober/inside/prober.amd64 evenkeel/prober/inside/prober.arm64
 	@find . -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -1,7 +1,6 @@
-"""A real API server with nothing behind it: kube-apiserver and etcd as the lab has them, for as long as it is needed.
+"""A real kube-apiserver and etcd from the lab's binaries, on loopback and in a temporary directory.
 
-No controllers, no kubelets: what is made through the API stays as it was made, so that any number of pods costs only
-their objects. It listens on the loopback and keeps everything in a directory that goes with it.
+There are no controllers or kubelets, so objects stay as they were created and a pod costs only its API object.
 """
 
 from __future__ import annotations
@@ -21,14 +20,20 @@ import yaml
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-UP_S = 300  # on a machine that does nothing else it takes five
-# They would want controllers: for tokens, quotas in use, and defaults that the corpus writes out itself.
-UNWANTED = ("ServiceAccount", "ResourceQuota", "LimitRanger", "DefaultTolerationSeconds", "TaintNodesByCondition")
+START_TIMEOUT_S = 300  # an idle machine needs about 5 s
+# These need controllers (for tokens and quota usage) or add defaults that the corpus already contains.
+DISABLED_ADMISSION_PLUGINS = (
+    "ServiceAccount",
+    "ResourceQuota",
+    "LimitRanger",
+    "DefaultTolerationSeconds",
+    "TaintNodesByCondition",
+)
 
 
 @dataclass(frozen=True)
 class Server:
-    """Where it listens, who may ask, and what its certificate is checked by."""
+    """The server's URL, an administrator's token and kubeconfig, and the CA file that verifies the server."""
 
     address: str
     token: str
@@ -38,43 +43,52 @@ class Server:
 
 @contextmanager
 def running(flags: Sequence[str] = (), binaries: Path | None = None) -> Iterator[Server]:
-    """Run the server with extra kube-apiserver `flags`. The binaries default to the lab's: `make setup` gets them."""
+    """Run the server with extra kube-apiserver `flags`. The binaries default to the lab's, from `make setup`.
+
+    Raises:
+        RuntimeError: The server exited or did not become ready.
+    """
     from evenkeel.lab.artifacts import prepare
 
     binaries = binaries or prepare(lambda text: None).binaries
     with tempfile.TemporaryDirectory(prefix="evenkeel-apiserver-") as folder:
-        home, etcd, peers, port = Path(folder), _free(), _free(), _free()
-        (home / "service-accounts.key").write_bytes(_key())
+        home = Path(folder)
+        etcd_port = _free_port()
+        peer_port = _free_port()
+        port = _free_port()
+        (home / "service-accounts.key").write_bytes(_signing_key())
         token = secrets.token_hex(16)
         (home / "tokens.csv").write_text(f"{token},benchmark,1,system:masters\n")
         processes: list[subprocess.Popen[bytes]] = []
         try:
-            processes.append(_started(home, [f"{binaries}/etcd", *_etcd(home, etcd, peers)]))
-            processes.append(_started(home, [f"{binaries}/kube-apiserver", *_api(home, etcd, port), *flags]))
-            server = _described(home, port, token)
-            _wait(server, processes)
+            processes.append(_start(home, [f"{binaries}/etcd", *_etcd_flags(home, etcd_port, peer_port)]))
+            processes.append(
+                _start(home, [f"{binaries}/kube-apiserver", *_apiserver_flags(home, etcd_port, port), *flags])
+            )
+            server = _write_kubeconfig(home, port, token)
+            _wait_until_ready(server, processes)
             yield server
         finally:
             for process in processes:
-                process.kill()  # nothing of it is kept
+                process.kill()  # its data is discarded anyway
                 process.wait()
 
 
-def _etcd(home: Path, port: int, peers: int) -> list[str]:
+def _etcd_flags(home: Path, port: int, peer_port: int) -> list[str]:
     return [
         f"--data-dir={home / 'etcd'}",
         "--unsafe-no-fsync",
         f"--quota-backend-bytes={8 << 30}",
         *(f"--{kind}-client-urls=http://127.0.0.1:{port}" for kind in ("listen", "advertise")),
-        *(f"--{kind}-urls=http://127.0.0.1:{peers}" for kind in ("listen-peer", "initial-advertise-peer")),
-        f"--initial-cluster=default=http://127.0.0.1:{peers}",
+        *(f"--{kind}-urls=http://127.0.0.1:{peer_port}" for kind in ("listen-peer", "initial-advertise-peer")),
+        f"--initial-cluster=default=http://127.0.0.1:{peer_port}",
     ]
 
 
-def _api(home: Path, etcd: int, port: int) -> list[str]:
+def _apiserver_flags(home: Path, etcd_port: int, port: int) -> list[str]:
     key = home / "service-accounts.key"
     return [
-        f"--etcd-servers=http://127.0.0.1:{etcd}",
+        f"--etcd-servers=http://127.0.0.1:{etcd_port}",
         "--bind-address=127.0.0.1",
         f"--secure-port={port}",
         f"--cert-dir={home}",
@@ -84,18 +98,20 @@ def _api(home: Path, etcd: int, port: int) -> list[str]:
         f"--service-account-key-file={key}",
         f"--service-account-signing-key-file={key}",
         "--service-cluster-ip-range=10.96.0.0/12",
-        f"--disable-admission-plugins={','.join(UNWANTED)}",
+        f"--disable-admission-plugins={','.join(DISABLED_ADMISSION_PLUGINS)}",
         "--enable-priority-and-fairness=false",
     ]
 
 
-def _started(home: Path, command: list[str]) -> subprocess.Popen[bytes]:
+def _start(home: Path, command: list[str]) -> subprocess.Popen[bytes]:
     with (home / f"{Path(command[0]).name}.log").open("wb") as log:
         return subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
 
-def _described(home: Path, port: int, token: str) -> Server:
-    address, authority, file = f"https://127.0.0.1:{port}", home / "apiserver.crt", home / "kubeconfig"
+def _write_kubeconfig(home: Path, port: int, token: str) -> Server:
+    address = f"https://127.0.0.1:{port}"
+    authority = home / "apiserver.crt"
+    file = home / "kubeconfig"
     content = {
         "apiVersion": "v1",
         "kind": "Config",
@@ -108,12 +124,12 @@ def _described(home: Path, port: int, token: str) -> Server:
     return Server(address, token, authority, file)
 
 
-def _wait(server: Server, processes: list[subprocess.Popen[bytes]]) -> None:
-    deadline = time.monotonic() + UP_S
+def _wait_until_ready(server: Server, processes: list[subprocess.Popen[bytes]]) -> None:
+    deadline = time.monotonic() + START_TIMEOUT_S
     while True:
         if any(process.poll() is not None for process in processes) or time.monotonic() > deadline:
             logs = "\n".join(log.read_text()[-500:] for log in server.kubeconfig.parent.glob("*.log"))
-            raise RuntimeError(f"the API server did not come up within {UP_S} s:\n{logs}")
+            raise RuntimeError(f"the API server did not come up within {START_TIMEOUT_S} s:\n{logs}")
         try:
             with urllib3.PoolManager(ca_certs=str(server.authority), retries=False, timeout=2) as pool:
                 headers = {"Authorization": f"Bearer {server.token}"}
@@ -124,13 +140,13 @@ def _wait(server: Server, processes: list[subprocess.Popen[bytes]]) -> None:
         time.sleep(0.2)
 
 
-def _key() -> bytes:
+def _signing_key() -> bytes:
     key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
-    plain = serialization.NoEncryption()
-    return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, plain)
+    no_encryption = serialization.NoEncryption()
+    return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, no_encryption)
 
 
-def _free() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return int(found.getsockname()[1])
+def _free_port() -> int:
+    with socket.socket() as listener:
+        listener.bind(("127.0.0.1", 0))
+        return int(listener.getsockname()[1])

@@ -1,12 +1,14 @@
-"""What an audit costs, from 100 to 5,000 services, beside the least that it could and beside other tools.
+"""Measure the time and memory of an audit of 100 to 5,000 services, compared with a lower bound and other tools.
 
     python benchmarks/audit.py [--services 100 1000 5000] [--times 3] [--kube-score FILE]
                                [--live 1000 5000] [--popeye FILE]
 
-The corpora are made up (benchmarks/corpus.py, benchmarks/shown.py). Manifests are a directory of one file a service.
-A cluster is a replay server that answers LISTs (benchmarks/replay.py), so that any size can be measured anywhere;
-with `--live` it is a real API server (benchmarks/apiserver.py) in which every object is made through the API. Each
-figure is the cheapest of `--times` runs, a peer's of one. Prints Markdown, as in docs/benchmarks.md.
+The input is synthetic (benchmarks/corpus.py, benchmarks/cluster_objects.py). Manifests are a directory with one file
+per service. A cluster is a replay server for LIST requests (benchmarks/replay.py), so any size can be measured
+anywhere. With `--live` it is a real API server (benchmarks/apiserver.py).
+
+Each figure is the best of `--times` runs; other tools run once. The output is Markdown, as in
+docs/explanation/measurements/benchmarks.md.
 """
 
 from __future__ import annotations
@@ -32,34 +34,34 @@ from benchmarks import apiserver, corpus, populate, replay  # noqa: E402
 from benchmarks.measure import Cost, best  # noqa: E402
 
 EVENKEEL = Path(sys.executable).with_name("evenkeel")
-FLOOR: list[str | Path] = [sys.executable, str(ROOT / "benchmarks" / "floor.py")]
+FLOOR_COMMAND: list[str | Path] = [sys.executable, str(ROOT / "benchmarks" / "floor.py")]
 EXAMPLE = ROOT / "examples" / "four-layers"
 
 
-def audited(*options: str, times: int) -> Cost:
+def measure_audit(*options: str, times: int) -> Cost:
     return best([EVENKEEL, "audit", *options, "--output", "json"], times)
 
 
-def row(subject: str, who: str, cost: Cost, floor: Cost | None) -> None:
+def print_row(subject: str, tool: str, cost: Cost, floor: Cost | None) -> None:
     ratio = f"{cost.cpu_s / floor.cpu_s:.2f}" if floor else ""
     numbers = f"{cost.wall_s:.2f} | {cost.cpu_s:.2f} | {ratio} | {cost.memory_mib:.0f}"
-    print(f"| {subject} | {who} | {numbers} |", flush=True)
+    print(f"| {subject} | {tool} | {numbers} |", flush=True)
 
 
-def heading() -> None:
+def print_header() -> None:
     print("| what | who | wall s | CPU s | CPU ÷ floor | peak MiB |\n| --- | --- | --- | --- | --- | --- |", flush=True)
 
 
-def of_manifests(services: int, times: int, kube_score: str | None) -> None:
+def benchmark_manifests(services: int, times: int, kube_score: str | None) -> None:
     with tempfile.TemporaryDirectory(prefix="evenkeel-corpus-") as folder:
         documents, size = corpus.write(Path(folder), services)
         subject = f"{services:,} services: {documents:,} documents, {size / 1e6:.1f} MB"
-        floor = best([*FLOOR, "manifests", folder], times)
-        row(subject, "floor", floor, floor)
-        row(subject, "evenkeel", audited("--manifests", folder, times=times), floor)
+        floor = best([*FLOOR_COMMAND, "manifests", folder], times)
+        print_row(subject, "floor", floor, floor)
+        print_row(subject, "evenkeel", measure_audit("--manifests", folder, times=times), floor)
         if kube_score:
             files = sorted(str(path) for path in Path(folder).rglob("*.yaml"))
-            row(subject, "kube-score", best([kube_score, "score", "--output-format", "ci", *files], 1), floor)
+            print_row(subject, "kube-score", best([kube_score, "score", "--output-format", "ci", *files], 1), floor)
 
 
 @contextmanager
@@ -78,30 +80,38 @@ def kubeconfig(address: str) -> Iterator[str]:
         yield file.name
 
 
-def of_replay(services: int, times: int) -> None:
+def benchmark_replay(services: int, times: int) -> None:
     pods = sum(corpus.replicas(number) for number in range(services))
     with replay.serving(services) as (address, size), kubeconfig(address) as file:
         subject = f"{services:,} services, {pods:,} pods: {size / 1e6:.0f} MB of LISTs"
-        floor = best([*FLOOR, "cluster", address], times)
-        row(subject, "floor", floor, floor)
-        row(subject, "evenkeel", audited("--kubeconfig", file, "--profile", "managed", times=times), floor)
+        floor = best([*FLOOR_COMMAND, "cluster", address], times)
+        print_row(subject, "floor", floor, floor)
+        print_row(subject, "evenkeel", measure_audit("--kubeconfig", file, "--profile", "managed", times=times), floor)
 
 
-def of_server(services: int, times: int, popeye: str | None) -> None:
+def benchmark_api_server(services: int, times: int, popeye: str | None) -> None:
     with apiserver.running() as server:
         pods = populate.populate(server, services)
-        told = sum(populate.size(server)) / 1e6
-        subject = f"{services:,} services, {pods:,} pods in a real API server: {told:.0f} MB of LISTs"
-        floor = best([*FLOOR, "cluster", server.address, server.token, server.authority], times)
-        row(subject, "floor", floor, floor)
+        list_mb = sum(populate.size(server)) / 1e6
+        subject = f"{services:,} services, {pods:,} pods in a real API server: {list_mb:.0f} MB of LISTs"
+        floor = best([*FLOOR_COMMAND, "cluster", server.address, server.token, server.authority], times)
+        print_row(subject, "floor", floor, floor)
         options = ("--kubeconfig", str(server.kubeconfig), "--profile", "managed")
-        row(subject, "evenkeel", audited(*options, times=times), floor)
+        print_row(subject, "evenkeel", measure_audit(*options, times=times), floor)
         if popeye:
-            asked = ["--kubeconfig", server.kubeconfig, "--all-namespaces", "--out", "json", "--force-exit-zero"]
-            row(subject, "popeye", best([popeye, *asked], 1), floor)
+            popeye_options = [
+                "--kubeconfig",
+                server.kubeconfig,
+                "--all-namespaces",
+                "--out",
+                "json",
+                "--force-exit-zero",
+            ]
+            print_row(subject, "popeye", best([popeye, *popeye_options], 1), floor)
 
 
 def machine() -> str:
+    """Return a description of the host's CPUs, memory, Python version and load average."""
     name = next(
         (
             line.partition(":")[2].strip()
@@ -117,22 +127,30 @@ def machine() -> str:
 
 
 def main() -> None:
-    options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    options.add_argument("--services", type=int, nargs="*", default=[100, 1000, 5000])
-    options.add_argument("--times", type=int, default=3)
-    options.add_argument("--kube-score", default=shutil.which("kube-score"), help="its binary; left out without")
-    options.add_argument("--live", type=int, nargs="*", default=[], help="services to make in a real API server")
-    options.add_argument("--popeye", default=shutil.which("popeye"), help="its binary; left out without")
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--services", type=int, nargs="*", default=[100, 1000, 5000])
+    parser.add_argument("--times", type=int, default=3)
+    parser.add_argument(
+        "--kube-score", default=shutil.which("kube-score"), help="path of the binary; the tool is skipped without it"
+    )
+    parser.add_argument(
+        "--live", type=int, nargs="*", default=[], help="numbers of services to create in a real API server"
+    )
+    parser.add_argument(
+        "--popeye", default=shutil.which("popeye"), help="path of the binary; the tool is skipped without it"
+    )
+    arguments = parser.parse_args()
     print(f"{datetime.now(UTC):%Y-%m-%d %H:%M} UTC, {machine()}\n")
-    heading()
-    row("examples/four-layers", "evenkeel", audited("--manifests", str(EXAMPLE), times=asked.times), None)
-    for services in asked.services:
-        of_manifests(services, asked.times, asked.kube_score)
-    for services in asked.services:
-        of_replay(services, asked.times)
-    for services in asked.live:
-        of_server(services, asked.times, asked.popeye)
+    print_header()
+    print_row(
+        "examples/four-layers", "evenkeel", measure_audit("--manifests", str(EXAMPLE), times=arguments.times), None
+    )
+    for services in arguments.services:
+        benchmark_manifests(services, arguments.times, arguments.kube_score)
+    for services in arguments.services:
+        benchmark_replay(services, arguments.times)
+    for services in arguments.live:
+        benchmark_api_server(services, arguments.times, arguments.popeye)
 
 
 if __name__ == "__main__":

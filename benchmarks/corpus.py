@@ -1,7 +1,7 @@
-"""Corpora of any size: services as people write them, and as a cluster shows them.
+"""Synthetic manifests and nodes for any number of services.
 
-Everything follows from the service's number, so that two runs judge the same. Every second service has two replicas
-and the others three: 5,000 services are 12,500 pods.
+Everything is derived from the service's number, so runs are reproducible. Services alternate between two and three
+replicas: 5,000 services have 12,500 pods.
 """
 
 from __future__ import annotations
@@ -44,10 +44,10 @@ def _probe(path: str, period: int, failures: int) -> Manifest:
 
 
 def pod_template(number: int) -> Manifest:
-    chosen = labels(number)
-    lost = [f"node.kubernetes.io/{condition}" for condition in ("not-ready", "unreachable")]
+    pod_labels = labels(number)
+    taint_keys = [f"node.kubernetes.io/{condition}" for condition in ("not-ready", "unreachable")]
     return {
-        "metadata": {"labels": chosen},
+        "metadata": {"labels": pod_labels},
         "spec": {
             "serviceAccountName": name(number),
             "terminationGracePeriodSeconds": 45,
@@ -56,12 +56,12 @@ def pod_template(number: int) -> Manifest:
                     "maxSkew": 1,
                     "topologyKey": key,
                     "whenUnsatisfiable": "ScheduleAnyway",
-                    "labelSelector": {"matchLabels": chosen},
+                    "labelSelector": {"matchLabels": pod_labels},
                 }
                 for key in ("topology.kubernetes.io/zone", "kubernetes.io/hostname")
             ],
             "tolerations": [
-                {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 2} for key in lost
+                {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 2} for key in taint_keys
             ],
             "containers": [
                 {
@@ -84,16 +84,16 @@ def pod_template(number: int) -> Manifest:
 
 
 def manifests(number: int, prefix: str = "team") -> list[Manifest]:
-    """One service: Deployment, Service, PodDisruptionBudget, HorizontalPodAutoscaler, ConfigMap, ServiceAccount."""
+    """Return a service's Deployment, Service, PDB, HorizontalPodAutoscaler, ConfigMap and ServiceAccount."""
     metadata = {"name": name(number), "namespace": namespace(number, prefix), "labels": labels(number)}
     selector = {"matchLabels": labels(number)}
 
-    def one(api_version: str, kind: str, **more: Any) -> Manifest:
-        return {"apiVersion": api_version, "kind": kind, "metadata": dict(metadata), **more}
+    def resource(api_version: str, kind: str, **fields: Any) -> Manifest:
+        return {"apiVersion": api_version, "kind": kind, "metadata": dict(metadata), **fields}
 
-    scaled = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name(number)}
+    scale_target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name(number)}
     cpu = {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 60}}
-    deployment = {  # how many is the autoscaler's business
+    deployment = {  # the autoscaler sets the replica count
         "minReadySeconds": 5,
         "revisionHistoryLimit": 5,
         "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}},
@@ -105,50 +105,51 @@ def manifests(number: int, prefix: str = "team") -> list[Manifest]:
         {"name": "metrics", "port": 9090, "targetPort": "metrics"},
     ]
     autoscaler = {
-        "scaleTargetRef": scaled,
+        "scaleTargetRef": scale_target,
         "minReplicas": replicas(number),
         "maxReplicas": 10,
         "metrics": [{"type": "Resource", "resource": cpu}],
     }
     budget = {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow", "selector": selector}
     return [
-        one("apps/v1", "Deployment", spec=deployment),
-        one("v1", "Service", spec={"selector": labels(number), "ports": ports}),
-        one("policy/v1", "PodDisruptionBudget", spec=budget),
-        one("autoscaling/v2", "HorizontalPodAutoscaler", spec=autoscaler),
-        one("v1", "ConfigMap", data={"app.yaml": f"log: info\ntimeout: 2s\nnumber: {number}\n"}),
-        one("v1", "ServiceAccount"),
+        resource("apps/v1", "Deployment", spec=deployment),
+        resource("v1", "Service", spec={"selector": labels(number), "ports": ports}),
+        resource("policy/v1", "PodDisruptionBudget", spec=budget),
+        resource("autoscaling/v2", "HorizontalPodAutoscaler", spec=autoscaler),
+        resource("v1", "ConfigMap", data={"app.yaml": f"log: info\ntimeout: 2s\nnumber: {number}\n"}),
+        resource("v1", "ServiceAccount"),
     ]
 
 
-def tenancy(number: int, prefix: str = "team") -> list[Manifest]:
-    """The namespace of a service, with its quota, limits and default network policy."""
+def namespace_objects(number: int, prefix: str = "team") -> list[Manifest]:
+    """Return a service's Namespace with its ResourceQuota, LimitRange and default-deny NetworkPolicy."""
     name = namespace(number, prefix)
     metadata = {"name": name, "namespace": name}
     hard = {"requests.cpu": "500", "requests.memory": "500Gi", "pods": "1000"}
     limit = {"type": "Container", "defaultRequest": {"cpu": "50m", "memory": "64Mi"}, "default": {"memory": "256Mi"}}
-    closed = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
+    default_deny = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
     return [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}},
         {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": hard}},
         {"apiVersion": "v1", "kind": "LimitRange", "metadata": metadata, "spec": {"limits": [limit]}},
-        {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": closed},
+        {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": default_deny},
     ]
 
 
 def write(directory: Path, services: int) -> tuple[int, int]:
-    """A directory a namespace and a file a service, as in a repository. Returns documents and bytes written."""
+    """Write one directory per namespace and one file per service. Return the numbers of documents and bytes."""
     documents = size = 0
     dumper = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
     for number in range(services):
-        each = manifests(number)
+        resources = manifests(number)
         if number % SERVICES_PER_NAMESPACE == 0:
-            each = tenancy(number) + each
-        text = yaml.dump_all(each, Dumper=_without_aliases(dumper), sort_keys=False)
+            resources = namespace_objects(number) + resources
+        text = yaml.dump_all(resources, Dumper=_without_aliases(dumper), sort_keys=False)
         folder = directory / namespace(number)
         folder.mkdir(parents=True, exist_ok=True)
         (folder / f"{name(number)}.yaml").write_text(text)
-        documents, size = documents + len(each), size + len(text)
+        documents = documents + len(resources)
+        size = size + len(text)
     return documents, size
 
 
@@ -160,7 +161,7 @@ def nodes(services: int) -> Iterator[Manifest]:
     pods = sum(replicas(number) for number in range(services))
     for number in range(max(3, -(-pods // PODS_PER_NODE))):
         zone = ZONES[number % len(ZONES)]
-        room = {"cpu": "64", "memory": "256Gi", "pods": "250"}
+        capacity = {"cpu": "64", "memory": "256Gi", "pods": "250"}
         yield {
             "apiVersion": "v1",
             "kind": "Node",
@@ -168,8 +169,8 @@ def nodes(services: int) -> Iterator[Manifest]:
             "spec": {},
             "status": {
                 "conditions": [{"type": "Ready", "status": "True"}],
-                "allocatable": room,
-                "capacity": room,
+                "allocatable": capacity,
+                "capacity": capacity,
                 "nodeInfo": {"kubeletVersion": "v1.36.3"},
             },
         }

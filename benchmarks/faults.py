@@ -1,13 +1,14 @@
-"""What each fault does to a cluster that you have, as one page. It breaks that cluster, and mends it again.
+"""Inject each fault into an existing cluster, roll it back, and print the results as one Markdown page.
 
-    python benchmarks/faults.py --cluster kind --runs reports/runs/kind > docs/faults-on-kind.md
+    python benchmarks/faults.py --cluster kind --runs reports/runs/kind > faults-on-kind.md
     python benchmarks/faults.py --cluster kind --runs reports/runs/kind --only F-17 F-17:leader --again
 
-Faults are run one after the other, as `evenkeel chaos run` does, and each result is kept in run.json below `--runs`.
-What was judged is not run again, so that the first line may be stopped with Ctrl-C and repeated; `--again` runs it
-anew. After each fault the nodes and the API's objects are compared with what they were before the first.
+Faults run one at a time, as with `evenkeel chaos run`, and each result is saved in run.json under `--runs`. Faults that
+have a verdict are skipped unless `--again` is given, so an interrupted run can be resumed. After each fault, the nodes
+and API objects are compared with their state before the first one.
 
-Two ways to break the same cluster are compared by `--beside` with the folder of the other one's run.
+`--beside` compares the outages with those of another run of the same cluster. The published page is
+docs/explanation/measurements/faults-on-kind.md.
 """
 
 from __future__ import annotations
@@ -25,24 +26,24 @@ import msgspec
 ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from benchmarks.timings import machine, say  # noqa: E402
+from benchmarks.timings import log, machine  # noqa: E402
 from evenkeel.chaos import interrupt, runner  # noqa: E402
 from evenkeel.chaos.faults import catalogue  # noqa: E402
 from evenkeel.chaos.settings import Settings  # noqa: E402
-from evenkeel.clusters import reach  # noqa: E402
+from evenkeel.clusters import discovery  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
 from evenkeel.report import runs  # noqa: E402
-from evenkeel.report.wording import clock, duration, elapsed, one_line  # noqa: E402
+from evenkeel.report.wording import duration, elapsed, format_time, one_line  # noqa: E402
 from evenkeel.result.model import Check, Cluster, Experiment, Profile, Run, Target, Verdict, timestamp  # noqa: E402
-from evenkeel.safety import ground  # noqa: E402
+from evenkeel.safety import run_namespace  # noqa: E402
 from evenkeel.timing.waiting import attempts  # noqa: E402
 from tests.lab import condition  # noqa: E402
 
-LEFT = "left-behind"
-JUDGED = (Verdict.PASS, Verdict.FAIL)
-SETTLES_WITHIN_S = 20.0
-ROUNDED_S = 0.05  # what is nearer is shown as no difference
-ELSEWHERE = "[Where faults work](where-faults-work.md) says which of them can't be."
+LEFTOVERS_CHECK = "left-behind"
+CONCLUSIVE_VERDICTS = (Verdict.PASS, Verdict.FAIL)
+SETTLE_TIMEOUT_S = 20.0
+ROUNDING_S = 0.05  # smaller differences are shown as none
+SUPPORT_NOTE = "[Fault support](../../reference/fault-support.md) says which of them can't be."
 PAGE = """\
 # Faults on {where}
 
@@ -50,14 +51,14 @@ PAGE = """\
 
     python benchmarks/faults.py --cluster {cluster} --runs DIR
 
-*Out* is the longest time without a good answer, of the API and of the application. *Recovered* are the steps that the
-cluster had to do by itself, counted from the injection. *Well again* is counted from the end of the fault.
+*Out* is the longest time without a successful response. *Recovered* lists the steps that the cluster performed by
+itself, timed from the injection. *Healthy after* is timed from the rollback.
 
-| fault | target | verdict | API out | application out | recovered | well again after | left behind |
+| fault | target | verdict | API out | application out | recovered | healthy after | left behind |
 | --- | --- | --- | --: | --: | --- | --: | --- |
 """
 
-BESIDE = """
+COMPARISON = """
 ## Beside the same faults by other means
 
 Longest outages, measured from outside of the cluster. In {alike} further pairs neither run had one.
@@ -68,9 +69,9 @@ Longest outages, measured from outside of the cluster. In {alike} further pairs 
 
 
 def main() -> int:
-    """Exit code 1 when a fault left something behind."""
+    """Run the benchmark. Return 1 if a fault left something behind."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--cluster", default="kubeconfig", help="as of `evenkeel chaos run`")
+    parser.add_argument("--cluster", default="kubeconfig", help="as for `evenkeel chaos run`")
     parser.add_argument("--context", default="")
     parser.add_argument("--profile", default="")
     parser.add_argument("--app", default="reference/web", metavar="NAMESPACE/DEPLOYMENT")
@@ -79,35 +80,46 @@ def main() -> int:
         "--runs", type=Path, required=True, metavar="DIR", help="where run.json and the probes are kept"
     )
     parser.add_argument("--only", nargs="*", default=[], metavar="ID[:TARGET]", help="these faults, in this order")
-    parser.add_argument("--again", action="store_true", help="also those that were judged")
-    parser.add_argument("--note", default="", help="what else has to be known of this cluster, in a sentence")
+    parser.add_argument("--again", action="store_true", help="also run faults that already have a verdict")
+    parser.add_argument("--note", default="", help="a sentence about this cluster to add to the page")
     parser.add_argument("--beside", type=Path, metavar="DIR", help="print the outages beside those of this other run")
-    given = parser.parse_args()
+    arguments = parser.parse_args()
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
     settings = Settings(
-        cluster=given.cluster,
-        context=given.context,
-        confirmed=bool(given.context),
-        profile=given.profile,
+        cluster=arguments.cluster,
+        context=arguments.context,
+        confirmed=bool(arguments.context),
+        profile=arguments.profile,
         allow_disruption=True,
         accept_outage=True,
-        run_directory=str(given.runs),
-        app=given.app,
-        app_url=given.app_url,
+        run_directory=str(arguments.runs),
+        app=arguments.app,
+        app_url=arguments.app_url,
     )
-    given.runs.mkdir(parents=True, exist_ok=True)
-    run = _begun(settings, given.runs)
-    judged = [one for one in run.experiments if one.verdict in JUDGED]
-    done = set() if given.again else {(one.name, one.variant) for one in judged}
-    _break(settings, run, given.runs, [one for one in _chosen(given.only) if one not in done])
-    print(page(run, given.note), end="")
-    if given.beside:
-        print(beside(run, runs.read_run(given.beside / "run.json")), end="")
-    return int(any(check.verdict is not Verdict.PASS for one in run.experiments for check in _of(one, LEFT)))
+    arguments.runs.mkdir(parents=True, exist_ok=True)
+    run = _load_or_create_run(settings, arguments.runs)
+    evaluated = [experiment for experiment in run.experiments if experiment.verdict in CONCLUSIVE_VERDICTS]
+    completed = set() if arguments.again else {(experiment.name, experiment.variant) for experiment in evaluated}
+    _run_experiments(
+        settings,
+        run,
+        arguments.runs,
+        [experiment for experiment in _select_experiments(arguments.only) if experiment not in completed],
+    )
+    print(render_page(run, arguments.note), end="")
+    if arguments.beside:
+        print(render_comparison(run, runs.read_run(arguments.beside / "run.json")), end="")
+    return int(
+        any(
+            check.verdict is not Verdict.PASS
+            for experiment in run.experiments
+            for check in _checks_named(experiment, LEFTOVERS_CHECK)
+        )
+    )
 
 
-def _begun(settings: Settings, folder: Path) -> Run:
-    """The run that is in this folder, or a new one."""
+def _load_or_create_run(settings: Settings, folder: Path) -> Run:
+    """Return the run that is saved in `folder`, or a new one."""
     if (folder / "run.json").exists():
         return runs.read_run(folder / "run.json")
     cluster = settings.open_cluster()
@@ -115,127 +127,145 @@ def _begun(settings: Settings, folder: Path) -> Run:
     return Run(
         id=folder.name,
         started=timestamp(),
-        cluster=msgspec.convert(reach.facts(cluster, connect(cluster)), Cluster),
+        cluster=msgspec.convert(discovery.read_facts(cluster, connect(cluster)), Cluster),
         profile=Profile(name=profile.name, values=msgspec.to_builtins(profile)),
         timings="default",
     )
 
 
-def _chosen(only: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Experiments with their targets; the first of each fault where none is named."""
-    for one in only or catalogue.every():
-        name, _, target = one.partition(":")
-        found, _ = runner.find_experiment(name, target)
-        yield found.name, found.target
+def _select_experiments(only: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield (experiment, target) pairs. A fault without a named target gets its first one."""
+    for selector in only or catalogue.all_faults():
+        name, _, target = selector.partition(":")
+        experiment, _ = runner.find_experiment(name, target)
+        yield experiment.name, experiment.target
 
 
-def _break(settings: Settings, run: Run, folder: Path, chosen: Sequence[tuple[str, str]]) -> None:
-    """Run them, and write the run after each."""
+def _run_experiments(settings: Settings, run: Run, folder: Path, chosen: Sequence[tuple[str, str]]) -> None:
+    """Run the experiments, and save the run after each."""
     if not chosen:
         return
     cluster = settings.open_cluster()
-    before = condition.of(cluster)
+    before = condition.capture(cluster)
     audits = runner.audits_for(settings)
     try:
-        with interrupt.asked_to_end() as asked:
+        with interrupt.track_signals() as interrupted:
             for name, target in chosen:
-                began = time.monotonic()
+                started_at = time.monotonic()
                 result = runner.run(name, settings, target, audits)
-                left: list[str] = []
-                for _ in attempts(SETTLES_WITHIN_S, every_s=1.0):
-                    left = condition.left(cluster, before, stays=[ground.NAMESPACE])  # the runs share that one
-                    if not left:
+                leftovers: list[str] = []
+                for _ in attempts(SETTLE_TIMEOUT_S, every_s=1.0):
+                    leftovers = condition.left(cluster, before, stays=[run_namespace.NAMESPACE])  # shared by all runs
+                    if not leftovers:
                         break
-                said = "; ".join(left) or "nothing"
-                verdict = Verdict.FAIL if left else Verdict.PASS
-                result.checks.append(Check(name=LEFT, verdict=verdict, message=said, judged=False))
+                message = "; ".join(leftovers) or "nothing"
+                verdict = Verdict.FAIL if leftovers else Verdict.PASS
+                result.checks.append(Check(name=LEFTOVERS_CHECK, verdict=verdict, message=message, judged=False))
                 run.experiments = [e for e in run.experiments if (e.name, e.variant) != (name, target)] + [result]
                 run.finished = timestamp()
                 runs.write_run(run, folder)
-                took = f"{time.monotonic() - began:.0f} s"
-                say(f"{result.fault} {name}:{target} {result.verdict} in {took}; {result.reason}; left behind: {said}")
-                if asked():
-                    say(interrupt.SAID)
+                duration_text = f"{time.monotonic() - started_at:.0f} s"
+                log(
+                    f"{result.fault} {name}:{target} {result.verdict} in {duration_text}; "
+                    f"{result.reason}; left behind: {message}"
+                )
+                if interrupted():
+                    log(interrupt.MESSAGE)
                     break
     finally:
-        runner.leave(settings)
+        runner.clean_up(settings)
 
 
-def page(run: Run, note: str) -> str:
-    """The run as a table, what speaks against each fault that did not pass, and what was not tried."""
-    masters = sum(node.role == "control-plane" for node in run.cluster.nodes)
-    where = run.cluster.distribution or run.cluster.name
-    order = sorted(run.experiments, key=lambda one: (one.fault, one.variant))
-    tried = {one.fault for one in order}
-    rest = [fault.id for fault in catalogue.every().values() if fault.id not in tried]
-    made = (
-        f"Made by `benchmarks/faults.py`: {where} with Kubernetes {run.cluster.version} and its own timings, {masters} "
-        f"control planes and {len(run.cluster.nodes) - masters} workers, on {machine(now=False)}. The last fault ended "
-        f"on {clock(run.finished)}. {note}"
+def render_page(run: Run, note: str) -> str:
+    """Return the Markdown page: the table of results, the reasons for those that did not pass, and untested faults."""
+    control_planes = sum(node.role == "control-plane" for node in run.cluster.nodes)
+    cluster_name = run.cluster.distribution or run.cluster.name
+    experiments = sorted(run.experiments, key=lambda experiment: (experiment.fault, experiment.variant))
+    tried = {experiment.fault for experiment in experiments}
+    untested = [fault.id for fault in catalogue.all_faults().values() if fault.id not in tried]
+    introduction = (
+        f"Made by `benchmarks/faults.py`: {cluster_name} with Kubernetes {run.cluster.version} and its own "
+        f"timings, {control_planes} control planes and {len(run.cluster.nodes) - control_planes} workers, "
+        f"on {machine(now=False)}. The last fault ended on {format_time(run.finished)}. {note}"
     )
-    text = PAGE.format(where=where, made=textwrap.fill(made, 120), cluster=run.cluster.provider)
-    text += "".join(map(_row, order))
-    doubts = [
-        f"- {one.fault} {one.variant}: {one_line(one.reason)}" for one in order if one.verdict is not Verdict.PASS
+    text = PAGE.format(where=cluster_name, made=textwrap.fill(introduction, 120), cluster=run.cluster.provider)
+    text += "".join(map(_row, experiments))
+    failures = [
+        f"- {experiment.fault} {experiment.variant}: {one_line(experiment.reason)}"
+        for experiment in experiments
+        if experiment.verdict is not Verdict.PASS
     ]
-    if doubts:
-        text += "\n## What did not pass\n\n" + "\n".join(doubts) + "\n"
-    return text + (f"\nNot tried: {', '.join(rest)}. {ELSEWHERE}\n" if rest else "")
+    if failures:
+        text += "\n## What did not pass\n\n" + "\n".join(failures) + "\n"
+    return text + (f"\nNot tried: {', '.join(untested)}. {SUPPORT_NOTE}\n" if untested else "")
 
 
-def beside(run: Run, other: Run) -> str:
-    """A table of the longest outages that both runs measured. Two figures agree if their error bars touch."""
-    there = {(one.fault, one.variant): one for one in other.experiments if one.verdict in JUDGED}
-    rows, alike = [], 0
-    for one in sorted(run.experiments, key=lambda one: (one.fault, one.variant)):
-        same = there.get((one.fault, one.variant))
-        if same is None or one.verdict not in JUDGED:
+def render_comparison(run: Run, other: Run) -> str:
+    """Return a table of the longest outages in both runs. Two figures agree if their error bars overlap."""
+    other_experiments = {
+        (experiment.fault, experiment.variant): experiment
+        for experiment in other.experiments
+        if experiment.verdict in CONCLUSIVE_VERDICTS
+    }
+    rows = []
+    without_outage = 0
+    for experiment in sorted(run.experiments, key=lambda experiment: (experiment.fault, experiment.variant)):
+        counterpart = other_experiments.get((experiment.fault, experiment.variant))
+        if counterpart is None or experiment.verdict not in CONCLUSIVE_VERDICTS:
             continue
-        for kinds, what in ((("api-read", "api-write"), "API"), (("app",), "application")):
-            pair = [found for each in (one, same) if (found := longest(each, *kinds))]
-            if len(pair) < 2 or not any(found.failed for found in pair):
-                alike += len(pair) == 2
+        for kinds, label in ((("api-read", "api-write"), "API"), (("app",), "application")):
+            pair = [
+                target
+                for candidate in (experiment, counterpart)
+                if (target := longest_outage_target(candidate, *kinds))
+            ]
+            if len(pair) < 2 or not any(target.failed for target in pair):
+                without_outage += len(pair) == 2
                 continue
             ours, theirs = pair
-            apart = abs(ours.longest_outage_s - theirs.longest_outage_s) - ours.error_bar_s - theirs.error_bar_s
-            said = "yes" if apart < ROUNDED_S else f"{duration(round(apart, 1))} apart"
-            figures = (f"{found.longest_outage_s:.2f} s ± {found.error_bar_s:.2f}" for found in pair)
-            rows.append(f"| {one.fault} {one.variant} | {what} | {' | '.join(figures)} | {said} |\n")
-    return BESIDE.format(here=run.cluster.provider, there=other.cluster.provider, alike=alike) + "".join(rows)
+            gap_s = abs(ours.longest_outage_s - theirs.longest_outage_s) - ours.error_bar_s - theirs.error_bar_s
+            agreement = "yes" if gap_s < ROUNDING_S else f"{duration(round(gap_s, 1))} apart"
+            figures = (f"{target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}" for target in pair)
+            rows.append(
+                f"| {experiment.fault} {experiment.variant} | {label} | {' | '.join(figures)} | {agreement} |\n"
+            )
+    return COMPARISON.format(here=run.cluster.provider, there=other.cluster.provider, alike=without_outage) + "".join(
+        rows
+    )
 
 
-def longest(one: Experiment, *kinds: str) -> Target | None:
-    """Of these kinds of targets the one that was out for the longest time."""
-    return max((t for t in one.targets if t.kind in kinds), key=lambda t: t.longest_outage_s, default=None)
+def longest_outage_target(experiment: Experiment, *kinds: str) -> Target | None:
+    """Return the probe target of these kinds that had the longest outage."""
+    return max((t for t in experiment.targets if t.kind in kinds), key=lambda t: t.longest_outage_s, default=None)
 
 
-def _row(one: Experiment) -> str:
-    def out(*kinds: str) -> str:
-        found = longest(one, *kinds)
-        return duration(round(found.longest_outage_s, 1)) if found else "not asked"
+def _row(experiment: Experiment) -> str:
+    def outage(*kinds: str) -> str:
+        target = longest_outage_target(experiment, *kinds)
+        return duration(round(target.longest_outage_s, 1)) if target else "not probed"
 
     steps = [
         f"{check.subject or check.name} {duration(round(check.seconds, 1))}"
-        for check in one.checks
+        for check in experiment.checks
         if check.seconds is not None
     ]
-    left = "; ".join(check.message for check in _of(one, LEFT))
-    well = elapsed(one.healed, one.healthy)
+    leftovers = "; ".join(check.message for check in _checks_named(experiment, LEFTOVERS_CHECK))
+    healthy_after_s = elapsed(experiment.healed, experiment.healthy)
     cells = (
-        f"{one.fault} {catalogue.fault(one.fault).title}",
-        one.variant,
-        one.verdict.value,
-        out("api-read", "api-write"),
-        out("app"),
+        f"{experiment.fault} {catalogue.fault(experiment.fault).title}",
+        experiment.variant,
+        experiment.verdict.value,
+        outage("api-read", "api-write"),
+        outage("app"),
         ", ".join(steps) or "–",
-        duration(None if well is None else round(max(0.0, well), 1)),
-        left,
+        duration(None if healthy_after_s is None else round(max(0.0, healthy_after_s), 1)),
+        leftovers,
     )
     return f"| {' | '.join(cells)} |\n"
 
 
-def _of(one: Experiment, name: str) -> list[Check]:
-    return [check for check in one.checks if check.name == name]
+def _checks_named(experiment: Experiment, name: str) -> list[Check]:
+    return [check for check in experiment.checks if check.name == name]
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
-"""The least that an audit must do, and nothing else: read everything once and decode it into objects.
+"""The lower bound for the cost of an audit: read every object once and decode it.
 
 python benchmarks/floor.py manifests DIRECTORY    PyYAML's C loader, then msgspec; one process
 python benchmarks/floor.py cluster ADDRESS        every LIST, 500 objects a page, then msgspec; one thread
-                   cluster ADDRESS TOKEN CERTIFICATE    the same of a real API server
+                   cluster ADDRESS TOKEN CERTIFICATE    the same for a real API server
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ def manifests(directory: str) -> int:
 
     from evenkeel.kube.kinds import by_api
 
-    found = []
+    objects = []
     for path in sorted(Path(directory).rglob("*.yaml")):
         for document in yaml.load_all(path.read_text(), yaml.CSafeLoader):
             kind = by_api(document["apiVersion"], document["kind"])
             if kind is not None:
-                found.append(msgspec.convert(document, kind.model))
-    return len(found)
+                objects.append(msgspec.convert(document, kind.model))
+    return len(objects)
 
 
 def cluster(address: str, token: str = "", authority: str | None = None) -> int:
@@ -40,7 +40,7 @@ def cluster(address: str, token: str = "", authority: str | None = None) -> int:
 
     pool = urllib3.PoolManager(ca_certs=authority)
     headers = {"Authorization": f"Bearer {token}"} if token else None
-    found = []
+    objects = []
     for kind in ALL:
         fields = [("items", list[kind.model], []), ("metadata", Metadata, msgspec.field(default_factory=Metadata))]
         decoder = msgspec.json.Decoder(msgspec.defstruct("Page", fields))
@@ -48,15 +48,15 @@ def cluster(address: str, token: str = "", authority: str | None = None) -> int:
         token = ""
         while True:
             query = f"?limit=500&continue={token}" if token else "?limit=500"
-            answer = pool.request("GET", f"{address}{prefix}/{kind.plural}{query}", headers=headers)
-            if answer.status != 200:
+            response = pool.request("GET", f"{address}{prefix}/{kind.plural}{query}", headers=headers)
+            if response.status != 200:
                 break
-            page = decoder.decode(answer.data)
-            found += page.items
+            page = decoder.decode(response.data)
+            objects += page.items
             token = page.metadata.continue_
             if not token:
                 break
-    return len(found)
+    return len(objects)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
-"""How long a lab takes to start, cold and warm, and to stop. Needs root, and no lab up.
+"""Measure the cold start, warm start and shutdown of the lab. It needs root, and no lab may be running.
 
     .venv/bin/python benchmarks/lab.py --rounds 3
 
-Budgets with binaries and images present, 3+3, on 2 cores: cold 45 s, warm 20 s, down 5 s. Absolute times are the
-machine's; the ratio warm to cold within one run is what can be compared.
+The limits for six nodes on 2 cores, with binaries and images cached, are 45 s cold, 20 s warm and 5 s down. Absolute
+times depend on the host, so compare the ratio of warm to cold within one run.
 """
 
 from __future__ import annotations
@@ -23,18 +23,18 @@ from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import Topology
 
-BUDGETS = {"cold": 45.0, "warm": 20.0, "down": 5.0}
+LIMITS_S = {"cold": 45.0, "warm": 20.0, "down": 5.0}
 
 
 def timed(work: Callable[[], object]) -> float:
-    """Seconds of wall time."""
-    began = time.perf_counter()
+    """Call `work`, and return its wall time in seconds."""
+    started_at = time.perf_counter()
     work()
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 def main() -> int:
-    """Print a table; exit code 1 when a median is over its budget."""
+    """Print a table. Return 1 if a median exceeds its limit."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3)
     rounds = parser.parse_args().rounds
@@ -46,10 +46,11 @@ def main() -> int:
         print("a lab is up; take it down first: evenkeel lab down", file=sys.stderr)
         return 4
 
-    home, supply = state.home(), prepare(lambda text: print(text, file=sys.stderr))
+    home = state.home()
+    artifacts = prepare(lambda text: print(text, file=sys.stderr))
 
     def up(cold: bool) -> None:
-        start.up(home, Topology(), supply, lambda _: None, cold=cold)
+        start.up(home, Topology(), artifacts, lambda _: None, cold=cold)
 
     seconds: dict[str, list[float]] = {"cold": [], "warm": [], "down": []}
     for _ in range(rounds):
@@ -63,9 +64,9 @@ def main() -> int:
     print(f"{platform.machine()}, {os.cpu_count()} cores, Linux {platform.release()}, load {load:.1f}, {rounds} rounds")
     for name, values in seconds.items():
         median = statistics.median(values)
-        print(f"{name:<5} median {median:5.1f} s  ({min(values):.1f} to {max(values):.1f})  budget {BUDGETS[name]:g} s")
+        print(f"{name:<5} median {median:5.1f} s  ({min(values):.1f} to {max(values):.1f})  limit {LIMITS_S[name]:g} s")
     print(f"warm to cold: {statistics.median(seconds['warm']) / statistics.median(seconds['cold']):.2f}")
-    return int(any(statistics.median(v) > BUDGETS[n] for n, v in seconds.items()))
+    return int(any(statistics.median(v) > LIMITS_S[n] for n, v in seconds.items()))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,10 @@
-"""What one core of the load generator is good for: locust's FastHttpUser against wrk, on the same endpoint.
+"""Measure the requests per CPU second of Locust's FastHttpUser and of wrk against the same endpoint.
 
     python benchmarks/load.py [--seconds 10] [--wrk PATH]
 
-An asyncio server in its own process answers 200 at once. Both knock as fast as they can with 20 connections from one
-process, kept or one a request; counted is requests per second of *their own* CPU time, so that the server's share of
-the machine and whatever else runs on it matter little. One line of JSON a case, and a table for docs/guide/load.md.
+An asyncio server in its own process responds 200 immediately. Each generator runs as one process with 20 connections,
+which are either kept alive or opened per request. Only the generator's own CPU time is counted, so other load on the
+host matters little. The output is one JSON line per case and a table for docs/how-to/load.md.
 """
 
 from __future__ import annotations
@@ -25,33 +25,33 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.prober import serve  # noqa: E402
-from evenkeel.load.traffic import Knocking, Traffic  # noqa: E402
+from evenkeel.load.traffic import LocustProcess, Traffic  # noqa: E402
 
 CONNECTIONS = 20
-_COUNTED = re.compile(r"(\d+) requests in")
+_REQUEST_COUNT = re.compile(r"(\d+) requests in")
 
 
 def wrk(program: str, url: str, seconds: float, reuse: bool) -> dict[str, float]:
-    """Requests, and CPU seconds of wrk with one thread."""
+    """Run wrk with one thread, and return its request count and CPU seconds."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     close = [] if reuse else ["-H", "Connection: close"]
-    done = subprocess.run(
+    result = subprocess.run(
         [program, "-t1", f"-c{CONNECTIONS}", f"-d{seconds:.0f}s", *close, url],
         capture_output=True,
         text=True,
         check=True,
     )
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    found = _COUNTED.search(done.stdout)
-    assert found is not None, done.stdout
+    match = _REQUEST_COUNT.search(result.stdout)
+    assert match is not None, result.stdout
     cpu = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
-    return {"requests": int(found[1]), "cpu_s": cpu}
+    return {"requests": int(match[1]), "cpu_s": cpu}
 
 
 def locust(url: str, seconds: float, reuse: bool) -> dict[str, float]:
-    """Requests and CPU seconds of locust in the seconds in which all its users were there."""
+    """Run Locust, and return its request count and CPU seconds while all users were active."""
     with tempfile.TemporaryDirectory() as folder:
-        # a rate that nobody reaches: every user asks again as soon as it is answered
+        # The rate is unreachable, so each user sends its next request as soon as it has a response.
         traffic = Traffic(
             host=url.rstrip("/"),
             per_user=10_000,
@@ -59,18 +59,18 @@ def locust(url: str, seconds: float, reuse: bool) -> dict[str, float]:
             hold=seconds,
             parameters={"path": "/", **({"reuse": True} if reuse else {})},
         )
-        knocking = Knocking(traffic, Path(folder))
-        knocking.wait_begun()
-        knocking.wait()
-        counted = [s for s in knocking.seconds()[1:-1] if s.users == CONNECTIONS]
-    return {"requests": sum(s.ok for s in counted), "cpu_s": round(sum(s.cpu for s in counted), 2)}
+        process = LocustProcess(traffic, Path(folder))
+        process.wait_started()
+        process.wait()
+        stats = [s for s in process.seconds()[1:-1] if s.users == CONNECTIONS]
+    return {"requests": sum(s.ok for s in stats), "cpu_s": round(sum(s.cpu for s in stats), 2)}
 
 
 def main() -> None:
-    options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    options.add_argument("--seconds", type=float, default=10.0)
-    options.add_argument("--wrk", default="wrk", help="the Debian package has one")
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--seconds", type=float, default=10.0)
+    parser.add_argument("--wrk", default="wrk", help="path of wrk, for example from the Debian package")
+    arguments = parser.parse_args()
     port: multiprocessing.Queue[int] = multiprocessing.Queue()
     server = multiprocessing.Process(target=serve, args=(port,), daemon=True)
     server.start()
@@ -79,17 +79,23 @@ def main() -> None:
     for reuse in (True, False):
         per_core = {}
         for name in ("wrk", "locust"):
-            counted = wrk(asked.wrk, url, asked.seconds, reuse) if name == "wrk" else locust(url, asked.seconds, reuse)
-            per_core[name] = counted["requests"] / counted["cpu_s"]
-            case = {"generator": name, "connections": "kept" if reuse else "one a request", **counted}
+            stats = (
+                wrk(arguments.wrk, url, arguments.seconds, reuse)
+                if name == "wrk"
+                else locust(url, arguments.seconds, reuse)
+            )
+            per_core[name] = stats["requests"] / stats["cpu_s"]
+            case = {"generator": name, "connections": "kept" if reuse else "one a request", **stats}
             print(json.dumps({**case, "load_average": round(psutil.getloadavg()[0], 1)}), flush=True)
         rows.append(("kept" if reuse else "one a request", per_core))
     server.terminate()
     print(
         "\n| connections | locust, requests per second of a core | wrk | wrk / locust |\n| --- | ---: | ---: | ---: |"
     )
-    for said, of in rows:
-        print(f"| {said} | {of['locust']:,.0f} | {of['wrk']:,.0f} | {of['wrk'] / of['locust']:.0f} |")
+    for connections, rates in rows:
+        print(
+            f"| {connections} | {rates['locust']:,.0f} | {rates['wrk']:,.0f} | {rates['wrk'] / rates['locust']:.0f} |"
+        )
 
 
 if __name__ == "__main__":

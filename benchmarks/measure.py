@@ -1,4 +1,4 @@
-"""What a command costs: wall and CPU time of it and all that it starts, and the most memory they hold together."""
+"""Measure the wall time, CPU time and peak memory of a command and all its child processes."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from pathlib import Path
 
 import psutil
 
-SAMPLE_S = 0.1
+SAMPLE_INTERVAL_S = 0.1
 
 
 @dataclass(frozen=True)
 class Cost:
-    """`memory_mib` counts pages that processes share once (PSS), looked at every 100 ms."""
+    """The resources that a command used. `memory_mib` is the peak PSS, sampled every 100 ms."""
 
     wall_s: float
     cpu_s: float
@@ -34,60 +34,62 @@ class Cost:
 
 
 def run(command: Sequence[str | Path]) -> Cost:
-    """Run a command to its end, its output thrown away, and say what it cost."""
-    began = time.monotonic()
+    """Run a command to completion with its output discarded, and return the resources it used."""
+    started_at = time.monotonic()
     process = subprocess.Popen(
         [str(part) for part in command],
-        env=compiled(),
+        env=bytecode_environment(),
         stdin=subprocess.DEVNULL,
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
     )
-    most, ended = [0], threading.Event()
-    watcher = threading.Thread(target=_watch, args=(process.pid, most, ended))
+    peak_bytes = [0]
+    ended = threading.Event()
+    watcher = threading.Thread(target=_sample_memory, args=(process.pid, peak_bytes, ended))
     watcher.start()
-    _, status, used = os.wait4(process.pid, 0)
-    wall = time.monotonic() - began
+    _, status, usage = os.wait4(process.pid, 0)
+    wall = time.monotonic() - started_at
     ended.set()
     watcher.join()
     process.returncode = os.waitstatus_to_exitcode(status)
-    # A child begins with its parent's peak as its own: below that it says nothing, and only what was seen counts.
-    ours = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    memory = max(most[0], used.ru_maxrss * 1024 if used.ru_maxrss > ours else 0)
-    return Cost(wall, used.ru_utime + used.ru_stime, memory / 2**20, process.returncode)
+    # A child inherits its parent's ru_maxrss. Up to that value, only the sampled peak is meaningful.
+    parent_maxrss = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    memory = max(peak_bytes[0], usage.ru_maxrss * 1024 if usage.ru_maxrss > parent_maxrss else 0)
+    return Cost(wall, usage.ru_utime + usage.ru_stime, memory / 2**20, process.returncode)
 
 
-def _watch(pid: int, most: list[int], ended: threading.Event) -> None:
-    while not ended.wait(SAMPLE_S):
-        most[0] = max(most[0], _held(pid))
+def _sample_memory(pid: int, peak_bytes: list[int], ended: threading.Event) -> None:
+    while not ended.wait(SAMPLE_INTERVAL_S):
+        peak_bytes[0] = max(peak_bytes[0], _total_pss(pid))
 
 
-def _held(pid: int) -> int:
+def _total_pss(pid: int) -> int:
     total = 0
     try:
-        family = [psutil.Process(pid), *psutil.Process(pid).children(recursive=True)]
-        for each in family:
-            total += each.memory_full_info().pss
+        processes = [psutil.Process(pid), *psutil.Process(pid).children(recursive=True)]
+        for process in processes:
+            total += process.memory_full_info().pss
     except psutil.Error:
-        return 0  # one has just ended: the next look counts
+        return 0  # a process has just exited; rely on the next sample
     return total
 
 
 def best(command: Sequence[str | Path], times: int = 3) -> Cost:
-    """The cheapest of several runs, by CPU: what a shared machine adds is noise upwards only."""
+    """Return the run with the least CPU time, because noise on a shared host only ever adds time."""
     return min((run(command) for _ in range(times)), key=lambda cost: cost.cpu_s)
 
 
 @cache
-def _bytecode() -> str:
+def _bytecode_directory() -> str:
     folder = tempfile.mkdtemp(prefix="evenkeel-bytecode-")
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     return folder
 
 
-def compiled() -> dict[str, str]:
-    """The environment, in which Python keeps what it compiled, as it does for any installed program; some machines
-    forbid that, and would have every start compile everything anew. The first of several runs fills the cache.
+def bytecode_environment() -> dict[str, str]:
+    """Return an environment in which Python caches bytecode, as it does for an installed program.
+
+    Some hosts disable the cache, so that every start would compile everything. The first run fills the cache.
     """
-    kept = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    return {**kept, "PYTHONPYCACHEPREFIX": _bytecode()}
+    inherited = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
+    return {**inherited, "PYTHONPYCACHEPREFIX": _bytecode_directory()}

@@ -1,12 +1,11 @@
-"""Nights in the lab, of which the later ones have a regression that was put in on purpose: is it found, and when?
+"""Run nightly runs in the lab, introduce a regression, and report on which night it is detected.
 
-    python benchmarks/nights.py [--nights 10] [--slower-from 7] > docs/nights.md
+    python benchmarks/nights.py [--nights 10] [--slower-from 7] > docs/explanation/measurements/nights.md
 
-Each night is one `evenkeel run` that kills a pod of the application and the leading controller-manager, and then
-`evenkeel history`. The measurements are real. Only the time between the nights is left out, and the lab stays up from
-one to the next.
+Each night is one `evenkeel run` that kills an application pod and the leading controller-manager, followed by `evenkeel
+history`. The measurements are real, but the nights follow each other immediately on the same lab.
 
-The regression: somebody lets the readiness probe of the application wait, so that a killed pod is missing for longer.
+The regression is an initial delay on the application's readiness probe, so a killed pod is missing for longer.
 """
 
 from __future__ import annotations
@@ -30,53 +29,54 @@ from evenkeel.lab.lab import Lab  # noqa: E402
 from evenkeel.report.points import Kind  # noqa: E402
 from tests.lab.killing import steady  # noqa: E402
 
-WEB = "/apis/apps/v1/namespaces/reference/deployments/web"
+DEPLOYMENT_PATH = "/apis/apps/v1/namespaces/reference/deployments/web"
 CONTROLS = "REC-01,REC-12"
-PATCH = "application/strategic-merge-patch+json"
+PATCH_CONTENT_TYPE = "application/strategic-merge-patch+json"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nights", type=int, default=10)
-    parser.add_argument("--later", type=int, default=3, metavar="SECONDS", help="that the probe waits")
+    parser.add_argument("--later", type=int, default=3, metavar="SECONDS", help="initial delay of the probe")
     parser.add_argument("--slower-from", type=int, default=7, metavar="NIGHT")
-    asked = parser.parse_args()
+    arguments = parser.parse_args()
     lab = Lab.open()
     print(
-        f"# {asked.nights} nights\n\nMade by `benchmarks/nights.py` on {datetime.now(UTC):%Y-%m-%d}, {machine()}. The "
-        f"nights followed each other at once; everything else is as it was measured. From night {asked.slower_from} on "
-        f"the readiness probe of the application waits for {asked.later} s.\n"
+        f"# {arguments.nights} nights\n\nMade by `benchmarks/nights.py` on {datetime.now(UTC):%Y-%m-%d}, "
+        f"{machine()}. The nights followed each other at once; everything else is as it was measured. "
+        f"From night {arguments.slower_from} on the readiness probe of the application "
+        f"waits for {arguments.later} s.\n"
     )
     print("| night | a killed pod is replaced after | recoveries that have become slower | exit code of the gate |")
     print("| --: | --: | --- | --: |", flush=True)
     with tempfile.TemporaryDirectory(prefix="evenkeel-nights-") as folder:
         try:
-            for night in range(1, asked.nights + 1):
-                if night == asked.slower_from:
-                    delay(lab, asked.later)
+            for night in range(1, arguments.nights + 1):
+                if night == arguments.slower_from:
+                    set_probe_delay(lab, arguments.later)
                 run(Path(folder), night)
                 print(row(Path(folder), night), flush=True)
-            print(f"\n{conclusion(Path(folder), asked.slower_from)}")
+            print(f"\n{conclusion(Path(folder), arguments.slower_from)}")
             print(f"\n```text\n{history(Path(folder)).stdout.strip()}\n```")
         finally:
-            delay(lab, 0)
+            set_probe_delay(lab, 0)
 
 
-def delay(lab: Lab, seconds: int) -> None:
-    """Returns when all pods have the new probe."""
+def set_probe_delay(lab: Lab, seconds: int) -> None:
+    """Set the readiness probe's initial delay, and wait until all pods have it."""
     probe = {"initialDelaySeconds": seconds}
     body = {"spec": {"template": {"spec": {"containers": [{"name": "web", "readinessProbe": probe}]}}}}
-    Rest.of(lab).request("PATCH", WEB, body=body, content_type=PATCH)
+    Rest.for_cluster(lab).request("PATCH", DEPLOYMENT_PATH, body=body, content_type=PATCH_CONTENT_TYPE)
     steady(lab)
 
 
 def run(folder: Path, night: int) -> None:
-    """One night's run, which may fail: that is for the gate to say."""
+    """Perform one night's run. Failed controls are left for the regression gate to report."""
     options = ["--cluster", "lab", "--allow-disruption", "--set", "complete", "--controls", CONTROLS]
     command = [sys.executable, "-m", "evenkeel", "run", *options, "--run-dir", str(folder / f"night-{night:02}")]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    if done.returncode not in (0, 1):
-        raise SystemExit(f"night {night} ended with {done.returncode}: {done.stderr[-2000:]}")
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if result.returncode not in (0, 1):
+        raise SystemExit(f"night {night} ended with {result.returncode}: {result.stderr[-2000:]}")
 
 
 def history(folder: Path) -> subprocess.CompletedProcess[str]:
@@ -84,39 +84,41 @@ def history(folder: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
 
 
-def recoveries(folder: Path) -> list[Trend]:
-    with index.opened(stores.store(str(folder))) as found:
-        told = trends.read(found)
-    return [] if told is None else told.of(Kind.RECOVERY)
+def read_recoveries(folder: Path) -> list[Trend]:
+    with index.open_index(stores.open_store(str(folder))) as run_index:
+        all_trends = trends.read(run_index)
+    return [] if all_trends is None else all_trends.trends_of_kind(Kind.RECOVERY)
 
 
-def replaced(every: list[Trend]) -> Trend:
-    return next(one for one in every if "replacement-ready" in one.thing.part)
+def replacement_trend(recovery_trends: list[Trend]) -> Trend:
+    return next(trend for trend in recovery_trends if "replacement-ready" in trend.subject.part)
 
 
 def row(folder: Path, night: int) -> str:
-    every = recoveries(folder)
-    slower = [said(one) for one in every if one.shift is not None and one.shift.slower]
-    point = replaced(every).seen[-1]
+    recovery_trends = read_recoveries(folder)
+    slower = [describe_shift(trend) for trend in recovery_trends if trend.shift is not None and trend.shift.slower]
+    point = replacement_trend(recovery_trends).history[-1]
     seconds = "not measured" if point is None or point.seconds is None else f"{point.seconds:.1f} s"
     return f"| {night} | {seconds} | {'; '.join(slower) or 'none'} | {history(folder).returncode} |"
 
 
 def conclusion(folder: Path, since: int) -> str:
-    """What was put in, beside what could be found by then."""
-    trend = replaced(recoveries(folder))
-    before, after = trend.seconds[: since - 1], trend.seconds[since - 1 :]
-    added, needed = median(after) - median(before), shift.visible(before)
-    found = "It was found" if trend.shift is not None and trend.shift.slower else "It was not found"
+    """Return a sentence that compares the introduced slowdown with the smallest detectable one."""
+    trend = replacement_trend(read_recoveries(folder))
+    before = trend.seconds[: since - 1]
+    after = trend.seconds[since - 1 :]
+    added = median(after) - median(before)
+    needed = shift.min_detectable_slowdown(before)
+    outcome = "It was found" if trend.shift is not None and trend.shift.slower else "It was not found"
     return (
-        f"The median went from {median(before):.1f} s to {median(after):.1f} s, by {added:.1f} s. {found}: with the "
+        f"The median went from {median(before):.1f} s to {median(after):.1f} s, by {added:.1f} s. {outcome}: with the "
         f"spread of the nights before, a slowdown of {needed:.1f} s or more is found within ten runs."
     )
 
 
-def said(trend: Trend) -> str:
+def describe_shift(trend: Trend) -> str:
     assert trend.shift is not None
-    return f"{trend.thing.name} {trend.thing.part}, from {trend.shift.before_s:.1f} to {trend.shift.after_s:.1f} s"
+    return f"{trend.subject.name} {trend.subject.part}, from {trend.shift.before_s:.1f} to {trend.shift.after_s:.1f} s"
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Whether those who read our formats take them: the schema and validator of SARIF, promtool, a real API server.
+"""Check the export formats with their real consumers: the SARIF validator, promtool and an API server.
 
     python benchmarks/readers.py RUN --sarif-multitool FILE --promtool FILE --openreports install.yaml
 
@@ -8,7 +8,7 @@ RUN is a run's directory. None of the tools is part of the product:
     go get -tool github.com/prometheus/prometheus/cmd/promtool && go build github.com/prometheus/prometheus/cmd/promtool
     https://github.com/openreports/reports-api, config/install.yaml
 
-The API server is the lab's (`make setup`), started for this and without a cluster. Exit code 1 when one refuses.
+The API server is the lab's (`make setup`), started for this and without a cluster. The exit code is 1 on a rejection.
 """
 
 from __future__ import annotations
@@ -35,71 +35,72 @@ from evenkeel.result.model import Run
 
 
 def sarif_multitool(run: Run, tool: Path) -> str:
-    """Microsoft's validator, with the rules of the format and of GitHub's code scanning. Empty when it has no error."""
+    """Return the errors of Microsoft's validator under the SARIF and GitHub code scanning rules, or ""."""
     with tempfile.TemporaryDirectory() as folder:
-        log, answer = Path(folder, "evenkeel.sarif"), Path(folder, "answer.sarif")
+        log = Path(folder, "evenkeel.sarif")
+        output_file = Path(folder, "answer.sarif")
         log.write_text(sarif.render(run))
-        command = [tool.resolve(), "validate", log, "--rule-kind", "Sarif;Ghas", "--output", answer]
-        ended = subprocess.run(
+        command = [tool.resolve(), "validate", log, "--rule-kind", "Sarif;Ghas", "--output", output_file]
+        result = subprocess.run(
             command,
             capture_output=True,
             text=True,
             check=False,
             env={**os.environ, "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"},
         )
-        if not answer.is_file():
-            return ended.stdout + ended.stderr
-        [said] = json.loads(answer.read_text())["runs"]
-        wrong = [r for r in said.get("results", ()) if r.get("level", "warning") == "error"]
-        return "\n".join(json.dumps(each["message"]) for each in wrong)
+        if not output_file.is_file():
+            return result.stdout + result.stderr
+        [validation] = json.loads(output_file.read_text())["runs"]
+        errors = [r for r in validation.get("results", ()) if r.get("level", "warning") == "error"]
+        return "\n".join(json.dumps(error["message"]) for error in errors)
 
 
 def promtool(run: Run, tool: Path) -> str:
-    """Its parser and its linter."""
-    ended = subprocess.run(
+    """Return the errors of promtool's parser and linter, or an empty string."""
+    result = subprocess.run(
         [tool.resolve(), "check", "metrics"],
         input=openmetrics.render(run),
         capture_output=True,
         text=True,
         check=False,
     )
-    return ended.stdout + ended.stderr if ended.returncode else ""
+    return result.stdout + result.stderr if result.returncode else ""
 
 
 def api_server(run: Run, definitions: Path) -> str:
-    """Each report, created and read back whole: a field that the server does not know would be gone."""
+    """Create each report, and check that the server kept all its fields. Return the error, or an empty string."""
     with apiserver.running() as server:
         for definition in yaml.safe_load_all(definitions.read_text()):
             if definition and definition["kind"] == "CustomResourceDefinition":
-                _sent(server, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
+                _send(server, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
         for report in yaml.safe_load_all(openreports.render(run)):
             namespace = report["metadata"].get("namespace")
             if namespace:
-                _sent(server, "POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
+                _send(server, "POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
             path = f"/namespaces/{namespace}/reports" if namespace else "/clusterreports"
-            status, answer = _created(server, f"/apis/openreports.io/v1alpha1{path}?fieldValidation=Strict", report)
+            status, response = _create(server, f"/apis/openreports.io/v1alpha1{path}?fieldValidation=Strict", report)
             if status != 201:
-                return f"{status}: {answer.get('message')}"
-            if answer["results"] != report["results"]:
+                return f"{status}: {response.get('message')}"
+            if response["results"] != report["results"]:
                 return f"{path}: not all of its fields were kept"
     return ""
 
 
-def _created(server: Server, path: str, report: object) -> tuple[int, dict[str, object]]:
-    """A new kind is served a moment after its definition."""
+def _create(server: Server, path: str, report: object) -> tuple[int, dict[str, object]]:
+    """Create the report, retrying on 404 because a new CRD is served only after a moment."""
     for _ in range(120):
-        status, answer = _sent(server, "POST", path, report)
+        status, response = _send(server, "POST", path, report)
         if status != 404:
             break
         time.sleep(0.5)
-    return status, answer
+    return status, response
 
 
-def _sent(server: Server, method: str, path: str, content: object) -> tuple[int, dict[str, object]]:
+def _send(server: Server, method: str, path: str, content: object) -> tuple[int, dict[str, object]]:
     with urllib3.PoolManager(ca_certs=str(server.authority), timeout=60) as pool:
         headers = {"Authorization": f"Bearer {server.token}", "Content-Type": "application/json"}
-        answer = pool.request(method, server.address + path, headers=headers, body=json.dumps(content))
-        return answer.status, json.loads(answer.data)
+        response = pool.request(method, server.address + path, headers=headers, body=json.dumps(content))
+        return response.status, json.loads(response.data)
 
 
 def main() -> int:
@@ -109,13 +110,14 @@ def main() -> int:
     for name in readers:
         parser.add_argument(f"--{name}", type=Path, metavar="FILE")
     options = vars(parser.parse_args())
-    run, refused = runs.read_run(runs.find_run_file(options["run"])), 0
-    for name, ask in readers.items():
+    run = runs.read_run(runs.find_run_file(options["run"]))
+    rejections = 0
+    for name, validate in readers.items():
         if (tool := options[name.replace("-", "_")]) is not None:
-            wrong = ask(run, tool)
-            refused += bool(wrong)
-            print(f"{name}: {wrong or 'accepted'}")
-    return int(bool(refused))
+            errors = validate(run, tool)
+            rejections += bool(errors)
+            print(f"{name}: {errors or 'accepted'}")
+    return int(bool(rejections))
 
 
 if __name__ == "__main__":

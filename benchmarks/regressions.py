@@ -1,11 +1,11 @@
-"""How soon `evenkeel history` finds a recovery that became slower, and how often it finds one that did not: SIMULATED.
+"""Simulate how soon `evenkeel history` detects a slower recovery, and how often it raises a false alarm.
 
-    python benchmarks/regressions.py > docs/regressions.md
+    python benchmarks/regressions.py > docs/explanation/measurements/regressions.md
 
-The spread is what the lab really showed: five runs of the same faults with fast timings on 2026-11-26 (runs
-20261126T022250Z-8d7e, T082533Z-1bf1, T143709Z-a220, T173847Z-8305 and T210150Z-f9e2; docs/recovery-times.md shows the
-last one). Nights are made up from it: the mean of a recovery, and a deviation drawn from those of all recoveries, as
-wide as that recovery's own.
+The variance is measured: five lab runs of the same faults with fast timings on 2026-11-26 (20261126T022250Z-8d7e,
+T082533Z-1bf1, T143709Z-a220, T173847Z-8305 and T210150Z-f9e2; docs/explanation/measurements/recovery-times.md shows the
+last one). A simulated night is the mean of a recovery plus a deviation, which is drawn from those of all recoveries and
+scaled to that recovery's standard deviation.
 """
 
 from __future__ import annotations
@@ -35,64 +35,73 @@ MEASURED = {
     "F-19 all pods of CoreDNS are replaced": (3.91, 3.62, 3.77, 3.47, 3.95),
     "F-19 names are not resolved": (4.7, 4.5, 4.4, 4.3, 4.6),
 }
-HISTORY, NIGHTS = 30, 10
+HISTORY = 30
+NIGHTS = 10
 REPEATS = (1, 2, 4, 8, 16, 32)  # measurements a night
-ENOUGH = 0.95
+TARGET_DETECTION_RATE = 0.95
 
 Draw = Callable[[], float]
 
 
 def deviations() -> list[float]:
-    """Of every measured time from its recovery's mean, in standard deviations."""
-    return [(seconds - mean(all_)) / stdev(all_) for all_ in MEASURED.values() for seconds in all_]
+    """Return the z-score of every measured time within its recovery."""
+    return [(seconds - mean(times)) / stdev(times) for times in MEASURED.values() for seconds in times]
 
 
-def found_after(draw: Draw, slower_s: float, history: int) -> int | None:
-    """On which of the ten nights a slower recovery is reported; None when it is not."""
+def detection_night(draw: Draw, slower_s: float, history: int) -> int | None:
+    """Return the night, out of ten, on which a slowdown is reported, or None if it is not."""
     nights = [draw() for _ in range(history)]
     for night in range(1, NIGHTS + 1):
         nights.append(draw() + slower_s)
-        change = shift.last(nights)
+        change = shift.latest_shift(nights)
         if change is not None and change.slower:
             return night
     return None
 
 
-def nights_of(times: tuple[float, ...], repeats: int, dice: random.Random) -> Draw:
-    """A night's time: the mean of so many measurements."""
-    pool, middle, spread = deviations(), mean(times), stdev(times)
-    return lambda: max(0.0, middle + spread * fmean(dice.choices(pool, k=repeats)))
+def night_sampler(times: tuple[float, ...], repeats: int, rng: random.Random) -> Draw:
+    """Return a function that draws one night's time as the mean of `repeats` measurements."""
+    pool = deviations()
+    middle = mean(times)
+    spread = stdev(times)
+    return lambda: max(0.0, middle + spread * fmean(rng.choices(pool, k=repeats)))
 
 
-def share_found(times: tuple[float, ...], repeats: int, series: int, dice: random.Random) -> float:
-    draw = nights_of(times, repeats, dice)
-    return sum(found_after(draw, shift.matters(mean(times)), HISTORY) is not None for _ in range(series)) / series
+def detection_rate(times: tuple[float, ...], repeats: int, series: int, rng: random.Random) -> float:
+    draw = night_sampler(times, repeats, rng)
+    return (
+        sum(detection_night(draw, shift.min_relevant_change(mean(times)), HISTORY) is not None for _ in range(series))
+        / series
+    )
 
 
-def row(name: str, times: tuple[float, ...], series: int, dice: random.Random) -> list[str]:
-    """One recovery: what one measurement a night finds, and how many it takes to find nearly all."""
-    once = share_found(times, 1, series, dice)
-    needed, share = 1, once
+def row(name: str, times: tuple[float, ...], series: int, rng: random.Random) -> list[str]:
+    """Return a recovery's row: the detection rate with one measurement a night, and how many are needed for 95 %."""
+    once = detection_rate(times, 1, series, rng)
+    needed = 1
+    share = once
     for needed in REPEATS:
-        share = once if needed == 1 else share_found(times, needed, series, dice)
-        if share >= ENOUGH:
+        share = once if needed == 1 else detection_rate(times, needed, series, rng)
+        if share >= TARGET_DETECTION_RATE:
             break
-    enough = str(needed) if share >= ENOUGH else f"more than {needed}"
-    slower = shift.matters(mean(times))
+    enough = str(needed) if share >= TARGET_DETECTION_RATE else f"more than {needed}"
+    slower = shift.min_relevant_change(mean(times))
     return [name, duration(mean(times)), duration(stdev(times)), duration(slower), f"{once:.0%}", enough]
 
 
-def false_alarms(history: int, series: int, dice: random.Random) -> int:
-    """Of so many series in which nothing changes; each recovery in turn."""
-    draws = [nights_of(times, 1, dice) for times in MEASURED.values()]
-    return sum(found_after(draws[n % len(draws)], 0.0, history) is not None for n in range(series))
+def false_alarms(history: int, series: int, rng: random.Random) -> int:
+    """Return the number of false alarms in `series` unchanged series, cycling through the recoveries."""
+    draws = [night_sampler(times, 1, rng) for times in MEASURED.values()]
+    return sum(detection_night(draws[n % len(draws)], 0.0, history) is not None for n in range(series))
 
 
-def interval(found: int, series: int) -> str:
-    """In which the true share lies, 19 times out of 20 (Wilson)."""
-    z, share = 1.96, found / series
-    middle, wide = share + z * z / (2 * series), z * math.sqrt(share * (1 - share) / series + (z / (2 * series)) ** 2)
-    low, high = ((middle + sign * wide) / (1 + z * z / series) for sign in (-1, 1))
+def confidence_interval(count: int, series: int) -> str:
+    """Return the 95 % Wilson score interval of the rate, as text."""
+    z = 1.96
+    share = count / series
+    middle = share + z * z / (2 * series)
+    half_width = z * math.sqrt(share * (1 - share) / series + (z / (2 * series)) ** 2)
+    low, high = ((middle + sign * half_width) / (1 + z * z / series) for sign in (-1, 1))
     return f"{low * 100:.1f} to {high * 100:.1f} %"
 
 
@@ -101,11 +110,13 @@ def main() -> None:
     parser.add_argument("--series", type=int, default=1000, help="quiet series for each row (default: %(default)s)")
     parser.add_argument("--slower", type=int, default=250, help="slower series for each number (default: %(default)s)")
     options = parser.parse_args()
-    dice = random.Random(19)
-    alarms = [(history, false_alarms(history, options.series, dice)) for history in (8, 15, 30, 60, 90)]
-    rows = [row(name, times, options.slower, dice) for name, times in MEASURED.items()]
+    rng = random.Random(19)
+    alarms = [(history, false_alarms(history, options.series, rng)) for history in (8, 15, 30, 60, 90)]
+    rows = [row(name, times, options.slower, rng) for name, times in MEASURED.items()]
     head = ["Recovery", "mean", "spread", "made slower by", "found in 10 nights", "measurements a night for 95 %"]
-    counted = [[str(history), f"{n} of {options.series:,}", interval(n, options.series)] for history, n in alarms]
+    counted = [
+        [str(history), f"{n} of {options.series:,}", confidence_interval(n, options.series)] for history, n in alarms
+    ]
     print(PAGE.format(
         series=f"{options.series:,}",
         slower=f"{options.slower:,}",

@@ -1,4 +1,4 @@
-"""What an audit costs by this version and by another one, on everything that benchmarks/audit.py measures.
+"""Compare the CPU time of an audit by this version and by another one, on the inputs of benchmarks/audit.py.
 
     git worktree add ../other REVISION; make -C ../other .venv/.ready
     python benchmarks/versions.py ../other/.venv/bin/evenkeel [--services 100 1000 5000] [--live 1000] [--pairs 9]
@@ -29,11 +29,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from benchmarks import apiserver, corpus, populate, replay
 from benchmarks.audit import EVENKEEL, EXAMPLE, kubeconfig, machine
-from benchmarks.measure import compiled, run
+from benchmarks.measure import bytecode_environment, run
 
 
 def subjects(sizes: Sequence[int], live: Sequence[int]) -> Iterator[tuple[str, list[str]]]:
-    """What is audited, with the options that name it. Each exists until the next one is asked for."""
+    """Yield each input's description and its audit options. An input exists until the next one is requested."""
     yield "examples/four-layers", ["--manifests", str(EXAMPLE)]
     for services in sizes:
         with tempfile.TemporaryDirectory(prefix="evenkeel-corpus-") as folder:
@@ -49,15 +49,15 @@ def subjects(sizes: Sequence[int], live: Sequence[int]) -> Iterator[tuple[str, l
 
 
 def warm_up(command: Sequence[str]) -> None:
-    """Fills the caches. Ends the benchmark if the audit judges nothing: that would cost next to nothing."""
-    done = subprocess.run(command, env=compiled(), capture_output=True, text=True)
-    controls = json.loads(done.stdout)["controls"] if done.stdout else []
+    """Fill the caches. Exit if no control passed, because such an audit would be misleadingly cheap."""
+    result = subprocess.run(command, env=bytecode_environment(), capture_output=True, text=True)
+    controls = json.loads(result.stdout)["controls"] if result.stdout else []
     if not any(control["verdict"] == "pass" for control in controls):
-        sys.exit(f"no control passed in `{shlex.join(command)}`: {done.stderr.strip()}")
+        sys.exit(f"no control passed in `{shlex.join(command)}`: {result.stderr.strip()}")
 
 
 def compare(subject: str, options: Sequence[str], other: Path, pairs: int, *, together: bool) -> None:
-    """Each pair begins with the version that came second in the one before."""
+    """Run both versions in pairs, alternating which goes first, and print one row."""
     pinned = ["taskset", "--cpu-list", str(max(os.sched_getaffinity(0)))] if together else []
     commands = [[*pinned, str(program), "audit", *options, "--output", "json"] for program in (other, EVENKEEL)]
     for command in commands:
@@ -67,22 +67,26 @@ def compare(subject: str, options: Sequence[str], other: Path, pairs: int, *, to
         for order in islice(cycle((1, -1)), pairs):
             pair = [cost.cpu_s for cost in pool.map(run, commands[::order])]
             costs.append(pair[::order])
-    theirs, ours = map(min, zip(*costs, strict=True))
-    low, middle, high = quantiles([our / their for their, our in costs], method="inclusive")
-    print(f"| {subject} | {theirs:.2f} | {ours:.2f} | {middle:.2f} | {low:.2f} to {high:.2f} |", flush=True)
+    other_best_s, this_best_s = map(min, zip(*costs, strict=True))
+    low, middle, high = quantiles([this_s / other_s for other_s, this_s in costs], method="inclusive")
+    print(
+        f"| {subject} | {other_best_s:.2f} | {this_best_s:.2f} | {middle:.2f} | {low:.2f} to {high:.2f} |", flush=True
+    )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("other", type=Path, help="the program `evenkeel` of the other version")
     parser.add_argument("--services", type=int, nargs="*", default=[100, 1000, 5000])
-    parser.add_argument("--live", type=int, nargs="*", default=[], help="services to make in a real API server")
+    parser.add_argument(
+        "--live", type=int, nargs="*", default=[], help="numbers of services to create in a real API server"
+    )
     parser.add_argument("--pairs", type=int, default=9, help="at least 2")
     parser.add_argument("--together", action="store_true", help="run both at the same time, on one processor")
-    asked = parser.parse_args()
+    arguments = parser.parse_args()
     print(f"{machine()}\n\n| what | other, CPU s | this, CPU s | median ratio | middle half |\n{'| --- ' * 5}|")
-    for subject, options in subjects(asked.services, asked.live):
-        compare(subject, options, asked.other.absolute(), asked.pairs, together=asked.together)
+    for subject, options in subjects(arguments.services, arguments.live):
+        compare(subject, options, arguments.other.absolute(), arguments.pairs, together=arguments.together)
 
 
 if __name__ == "__main__":

@@ -1,18 +1,22 @@
-"""pytest's way into Evenkeel (entry point `pytest11`). With `--evenkeel` the controls that come with it are judged, and
-those of the directories that are named:
+"""Evenkeel's pytest plugin (entry point `pytest11`).
+
+With `--evenkeel` it runs the built-in controls and those in the given directories:
 
     pytest --evenkeel --manifests deploy/ my_controls/
 
-In every other run this adds one option and imports nothing.
+In every other run it adds one option and imports nothing.
 """
 
 from __future__ import annotations
 
 import copy
 from collections.abc import Generator
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 import pytest
+
+if TYPE_CHECKING:
+    from evenkeel.report.recorder import Recorder
 
 PARTS = (
     "evenkeel.audit.plugin",
@@ -21,14 +25,15 @@ PARTS = (
     "evenkeel.load.plugin",
     "evenkeel.report.recorder",
 )
-"""The plugins that do the work."""
+"""The modules of the pytest plugins that `--evenkeel` loads."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
+    """Add the option `--evenkeel`."""
     parser.getgroup("evenkeel", "conformance and chaos tests for highly available Kubernetes").addoption(
         "--evenkeel",
         action="store_true",
-        help="judge manifests or a cluster by Evenkeel's controls, and by those of the directories given; "
+        help="check manifests or a cluster with Evenkeel's controls and those in the given directories; "
         "`pytest --evenkeel --help` lists its options",
     )
 
@@ -37,7 +42,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_load_initial_conftests(
     early_config: pytest.Config, parser: pytest.Parser, args: list[str]
 ) -> Generator[None, Any, Any]:
-    """After the project's own conftest files, so that an option's name is theirs when both want it."""
+    """Load Evenkeel's plugins after the project's conftest files, so that the project's options win a name conflict."""
     loaded = yield
     if early_config.known_args_namespace.evenkeel:
         for part in PARTS:
@@ -48,11 +53,26 @@ def pytest_load_initial_conftests(
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Add the built-in suites to what is collected. Where no directory was named, they are all there is."""
+    """Add the built-in suites to the collected paths. If no path was given, collect only those."""
     if not config.getoption("evenkeel"):
         return
     from evenkeel.audit import suites
 
-    named = config.args if config.args_source != pytest.Config.ArgsSource.INVOCATION_DIR else []
-    layers = suites.AUDITS + (suites.MEASURED if config.getoption("evenkeel_allow_disruption") else ())
-    config.args = [*named, *(str(suites.FOLDER / layer) for layer in layers)]
+    requested_paths = config.args if config.args_source != pytest.Config.ArgsSource.INVOCATION_DIR else []
+    layers = suites.READ_ONLY_SUITES + (
+        suites.DISRUPTIVE_SUITES if config.getoption("evenkeel_allow_disruption") else ()
+    )
+    config.args = [*requested_paths, *(str(suites.SUITES_DIR / layer) for layer in layers)]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtestloop(session: pytest.Session) -> None:
+    """With `--alluredir`, add controls, fault steps and timelines to the results of allure-pytest."""
+    config = session.config
+    if not config.getoption("allure_report_dir", default=None):
+        return
+    recorder = config.pluginmanager.get_plugin("evenkeel-recorder")
+    if recorder is not None:
+        from evenkeel.report.allure_plugin import AllureResults
+
+        AllureResults(config, cast("Recorder", recorder)).register()

@@ -1,7 +1,9 @@
-"""Who is knocking: users and the shapes of their number, for `locust -f`. Nothing of the project is imported here, and
-nothing here is imported by it: locust patches the process that it runs in.
+"""Locust user classes and load shapes, for `locust -f`.
 
     locust -f loadtests/users/plain.py,loadtests/shapes/step.py --host http://127.0.0.1:18081 --headless
 
-Every parameter is an option of locust's command line and an environment variable: see `option(…)` in each file.
+These files import each other as the package `loadtests`. They do not import `evenkeel`, and `evenkeel` does not import
+them, because Locust monkey-patches the process that it runs in.
+
+Every parameter is both a Locust command-line option and an environment variable; see `option(…)` in each file.
 """

@@ -1,4 +1,4 @@
-"""How often one user knocks: the same for every kind of user, so that a shape can be said in requests a second."""
+"""Gives every kind of user the same request rate, so that a load shape can be expressed in requests per second."""
 
 from __future__ import annotations
 
@@ -8,36 +8,38 @@ from typing import Any
 
 from locust import FastHttpUser
 
-import loadtests.record  # noqa: F401 - with --record it writes down every second
+import loadtests.record  # noqa: F401 - registers --record
 from loadtests.option import option
 
-option("--per-user", 5.0, "tasks a second by each user")
-option("--reuse", False, "keep connections; else one a request, as from many clients")
-option("--timeout", 5.0, "seconds until a request has failed")
+option("--per-user", 5.0, "tasks per second of each user")
+option("--reuse", False, "reuse connections instead of opening one for each request")
+option("--timeout", 5.0, "request timeout in seconds")
 
 
 class PacedUser(FastHttpUser):
-    """A user that starts a task every 1/`--per-user` seconds, or at once when the one before took longer."""
+    """A user that starts a task every 1/`--per-user` seconds, or immediately if the previous task took longer."""
 
     abstract = True
     concurrency = 1
 
     def __init__(self, environment: Any) -> None:
         self.options = environment.parsed_options
-        # of the class: FastHttpUser makes its client from them
+        # FastHttpUser creates its client from these class attributes.
         type(self).network_timeout = self.options.timeout
         type(self).connection_timeout = min(self.options.timeout, 2.0)
         if not self.options.reuse:
             type(self).default_headers = {"Connection": "close"}
         super().__init__(environment)
-        self._every = 1.0 / self.options.per_user
-        self._next = time.monotonic() + random.random() * self._every  # users who came together don't knock together
+        self._interval_s = 1.0 / self.options.per_user
+        # A random offset keeps users that start together from sending at the same instant.
+        self._next_due = time.monotonic() + random.random() * self._interval_s
 
     def wait_time(self) -> float:
-        """Seconds until the next task is due. What is late is not made up for: users wait for their answers."""
+        """Return the seconds until the next task is due. Missed tasks are not made up for."""
         now = time.monotonic()
-        self._next = max(self._next + self._every, now)
-        return self._next - now
+        self._next_due = max(self._next_due + self._interval_s, now)
+        return self._next_due - now
 
     def on_start(self) -> None:
-        time.sleep(max(0.0, self._next - time.monotonic()))
+        """Wait for this user's random start offset."""
+        time.sleep(max(0.0, self._next_due - time.monotonic()))

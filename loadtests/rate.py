@@ -1,4 +1,4 @@
-"""Shapes said in requests a second: how many users that takes follows from `--per-user`."""
+"""The base class of load shapes in requests per second. The number of users follows from `--per-user`."""
 
 from __future__ import annotations
 
@@ -9,33 +9,36 @@ from locust import LoadTestShape
 
 from loadtests.option import option
 
-option("--base", 20.0, "requests a second of a quiet time")
-option("--peak", 100.0, "requests a second at the most")
-option("--warm", 10.0, "seconds of quiet before")
-option("--hold", 60.0, "seconds of what the shape is about")
-option("--cool", 10.0, "seconds of quiet afterwards")
+option("--base", 20.0, "requests per second before and after the peak")
+option("--peak", 100.0, "requests per second at the peak")
+option("--warm", 10.0, "seconds of warm-up at the base rate")
+option("--hold", 60.0, "seconds of the shape's main period")
+option("--cool", 10.0, "seconds of cooldown at the base rate")
 
 
 class RateShape(LoadTestShape):
-    """Quiet for `--warm`, the subclass's `during` for `--hold`, quiet for `--cool`, then the end."""
+    """A shape with the base rate for `--warm` seconds, `hold_rate` for `--hold`, and the base rate for `--cool`."""
 
     abstract = True
 
     @property
     def options(self) -> Any:
+        """Return Locust's parsed command-line options."""
         return self.runner.environment.parsed_options
 
-    def during(self, t: float) -> float:
-        """Requests a second, `t` seconds into `--hold`."""
+    def hold_rate(self, t: float) -> float:
+        """Return the requests per second at `t` seconds into the `--hold` period."""
         raise NotImplementedError
 
     def rate(self, t: float) -> float:
-        """Requests a second, `t` seconds after the beginning."""
+        """Return the requests per second at `t` seconds after the start."""
         t -= self.options.warm
-        return self.during(t) if 0 <= t < self.options.hold else self.options.base
+        return self.hold_rate(t) if 0 <= t < self.options.hold else self.options.base
 
     def tick(self) -> tuple[int, float] | None:
-        options, t = self.options, self.get_run_time()
+        """Return the number of users and the spawn rate for Locust, or None to end the test."""
+        options = self.options
+        t = self.get_run_time()
         if t >= options.warm + options.hold + options.cool:
             return None
         users = math.ceil(self.rate(t) / options.per_user)

@@ -27,9 +27,9 @@ class ApiServer(apiserver.Server):
     def kubectl(self, *arguments: str, stdin: str | None = None) -> str:
         """Run kubectl as the administrator, assert that it succeeds, and return its output."""
         options = [f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.kubeconfig.parent / 'kubectl-cache'}"]
-        done = subprocess.run([self.kubectl_path, *options, *arguments], input=stdin, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
-        return done.stdout
+        result = subprocess.run([self.kubectl_path, *options, *arguments], input=stdin, capture_output=True, text=True)
+        assert result.returncode == 0, result.stderr
+        return result.stdout
 
     def apply(self, manifests: str) -> None:
         """Apply YAML documents as the administrator."""

@@ -1,72 +1,78 @@
-"""The rule for tests marked `lab`: skipped with the reason where it can't run; under CI=true that is a failure."""
+"""The rules behind the markers of Evenkeel's own tests, which pyproject.toml lists."""
 
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 from hypothesis import settings
 
 from evenkeel.lab.artifacts import ArtifactError
-from evenkeel.lab.artifacts.needs import refuse_unless_possible
-from tests import disturbance
+from evenkeel.lab.artifacts.requirements import check_host
+from evenkeel.safety.rollback import EXTRA_PACKAGES_VARIABLE
+from tests import cpu_contention
 
-settings.register_profile("shared-machine", deadline=None)  # how long an example takes says more about the neighbours
+# Watchdogs that tests start must find the rollback actions that tests define.
+os.environ[EXTRA_PACKAGES_VARIABLE] = "tests"
+
+# The time that one example takes depends more on the machine's other work than on the code.
+settings.register_profile("shared-machine", deadline=None)
 settings.load_profile("shared-machine")
+
+NEVER_RERUN = re.compile(r"^safety/|rollback|roll(ed|s)?_back|watchdog|(?<![a-z])heal(s|ed|ing)?(?![a-z])")
+"""The ids of rollback and watchdog tests. CPU contention exposes real races in them, so a failure always counts."""
+
+meter = cpu_contention.Meter()
 
 
 def lab_required() -> bool:
-    """A check that silently leaves out half of its tests is none."""
+    """Return whether a skipped lab test counts as a failure."""
     return os.environ.get("CI") == "true" or os.environ.get("EVENKEEL_REQUIRE_LAB", "0") not in ("", "0")
 
 
-MEASURING = (
-    "prober",
-    "chaos",
-    "lies/measurement",
-    "lies/observers",
-    "lies/guard",
-    "lies/heal",
-    "portability/test_without_linux.py",
-)
-"""Folders below tests/ in which whole experiments run, and seconds are compared with the clock."""
-
-watch = disturbance.Watch()
+def cpu_was_contended() -> bool:
+    """Return whether other work kept the current test waiting for a CPU."""
+    return meter.waiting_share() > cpu_contention.MAX_WAITING_SHARE
 
 
-def disturbed() -> bool:
-    """Run a test that failed once more only if it was measured that other work kept the machine from running it."""
-    return watch.share() > disturbance.LIMIT
+def cpu_was_saturated() -> bool:
+    """Return whether the CPUs had no idle time. The lab needs this test, because its processes always contend."""
+    return meter.idle_share() < cpu_contention.MIN_IDLE_SHARE
 
 
-def exhausted() -> bool:
-    """The same for the lab, whose own processes wait for each other on any machine: only if nothing was left over."""
-    return watch.idle() < disturbance.IDLE
-
-
-@pytest.hookimpl(tryfirst=True)  # before `-m` leaves anything out
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    here = Path(__file__).parent
     for item in items:
-        if item.path.is_relative_to(here) and item.path.relative_to(here).as_posix().startswith(MEASURING):
-            item.add_marker(pytest.mark.timed)
-            item.add_marker(pytest.mark.flaky(reruns=1, condition=disturbed))
-        elif item.get_closest_marker("lab"):
-            item.add_marker(pytest.mark.flaky(reruns=1, reruns_delay=20, condition=exhausted))
+        if item.get_closest_marker("flaky"):
+            raise pytest.UsageError(f"{item.nodeid}: use `rerun_if_cpu_starved(reason=...)` instead of `flaky`")
+        if item.get_closest_marker("rerun_if_cpu_starved"):
+            _allow_rerun(item)
+
+
+def _allow_rerun(item: pytest.Item) -> None:
+    marker = next((mark for mark in item.own_markers if mark.name == "rerun_if_cpu_starved"), None)
+    if marker is None or not marker.kwargs.get("reason"):
+        raise pytest.UsageError(f"{item.nodeid}: put `rerun_if_cpu_starved` on the test itself, with a reason")
+    if NEVER_RERUN.search(item.nodeid.removeprefix("tests/").partition("[")[0]):
+        raise pytest.UsageError(f"{item.nodeid}: rollback and watchdog tests never rerun; find the race instead")
+    if item.get_closest_marker("lab"):
+        item.add_marker(pytest.mark.flaky(reruns=1, reruns_delay=20, condition=cpu_was_saturated))
+    else:
+        item.add_marker(pytest.mark.flaky(reruns=1, condition=cpu_was_contended))
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None, None, None]:
-    watch.start()
+    meter.start()
     if item.get_closest_marker("kind") and item.config.option.markexpr != "kind":
-        pytest.skip("it breaks a kind cluster, which may be yours: make test-kind")
+        pytest.skip("it disrupts a kind cluster, which may be yours: run `make test-kind`")
     with no_silent_skip(item):
         if item.get_closest_marker("lab"):
             try:
-                refuse_unless_possible()
+                check_host()
             except ArtifactError as reason:
                 pytest.skip(str(reason))
         return (yield)
@@ -74,7 +80,10 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, None, None]:
 
 @contextmanager
 def no_silent_skip(item: pytest.Item) -> Iterator[None]:
-    """Changing the report instead would hide it: pytest-rerunfailures drops a failure that no exception stands for."""
+    """Turn the skip of a required lab test into a failure.
+
+    This raises instead of changing the report, because pytest-rerunfailures drops a failure that has no exception.
+    """
     try:
         yield
     except pytest.skip.Exception as reason:

@@ -1,4 +1,4 @@
-"""What tests ask of processes that others started."""
+"""Helpers that check and wait for processes that the test did not start itself."""
 
 from __future__ import annotations
 
@@ -7,18 +7,17 @@ import time
 import psutil
 
 
-def runs(process: psutil.Process) -> bool:
-    """Whether a process has not ended. One that has, and whose parent did not collect it, counts as ended: in many
-    containers nobody collects the orphans."""
+def is_running(process: psutil.Process) -> bool:
+    """Return whether a process is running. A zombie counts as exited, because many containers never reap orphans."""
     try:
         return process.is_running() and process.status() != psutil.STATUS_ZOMBIE
     except psutil.NoSuchProcess:
         return False
 
 
-def await_end(process: psutil.Process, within_s: float = 5.0) -> None:
-    """Returns when a process has ended, collected or not. `psutil.Process.wait` wants it collected."""
+def wait_for_exit(process: psutil.Process, within_s: float = 5.0) -> None:
+    """Wait until a process exits. Unlike `psutil.Process.wait`, this does not need the process to be reaped."""
     deadline = time.monotonic() + within_s
-    while runs(process):
+    while is_running(process):
         assert time.monotonic() < deadline, f"{process} still runs after {within_s:g} s"
         time.sleep(0.01)

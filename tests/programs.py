@@ -1,4 +1,4 @@
-"""Programs that tests run and that a machine may lack: Debian's or conda-forge's, unpacked into the cache."""
+"""External programs that tests need. Missing ones are unpacked into the cache from Debian or conda-forge."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from unittest import mock
 import pytest
 
 from evenkeel.lab.artifacts import ArtifactError, conda, debian, prepare
-from evenkeel.lab.artifacts.cache import cache_root, filled, key
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry_with_lock, key
 from evenkeel.lab.artifacts.conda import Package
 
-CACHE = cache_root()  # as it was before a test set another one
+CACHE = cache_root()  # read at import, before a test can override EVENKEEL_CACHE
 
 
 @dataclass(frozen=True)
 class Program:
-    """A program that can be started, and where its libraries are if not among the host's."""
+    """An executable and, if the host lacks its shared libraries, their search path."""
 
     path: str
     libraries: str = ""
@@ -30,33 +30,36 @@ class Program:
         return {**os.environ, "LD_LIBRARY_PATH": self.libraries} if self.libraries else dict(os.environ)
 
     def link(self, file: Path) -> None:
-        """Have it under this name too, started with its libraries."""
+        """Write a wrapper script to `file` that starts the program with its libraries."""
         file.write_text(f'#!/bin/sh\nLD_LIBRARY_PATH={self.libraries} exec {self.path} "$@"\n')
         file.chmod(0o755)
 
 
 def program(names: Sequence[str], package: str, file: str) -> Program:
-    """The first of these names that is on PATH. Else the file (a pattern) of Debian's package, unpacked as the lab's
-    packages are: `make test` installs nothing on a machine, and a check that leaves out what the machine lacks is none.
-    Where there are no such packages the tests are skipped with the reason, but never under CI=true.
+    """Return the first of `names` that is on PATH, or else the file matching `file` in the Debian `package`.
+
+    The package is unpacked into the cache, so `make test` installs nothing on the host and still runs the test. If the
+    package is unavailable, the test is skipped with the reason, or fails under CI=true.
     """
+    _reject_in_unit_tests(package)
     for name in names:
-        if found := shutil.which(name):
-            return Program(found)
-    return _or_skipped(lambda: _unpacked(CACHE, package, file), f"{package} of Debian's packages")
+        if executable := shutil.which(name):
+            return Program(executable)
+    return _find_or_skip(lambda: _unpack_debian_package(CACHE, package, file), f"{package} of Debian's packages")
 
 
 def conda_program(name: str, package: Package) -> Program:
-    """A program that Debian lacks. Without it and without micromamba, tests are skipped, in CI too."""
-    if found := shutil.which(name):
-        return Program(found)
-    if not conda.fetcher():
+    """Return a program from PATH or conda-forge. Without it and without micromamba, skip the test, even in CI."""
+    _reject_in_unit_tests(name)
+    if executable := shutil.which(name):
+        return Program(executable)
+    if not conda.find_client():
         pytest.skip(f"neither {name} nor micromamba, which fetches it, is on PATH")
 
     def find() -> Program:
         return Program(str(package.unpacked(print) / "bin" / name))
 
-    return _or_skipped(find, f"{package.name} {package.version}")
+    return _find_or_skip(find, f"{package.name} {package.version}")
 
 
 def kubernetes_binaries() -> Path:
@@ -65,27 +68,33 @@ def kubernetes_binaries() -> Path:
     def find() -> Program:
         return Program(str(prepare(print).binaries))
 
-    return Path(_or_skipped(find, "etcd, kube-apiserver and kubectl").path)
+    return Path(_find_or_skip(find, "etcd, kube-apiserver and kubectl").path)
 
 
-def _or_skipped(find: Callable[[], Program], what: str) -> Program:
+def _reject_in_unit_tests(program_name: str) -> None:
+    if os.environ.get("EVENKEEL_UNIT_TESTS"):
+        pytest.fail(f"this test needs {program_name}, which may have to be downloaded: mark it `integration`")
+
+
+def _find_or_skip(find: Callable[[], Program], description: str) -> Program:
+    _reject_in_unit_tests(description)
     try:
         with mock.patch.dict(os.environ, EVENKEEL_CACHE=str(CACHE)):
             return find()
     except (ArtifactError, OSError) as error:
-        reason = f"this machine lacks {what}, and it could not be fetched: {error}"
+        reason = f"this machine lacks {description}, and it could not be fetched: {error}"
     if os.environ.get("CI") == "true":
         pytest.fail(reason)
     pytest.skip(reason)
 
 
-def _unpacked(root: Path, package: str, file: str) -> Program:
+def _unpack_debian_package(root: Path, package: str, file: str) -> Program:
     release = Path("/etc/os-release")
     home = root / package / key([release.read_text() if release.exists() else ""])
-    filled(home, root, print, lambda building: debian.unpack([package], building, print))
-    found = next(home.glob(file), None)
-    if found is None:
-        raise ArtifactError(f"the package {package} has another layout")
-    # Some libraries stand a folder deeper, where the programs of the host would look for them.
-    places = {str(library.parent) for library in (home / "usr" / "lib").rglob("lib*.so*")}
-    return Program(str(found), ":".join(sorted(places)))
+    ensure_entry_with_lock(home, root, print, lambda building: debian.unpack([package], building, print))
+    executable = next(home.glob(file), None)
+    if executable is None:
+        raise ArtifactError(f"the package {package} contains no file matching {file}")
+    # Some libraries are in subdirectories of usr/lib.
+    library_directories = {str(library.parent) for library in (home / "usr" / "lib").rglob("lib*.so*")}
+    return Program(str(executable), ":".join(sorted(library_directories)))

@@ -1,4 +1,4 @@
-"""Waiting ends, and nothing that came in time is missed."""
+"""Polling always ends, and its last attempt is made after the timeout, so that no timely result is missed."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ import time
 import pytest
 
 from evenkeel.chaos import interrupt
-from evenkeel.timing.waiting import attempts, side_by_side
+from evenkeel.timing.waiting import attempts, map_in_threads
 
 
-class Time:
-    """A clock that only sleeping moves."""
+class FakeClock:
+    """A fake clock that advances only when `sleep` is called."""
 
     now = 0.0
 
@@ -21,24 +21,25 @@ class Time:
         self.now += seconds
 
 
-def test_without_any_patience_there_is_one_attempt_and_one_after_the_pause() -> None:
-    time = Time()
-    assert list(attempts(0, 1, lambda: time.now, time.sleep)) == [1, 2]
+def test_a_zero_timeout_makes_one_attempt_before_and_one_after_the_interval() -> None:
+    clock = FakeClock()
+    assert list(attempts(0, 1, lambda: clock.now, clock.sleep)) == [1, 2]
 
 
-def test_the_last_attempt_is_made_when_the_time_is_over() -> None:
-    time = Time()
-    looked = [time.now for _ in attempts(2.5, 1, lambda: time.now, time.sleep)]
-    assert looked == [0, 1, 2, 3]
+def test_the_last_attempt_is_made_after_the_timeout() -> None:
+    clock = FakeClock()
+    attempt_times = [clock.now for _ in attempts(2.5, 1, lambda: clock.now, clock.sleep)]
+    assert attempt_times == [0, 1, 2, 3]
 
 
-def test_nothing_is_slept_for_once_the_loop_was_left() -> None:
-    time = Time()
-    for _ in attempts(10, 1, lambda: time.now, time.sleep):
+def test_leaving_the_loop_does_not_sleep() -> None:
+    clock = FakeClock()
+    for _ in attempts(10, 1, lambda: clock.now, clock.sleep):
         break
-    assert time.now == 0
+    assert clock.now == 0
 
 
+@pytest.mark.rerun_if_cpu_starved(reason="compares the time until the wait is interrupted with 20 s")
 def test_a_signal_that_is_delivered_to_a_worker_thread_interrupts_the_wait() -> None:
     released = threading.Event()
 
@@ -48,7 +49,7 @@ def test_a_signal_that_is_delivered_to_a_worker_thread_interrupts_the_wait() -> 
         released.wait(30)
 
     started = time.monotonic()
-    with pytest.raises(interrupt.Interrupted), interrupt.ending_in_order():
-        side_by_side(block, [1], threads=1)
+    with pytest.raises(interrupt.Interrupted), interrupt.graceful_shutdown():
+        map_in_threads(block, [1], threads=1)
     released.set()
     assert time.monotonic() - started < 20

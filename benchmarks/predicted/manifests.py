@@ -1,4 +1,4 @@
-"""The objects that `services` are made of: what all have in common, and what a line there adds."""
+"""Build the Kubernetes objects for the services that `services.SERVICES` describes."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import base64
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from benchmarks.predicted.services import HOST, LABEL, SERVICES, W1, ZONE, Built, Made, webhooks
-from evenkeel.lab.artifacts.versions import IMAGES
+from benchmarks.predicted.services import HOST, LABEL, SERVICES, WORKER_1, ZONE, Manifest, ServiceVariant, webhooks
+from evenkeel.clusters.versions import IMAGES
 
-ASKS = "evenkeel.dev/asks"
+WEBHOOK_LABEL = "evenkeel.dev/asks"
 Certificate = tuple[bytes, bytes]  # and its key, both PEM
 
 
@@ -19,154 +19,160 @@ def objects(
     namespace: str,
     node_bytes: int,
     certificates: Mapping[str, Certificate],
-) -> Iterator[Made]:
-    """The manifests of these services, each with a node port of its own, but for the webhooks' configurations.
-    `node_bytes` is a worker's memory, `certificates` are the webhooks'.
+) -> Iterator[Manifest]:
+    """Yield the manifests of these services, each with its own NodePort, except for the webhook configurations.
+
+    `node_bytes` is the memory of a worker, and `certificates` has the certificate of each webhook.
     """
     for name, port in zip(names, ports, strict=False):
-        built = SERVICES[name][1]
-        suffixes = ("-a", "-b") if built.twice else ("",)
-        yield from (_workload(f"{name}{suffix}", name, built, node_bytes) for suffix in suffixes)
-        yield _service(name, built, port)
-        if built.kind == "StatefulSet":
-            yield _made("Service", f"{name}-members", {"clusterIP": "None", "selector": {LABEL: name}})
-        if built.budget is not None:
-            yield _made(
-                "PodDisruptionBudget", name, {"selector": {"matchLabels": {LABEL: name}}, **built.budget}, "policy/v1"
+        variant = SERVICES[name][1]
+        suffixes = ("-a", "-b") if variant.two_workloads else ("",)
+        yield from (_workload(f"{name}{suffix}", name, variant, node_bytes) for suffix in suffixes)
+        yield _service(name, variant, port)
+        if variant.kind == "StatefulSet":
+            yield _manifest("Service", f"{name}-members", {"clusterIP": "None", "selector": {LABEL: name}})
+        if variant.pdb is not None:
+            yield _manifest(
+                "PodDisruptionBudget", name, {"selector": {"matchLabels": {LABEL: name}}, **variant.pdb}, "policy/v1"
             )
-        if built.memory:  # others take the room on all other workers
-            others = Built(replicas=3, memory=built.memory)
+        if variant.memory:  # filler pods use up the memory of all other workers
+            others = ServiceVariant(replicas=3, memory=variant.memory)
             yield _workload(f"{name}-others", f"{name}-others", others, node_bytes)
-        if built.disk:
+        if variant.disk:
             yield from _disk(name, namespace)
     for webhook in webhooks(names):
         yield _secret(webhook, certificates[webhook])
         if webhook not in names:
-            yield _server(webhook)
-            yield _made("Service", webhook, {"selector": {LABEL: webhook}, "ports": [_port("webhook", 443, 8443)]})
+            yield _webhook_deployment(webhook)
+            yield _manifest("Service", webhook, {"selector": {LABEL: webhook}, "ports": [_port("webhook", 443, 8443)]})
 
 
-def _made(kind: str, name: str, spec: Mapping[str, Any], version: str = "v1") -> Made:
+def _manifest(kind: str, name: str, spec: Mapping[str, Any], version: str = "v1") -> Manifest:
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": dict(spec)}
 
 
-def _port(name: str, port: int, target: int) -> Made:
+def _port(name: str, port: int, target: int) -> Manifest:
     return {"name": name, "port": port, "targetPort": target}
 
 
-def _workload(name: str, service: str, built: Built, node_bytes: int) -> Made:
-    labels = {LABEL: service, **({ASKS: built.asks} if built.asks else {})}
-    pod = _pod(service, built, node_bytes)
-    if built.kind == "Pod":
-        bare = _made("Pod", name, pod)
+def _workload(name: str, service: str, variant: ServiceVariant, node_bytes: int) -> Manifest:
+    labels = {LABEL: service, **({WEBHOOK_LABEL: variant.webhook} if variant.webhook else {})}
+    pod = _pod(service, variant, node_bytes)
+    if variant.kind == "Pod":
+        bare = _manifest("Pod", name, pod)
         bare["metadata"]["labels"] = labels
         return bare
     selected = {"part": name}
-    spec: Made = {
+    spec: Manifest = {
         "selector": {"matchLabels": selected},
         "template": {"metadata": {"labels": {**labels, **selected}}, "spec": pod},
     }
-    if built.kind != "DaemonSet":
-        spec["replicas"] = built.replicas
-    if built.kind == "StatefulSet":
+    if variant.kind != "DaemonSet":
+        spec["replicas"] = variant.replicas
+    if variant.kind == "StatefulSet":
         spec["serviceName"] = f"{name}-members"
-    return _made(built.kind, name, {**spec, **built.spec}, "apps/v1")
+    return _manifest(variant.kind, name, {**spec, **variant.spec}, "apps/v1")
 
 
-def _pod(service: str, built: Built, node_bytes: int) -> Made:
-    """A small web server that is Ready when it answers, and serves on for a while when told to end."""
-    container = _web(built, node_bytes)
-    containers, mounted = [container], {}
-    if built.listens_s:  # the image has no shell: the node's own
+def _pod(service: str, variant: ServiceVariant, node_bytes: int) -> Manifest:
+    """Return the pod spec of a small web server that keeps serving for a while after it is told to terminate."""
+    container = _web(variant, node_bytes)
+    containers = [container]
+    mounted = {}
+    if variant.listen_delay_s:  # the image has no shell, so mount the node's
         mounted = {
             "usr": ("/usr", {"hostPath": {"path": "/usr"}}),
             "lib": ("/lib", {"hostPath": {"path": "/usr/lib"}}),
             "lib64": ("/lib64", {"hostPath": {"path": "/usr/lib64"}}),
         }
         serve = " ".join(container["command"])
-        container["command"] = ["/usr/bin/sh", "-c", f"/usr/bin/sleep {built.listens_s}; exec {serve}"]
-    if built.disk:
+        container["command"] = ["/usr/bin/sh", "-c", f"/usr/bin/sleep {variant.listen_delay_s}; exec {serve}"]
+    if variant.disk:
         mounted = {"disk": ("/disk", {"persistentVolumeClaim": {"claimName": service}})}
-    container["volumeMounts"] = [{"name": name, "mountPath": at} for name, (at, _) in mounted.items()]
+    container["volumeMounts"] = [{"name": name, "mountPath": path} for name, (path, _) in mounted.items()]
     volumes = [{"name": name, **source} for name, (_, source) in mounted.items()]
-    if built.asks == service:
+    if variant.webhook == service:
         containers.append(_webhook())
         volumes.append(_tls(service))
-    pod: Made = {
-        "terminationGracePeriodSeconds": built.ends_s + 1,
+    pod: Manifest = {
+        "terminationGracePeriodSeconds": variant.pre_stop_s + 1,
         "enableServiceLinks": False,
         "containers": containers,
         "volumes": volumes,
-        **built.pod,
-        "affinity": {**_at_home(service, built), **built.pod.get("affinity", {})},
+        **variant.pod,
+        "affinity": {**_preferred_affinity(service, variant), **variant.pod.get("affinity", {})},
     }
-    if not built.home:
-        about = {"maxSkew": 1, "topologyKey": HOST, "whenUnsatisfiable": "ScheduleAnyway"}
-        pod["topologySpreadConstraints"] = [{**about, "labelSelector": {"matchLabels": {LABEL: service}}}]
-    if built.starts_s:
-        waits = ["logs-generator", f"--log-lines-total={built.starts_s}", f"--run-duration={built.starts_s}s"]
-        pod["initContainers"] = [{"name": "prepares", "image": IMAGES["agnhost"], "args": waits}]
+    if not variant.preferred_location:
+        spread = {"maxSkew": 1, "topologyKey": HOST, "whenUnsatisfiable": "ScheduleAnyway"}
+        pod["topologySpreadConstraints"] = [{**spread, "labelSelector": {"matchLabels": {LABEL: service}}}]
+    if variant.init_s:
+        delay_arguments = ["logs-generator", f"--log-lines-total={variant.init_s}", f"--run-duration={variant.init_s}s"]
+        pod["initContainers"] = [{"name": "prepares", "image": IMAGES["agnhost"], "args": delay_arguments}]
     return pod
 
 
-def _web(built: Built, node_bytes: int) -> Made:
-    container: Made = {
+def _web(variant: ServiceVariant, node_bytes: int) -> Manifest:
+    container: Manifest = {
         "name": "web",
         "image": IMAGES["agnhost"],
         "command": ["/agnhost", "netexec", "--http-port=8080"],
-        "resources": {"requests": {"cpu": "5m", "memory": str(round(node_bytes * built.memory) or 16 << 20)}},
+        "resources": {"requests": {"cpu": "5m", "memory": str(round(node_bytes * variant.memory) or 16 << 20)}},
     }
-    if built.ends_s:
-        container["lifecycle"] = {"preStop": {"sleep": {"seconds": built.ends_s}}}
-    if built.probed:
+    if variant.pre_stop_s:
+        container["lifecycle"] = {"preStop": {"sleep": {"seconds": variant.pre_stop_s}}}
+    if variant.readiness_probe:
         container["readinessProbe"] = {"httpGet": {"path": "/readyz", "port": 8080}, "periodSeconds": 1}
     return container
 
 
-def _at_home(service: str, built: Built) -> Made:
-    """The scheduler prefers that node, and to put them together, or that zone."""
-    if not built.home:
+def _preferred_affinity(service: str, variant: ServiceVariant) -> Manifest:
+    """Return a preferred affinity for the service's node or zone. On a node, the pods also attract each other."""
+    if not variant.preferred_location:
         return {}
-    key = ZONE if built.home.startswith("zone-") else HOST
-    here = {"matchExpressions": [{"key": key, "operator": "In", "values": [built.home]}]}
+    key = ZONE if variant.preferred_location.startswith("zone-") else HOST
+    node_selector = {"matchExpressions": [{"key": key, "operator": "In", "values": [variant.preferred_location]}]}
     preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-    made: Made = {"nodeAffinity": {preferred: [{"weight": 100, "preference": here}]}}
-    if key == HOST and built.replicas > 1:
+    affinity: Manifest = {"nodeAffinity": {preferred: [{"weight": 100, "preference": node_selector}]}}
+    if key == HOST and variant.replicas > 1:
         term = {"labelSelector": {"matchLabels": {LABEL: service}}, "topologyKey": HOST}
-        made["podAffinity"] = {preferred: [{"weight": 100, "podAffinityTerm": term}]}
-    return made
+        affinity["podAffinity"] = {preferred: [{"weight": 100, "podAffinityTerm": term}]}
+    return affinity
 
 
-def _service(name: str, built: Built, node_port: int) -> Made:
+def _service(name: str, variant: ServiceVariant, node_port: int) -> Manifest:
     ports = [{**_port("web", 80, 8080), "nodePort": node_port}]
-    if built.asks == name:
+    if variant.webhook == name:
         ports.append(_port("webhook", 443, 8443))
-    return _made("Service", name, {"type": "NodePort", "selector": {LABEL: name}, "ports": ports, **built.service})
+    return _manifest(
+        "Service", name, {"type": "NodePort", "selector": {LABEL: name}, "ports": ports, **variant.service}
+    )
 
 
-def _disk(name: str, namespace: str) -> Iterator[Made]:
-    """A directory of one node as a volume, in its memory: it is gone when the node has no power."""
-    here = {"nodeSelectorTerms": [{"matchExpressions": [{"key": HOST, "operator": "In", "values": [W1]}]}]}
-    about = {"storageClassName": "", "accessModes": ["ReadWriteOnce"]}
+def _disk(name: str, namespace: str) -> Iterator[Manifest]:
+    """Yield a PV and its PVC for a directory in one node's memory, which is lost when the node loses power."""
+    node_selector = {
+        "nodeSelectorTerms": [{"matchExpressions": [{"key": HOST, "operator": "In", "values": [WORKER_1]}]}]
+    }
+    storage = {"storageClassName": "", "accessModes": ["ReadWriteOnce"]}
     volume = {
-        **about,
+        **storage,
         "capacity": {"storage": "1Mi"},
         "hostPath": {"path": "/run/evenkeel-disk", "type": "DirectoryOrCreate"},
-        "nodeAffinity": {"required": here},
+        "nodeAffinity": {"required": node_selector},
     }
-    yield _made("PersistentVolume", f"{namespace}-{name}", volume)
-    claim = {**about, "volumeName": f"{namespace}-{name}", "resources": {"requests": {"storage": "1Mi"}}}
-    yield _made("PersistentVolumeClaim", name, claim)
+    yield _manifest("PersistentVolume", f"{namespace}-{name}", volume)
+    claim = {**storage, "volumeName": f"{namespace}-{name}", "resources": {"requests": {"storage": "1Mi"}}}
+    yield _manifest("PersistentVolumeClaim", name, claim)
 
 
-def _server(webhook: str) -> Made:
-    """Two pods on two nodes, so that one of them always answers."""
-    made = _workload(webhook, webhook, Built(replicas=2), 0)
-    made["spec"]["template"]["spec"] |= {"containers": [_webhook()], "volumes": [_tls(webhook)]}
-    return made
+def _webhook_deployment(webhook: str) -> Manifest:
+    """Return the webhook's Deployment. It has two pods on two nodes, so that one always responds."""
+    deployment = _workload(webhook, webhook, ServiceVariant(replicas=2), 0)
+    deployment["spec"]["template"]["spec"] |= {"containers": [_webhook()], "volumes": [_tls(webhook)]}
+    return deployment
 
 
-def _webhook() -> Made:
+def _webhook() -> Manifest:
     files = ["--tls-cert-file=/tls/tls.crt", "--tls-private-key-file=/tls/tls.key"]
     return {
         "name": "webhook",
@@ -177,11 +183,11 @@ def _webhook() -> Made:
     }
 
 
-def _tls(webhook: str) -> Made:
+def _tls(webhook: str) -> Manifest:
     return {"name": "tls", "secret": {"secretName": f"{webhook}-tls"}}
 
 
-def _secret(webhook: str, certificate: Certificate) -> Made:
+def _secret(webhook: str, certificate: Certificate) -> Manifest:
     names = ("tls.crt", "tls.key")
     return {
         "apiVersion": "v1",
@@ -192,9 +198,9 @@ def _secret(webhook: str, certificate: Certificate) -> Made:
     }
 
 
-def configuration(webhook: str, namespace: str, certificate: Certificate) -> Made:
-    """It is asked about each new pod that is labelled so; without an answer there is no pod."""
-    asked = {"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"], "operations": ["CREATE"]}
+def configuration(webhook: str, namespace: str, certificate: Certificate) -> Manifest:
+    """Return a webhook configuration that fails closed for every new pod with the webhook's label."""
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"], "operations": ["CREATE"]}
     service = {"namespace": namespace, "name": webhook, "path": "/pods", "port": 443}
     return {
         "apiVersion": "admissionregistration.k8s.io/v1",
@@ -208,8 +214,8 @@ def configuration(webhook: str, namespace: str, certificate: Certificate) -> Mad
                 "sideEffects": "None",
                 "admissionReviewVersions": ["v1"],
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
-                "objectSelector": {"matchLabels": {ASKS: webhook}},
-                "rules": [asked],
+                "objectSelector": {"matchLabels": {WEBHOOK_LABEL: webhook}},
+                "rules": [rule],
                 "clientConfig": {"caBundle": base64.b64encode(certificate[0]).decode(), "service": service},
             }
         ],

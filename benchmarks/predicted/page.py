@@ -1,4 +1,4 @@
-"""The page that says how right the matrix was."""
+"""Render the Markdown page that reports the accuracy of the failure matrix."""
 
 from __future__ import annotations
 
@@ -6,18 +6,18 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
-from benchmarks.predicted.judging import Judged, Lost
+from benchmarks.predicted.evaluation import CellResult, ScenarioRun
 from benchmarks.predicted.services import SERVICES
 from evenkeel.report import matrix as words
 from evenkeel.result.matrix import Effect, Scenario
 
-CELLS, SECONDS = 0.95, 0.90  # what is aimed at
+CELL_ACCURACY_GOAL, DURATION_ACCURACY_GOAL = 0.95, 0.90  # the required fractions of right cells and durations
 
-HEAD = """\
+HEADER = """\
 # How right the failure matrix is
 
 Made by `benchmarks/predictions.py`: services that are each built differently run on the lab, all are probed at once,
-and each loss is caused. A cell has the estimate, made from the cluster as it was right before, and what was measured.
+and each scenario is run. A cell has the estimate, made from the cluster as it was right before, and what was measured.
 **Bold** is wrong: something else happened than was said, or the seconds differ by more than a factor of two. `–` was
 not tested, `not measured` counts as wrong. Aims: {cells:.0%} of the cells right, {seconds:.0%} of the seconds within a
 factor of two.
@@ -25,19 +25,19 @@ factor of two.
 
 
 class Record(msgspec.Struct, kw_only=True):
-    """What was measured on one lab, and the snapshot before each loss."""
+    """The scenario runs on one lab, and the name of the snapshot taken before each."""
 
     when: str
     command: str
     timings: str
     kubernetes: str
     machine: str
-    lost: list[Lost] = []
+    lost: list[ScenarioRun] = []
     snapshots: list[str] = []
 
 
 class Total(msgspec.Struct, frozen=True, kw_only=True):
-    """How many cells were tested, and are right; of how many the seconds can be compared, and are near."""
+    """The numbers of cells that were tested and right, and of durations that were comparable and within tolerance."""
 
     cells: int
     right: int
@@ -46,31 +46,36 @@ class Total(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def good(self) -> bool:
-        return self.cells > 0 and self.right >= CELLS * self.cells and self.near >= SECONDS * self.timed
+        return (
+            self.cells > 0
+            and self.right >= CELL_ACCURACY_GOAL * self.cells
+            and self.near >= DURATION_ACCURACY_GOAL * self.timed
+        )
 
 
 class Run(msgspec.Struct, kw_only=True):
-    """All with the same timings."""
+    """The results of all records that have the same timings."""
 
     records: list[Record]
-    cells: list[Judged]
+    cells: list[CellResult]
 
     @property
     def total(self) -> Total:
-        timed = [one for one in self.cells if one.timed]
-        right = sum(one.right for one in self.cells)
-        return Total(cells=len(self.cells), right=right, timed=len(timed), near=sum(one.near for one in timed))
+        timed = [result for result in self.cells if result.timed]
+        right = sum(result.right for result in self.cells)
+        return Total(cells=len(self.cells), right=right, timed=len(timed), near=sum(result.near for result in timed))
 
 
 def page(runs: Sequence[Run]) -> str:
-    return "\n".join([HEAD.format(cells=CELLS, seconds=SECONDS), *map(_section, runs)])
+    return "\n".join([HEADER.format(cells=CELL_ACCURACY_GOAL, seconds=DURATION_ACCURACY_GOAL), *map(_section, runs)])
 
 
 def _section(run: Run) -> str:
-    record, total = run.records[0], run.total
-    table = {(one.service, one.cell.loss): one for one in run.cells}
-    losses = [loss for loss in Scenario if any(one.cell.loss is loss for one in run.cells)]
-    names = list(dict.fromkeys(one.service for one in run.cells))
+    record = run.records[0]
+    total = run.total
+    table = {(result.service, result.cell.loss): result for result in run.cells}
+    scenarios = [scenario for scenario in Scenario if any(result.cell.loss is scenario for result in run.cells)]
+    names = list(dict.fromkeys(result.service for result in run.cells))
     right = f"{total.right} of {total.cells} cells are right ({_percent(total.right, total.cells)})"
     near = f"{total.near} of {total.timed} times are ({_percent(total.near, total.timed)})"
     lines = [
@@ -78,13 +83,13 @@ def _section(run: Run) -> str:
         "",
         f"{record.when}, Kubernetes {record.kubernetes}, {record.machine}:",
         "",
-        *(f"    {each.command}" for each in run.records),
+        *(f"    {entry.command}" for entry in run.records),
         "",
         f"**{right}, {near}.**",
         "",
-        f"| service | {' | '.join(losses)} |",
-        f"| --- | {' | '.join('---' for _ in losses)} |",
-        *(_row(name, [table.get((name, loss)) for loss in losses]) for name in _ordered(names)),
+        f"| service | {' | '.join(scenarios)} |",
+        f"| --- | {' | '.join('---' for _ in scenarios)} |",
+        *(_row(name, [table.get((name, scenario)) for scenario in scenarios]) for name in _ordered(names)),
         "",
     ]
     return "\n".join(lines)
@@ -95,26 +100,26 @@ def _percent(part: int, whole: int) -> str:
 
 
 def _ordered(names: Iterable[str]) -> list[str]:
-    """As in the table of services; the others last."""
-    known = list(SERVICES)
-    return sorted(names, key=lambda name: known.index(name) if name in known else len(known))
+    """Sort the names as in `SERVICES`, with unknown ones last."""
+    order = list(SERVICES)
+    return sorted(names, key=lambda name: order.index(name) if name in order else len(order))
 
 
-def _row(name: str, cells: Sequence[Judged | None]) -> str:
-    about = f"**{name}**: {SERVICES[name][0]}" if name in SERVICES else f"**{name}**"
-    return f"| {about} | {' | '.join('–' if one is None else _cell(one) for one in cells)} |"
+def _row(name: str, cells: Sequence[CellResult | None]) -> str:
+    label = f"**{name}**: {SERVICES[name][0]}" if name in SERVICES else f"**{name}**"
+    return f"| {label} | {' | '.join('–' if result is None else _cell(result) for result in cells)} |"
 
 
-def _cell(one: Judged) -> str:
-    text = f"{words.cell(one.cell)}; {measured(one)}"
-    wrong = not one.right or (one.timed and not one.near)
+def _cell(result: CellResult) -> str:
+    text = f"{words.format_cell(result.cell)}; {format_impact(result)}"
+    wrong = not result.right or (result.timed and not result.near)
     return f"**{text}**" if wrong else text
 
 
-def measured(one: Judged) -> str:
-    """What was seen, in the words of the matrix."""
-    found = one.seen
-    match found.effect:
+def format_impact(result: CellResult) -> str:
+    """Return the measured impact in the wording of the matrix."""
+    impact = result.seen
+    match impact.effect:
         case Effect.UNKNOWN:
             return "not measured"
         case Effect.OK:
@@ -122,11 +127,11 @@ def measured(one: Judged) -> str:
         case Effect.STUCK:
             return "was STUCK"
         case Effect.PART:
-            return f"was {found.share:.0%} fail {found.seconds:.1f} s"
-    return f"was OUT {found.seconds:.1f} s"
+            return f"was {impact.share:.0%} fail {impact.seconds:.1f} s"
+    return f"was OUT {impact.seconds:.1f} s"
 
 
-def line(one: Judged) -> str:
-    """For a terminal."""
-    sign = "right" if one.right and (one.near or not one.timed) else "WRONG"
-    return f"{sign} {one.service} {one.cell.loss}: {words.cell(one.cell)}; {measured(one)}"
+def line(result: CellResult) -> str:
+    """Return a result as one line for the terminal."""
+    sign = "right" if result.right and (result.near or not result.timed) else "WRONG"
+    return f"{sign} {result.service} {result.cell.loss}: {words.format_cell(result.cell)}; {format_impact(result)}"

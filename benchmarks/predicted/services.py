@@ -1,4 +1,4 @@
-"""Services that are each built differently: one line says what is special about one, `manifests` has the rest."""
+"""The benchmark's services. Each entry says what is special about one, and `manifests` builds its objects."""
 
 from __future__ import annotations
 
@@ -6,103 +6,135 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-Made = dict[str, Any]
-W1, W2 = "worker-1", "worker-2"
+Manifest = dict[str, Any]
+WORKER_1 = "worker-1"
+WORKER_2 = "worker-2"
 ZONE_A = "zone-a"
-HOST, ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
+HOST = "kubernetes.io/hostname"
+ZONE = "topology.kubernetes.io/zone"
 LABEL = "app"
-MASTERS = {
+ON_CONTROL_PLANE = {
     "tolerations": [{"key": "node-role.kubernetes.io/control-plane", "operator": "Exists", "effect": "NoSchedule"}],
     "nodeSelector": {"node-role.kubernetes.io/control-plane": ""},
 }
-PATIENT_S = 10
+LONG_TOLERATION_S = 10
 
 
 @dataclass(frozen=True, kw_only=True)
-class Built:
-    """`home`: the node or zone where the scheduler puts its pods as long as that is there. `starts_s`: before its
-    process begins; `listens_s`: from then on until it listens. `ends_s`: how long it serves on when told to end.
-    `asks`: the webhook that must agree to its pods. `pod`, `spec` and `service` are added to what all have.
+class ServiceVariant:
+    """The settings in which a service differs from the default one.
+
+    Attributes:
+        preferred_location: The node or zone that the scheduler prefers for its pods.
+        init_s: Seconds before its process starts.
+        listen_delay_s: Seconds from the start of the process until it listens.
+        pre_stop_s: Seconds for which it keeps serving after it is told to terminate.
+        webhook: The admission webhook that must admit its pods.
+        pod: Extra fields of the pod spec. `spec` and `service` extend the workload and the Service likewise.
     """
 
     replicas: int = 1
     kind: str = "Deployment"
-    home: str = ""
-    starts_s: int = 0
-    listens_s: int = 0
-    ends_s: int = 2
-    probed: bool = True
-    asks: str = ""
+    preferred_location: str = ""
+    init_s: int = 0
+    listen_delay_s: int = 0
+    pre_stop_s: int = 2
+    readiness_probe: bool = True
+    webhook: str = ""
     disk: bool = False  # a volume that is on worker-1
-    twice: bool = False  # two such workloads behind one Service
-    memory: float = 0.0  # share of a node's that it asks for
+    two_workloads: bool = False  # two such workloads behind one Service
+    memory: float = 0.0  # memory request as a fraction of a node's memory
     pod: Mapping[str, Any] = field(default_factory=dict)
     spec: Mapping[str, Any] = field(default_factory=dict)
     service: Mapping[str, Any] = field(default_factory=dict)
-    budget: Mapping[str, Any] | None = None
+    pdb: Mapping[str, Any] | None = None
 
 
-def _tolerating(seconds: int | None) -> Made:
-    """How long its pods stay bound to a dead node; None: for ever."""
+def _tolerating(seconds: int | None) -> Manifest:
+    """Return tolerations that keep a pod bound to a failed node for `seconds`, or forever if that is None."""
     keys = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
     limit = {} if seconds is None else {"tolerationSeconds": seconds}
     return {"tolerations": [{"key": key, "operator": "Exists", "effect": "NoExecute", **limit} for key in keys]}
 
 
-def _apart(name: str) -> Made:
-    """Never two of its pods on one node."""
+def _anti_affinity(name: str) -> Manifest:
+    """Return a required anti-affinity that allows one pod of the service per node."""
     term = {"labelSelector": {"matchLabels": {LABEL: name}}, "topologyKey": HOST}
     return {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}}
 
 
-def _rolling(**bounds: Any) -> Made:
+def _rolling(**bounds: Any) -> Manifest:
     return {"strategy": {"type": "RollingUpdate", "rollingUpdate": bounds}}
 
 
-SERVICES: Mapping[str, tuple[str, Built]] = {
-    "plain": ("three pods, spread over nodes", Built(replicas=3)),
-    "one": ("one pod", Built(home=W1)),
-    "crowded": ("two pods on one node", Built(replicas=2, home=W2)),
+SERVICES: Mapping[str, tuple[str, ServiceVariant]] = {
+    "plain": ("three pods, spread over nodes", ServiceVariant(replicas=3)),
+    "one": ("one pod", ServiceVariant(preferred_location=WORKER_1)),
+    "crowded": ("two pods on one node", ServiceVariant(replicas=2, preferred_location=WORKER_2)),
     "loose": (
-        "two pods on one node, budget maxUnavailable 1",
-        Built(replicas=2, home=W2, budget={"maxUnavailable": 1}),
+        "two pods on one node, PDB maxUnavailable 1",
+        ServiceVariant(replicas=2, preferred_location=WORKER_2, pdb={"maxUnavailable": 1}),
     ),
-    "zonal": ("two pods on two nodes of one zone", Built(replicas=2, home=ZONE_A, pod=_apart("zonal"))),
-    "unprobed": ("two pods without a readiness probe", Built(replicas=2, probed=False)),
-    "late": ("one pod without one, which listens 3 s after its start", Built(home=W1, probed=False, listens_s=3)),
-    "slow": ("one pod that takes 6 s more to start", Built(home=W2, starts_s=6)),
-    "kept": ("two pods, budget minAvailable 2", Built(replicas=2, budget={"minAvailable": 2})),
-    "single-kept": ("one pod, budget maxUnavailable 0", Built(home=W1, budget={"maxUnavailable": 0})),
-    "single-loose": ("one pod, budget maxUnavailable 1", Built(home=W2, budget={"maxUnavailable": 1})),
-    "disk": ("one pod with a volume on its node", Built(disk=True)),
-    "abrupt": ("two pods that end at once when told to", Built(replicas=2, ends_s=0)),
-    "state-1": ("StatefulSet with one pod", Built(kind="StatefulSet", home=W2)),
-    "state-3": ("StatefulSet with three pods", Built(kind="StatefulSet", replicas=3)),
-    "daemon": ("DaemonSet", Built(kind="DaemonSet")),
+    "zonal": (
+        "two pods on two nodes of one zone",
+        ServiceVariant(replicas=2, preferred_location=ZONE_A, pod=_anti_affinity("zonal")),
+    ),
+    "unprobed": ("two pods without a readiness probe", ServiceVariant(replicas=2, readiness_probe=False)),
+    "late": (
+        "one pod without one, which listens 3 s after its start",
+        ServiceVariant(preferred_location=WORKER_1, readiness_probe=False, listen_delay_s=3),
+    ),
+    "slow": ("one pod that takes 6 s more to start", ServiceVariant(preferred_location=WORKER_2, init_s=6)),
+    "kept": ("two pods, PDB minAvailable 2", ServiceVariant(replicas=2, pdb={"minAvailable": 2})),
+    "single-kept": (
+        "one pod, PDB maxUnavailable 0",
+        ServiceVariant(preferred_location=WORKER_1, pdb={"maxUnavailable": 0}),
+    ),
+    "single-loose": (
+        "one pod, PDB maxUnavailable 1",
+        ServiceVariant(preferred_location=WORKER_2, pdb={"maxUnavailable": 1}),
+    ),
+    "disk": ("one pod with a volume on its node", ServiceVariant(disk=True)),
+    "abrupt": ("two pods that end at once when told to", ServiceVariant(replicas=2, pre_stop_s=0)),
+    "state-1": ("StatefulSet with one pod", ServiceVariant(kind="StatefulSet", preferred_location=WORKER_2)),
+    "state-3": ("StatefulSet with three pods", ServiceVariant(kind="StatefulSet", replicas=3)),
+    "daemon": ("DaemonSet", ServiceVariant(kind="DaemonSet")),
     "local": (
         "DaemonSet, externalTrafficPolicy Local",
-        Built(kind="DaemonSet", service={"externalTrafficPolicy": "Local"}),
+        ServiceVariant(kind="DaemonSet", service={"externalTrafficPolicy": "Local"}),
     ),
-    "recreate": ("two pods, strategy Recreate", Built(replicas=2, spec={"strategy": {"type": "Recreate"}})),
-    "at-once": ("two pods, maxUnavailable 100 %", Built(replicas=2, spec=_rolling(maxUnavailable="100%"))),
-    "hasty": ("one pod that leaves a dead node after 1 s", Built(home=W2, pod=_tolerating(1))),
-    "patient": (f"one pod that leaves a dead node after {PATIENT_S} s", Built(home=W1, pod=_tolerating(PATIENT_S))),
-    "faithful": ("one pod that never leaves a dead node", Built(home=W1, pod=_tolerating(None))),
-    "bare": ("a Pod that nothing would make anew", Built(kind="Pod", home=W2)),
-    "twins": ("one Service over two Deployments with one pod each", Built(twice=True)),
-    "asking": ("one pod that a webhook must agree to", Built(home=W1, asks="keeper")),
-    "gate": ("one pod that the webhook in it must agree to", Built(home=W2, asks="gate")),
-    "large": ("one pod that no other node has room for", Built(memory=0.6)),
-    "pinned": ("one pod tied to its node", Built(pod={"nodeSelector": {HOST: W1}})),
+    "recreate": ("two pods, strategy Recreate", ServiceVariant(replicas=2, spec={"strategy": {"type": "Recreate"}})),
+    "at-once": ("two pods, maxUnavailable 100 %", ServiceVariant(replicas=2, spec=_rolling(maxUnavailable="100%"))),
+    "hasty": (
+        "one pod that leaves a dead node after 1 s",
+        ServiceVariant(preferred_location=WORKER_2, pod=_tolerating(1)),
+    ),
+    "patient": (
+        f"one pod that leaves a dead node after {LONG_TOLERATION_S} s",
+        ServiceVariant(preferred_location=WORKER_1, pod=_tolerating(LONG_TOLERATION_S)),
+    ),
+    "faithful": (
+        "one pod that never leaves a dead node",
+        ServiceVariant(preferred_location=WORKER_1, pod=_tolerating(None)),
+    ),
+    "bare": ("a Pod without a controller", ServiceVariant(kind="Pod", preferred_location=WORKER_2)),
+    "twins": ("one Service over two Deployments with one pod each", ServiceVariant(two_workloads=True)),
+    "asking": ("one pod that a webhook must admit", ServiceVariant(preferred_location=WORKER_1, webhook="keeper")),
+    "gate": ("one pod that the webhook in it must admit", ServiceVariant(preferred_location=WORKER_2, webhook="gate")),
+    "large": ("one pod that fits on no other node", ServiceVariant(memory=0.6)),
+    "pinned": ("one pod tied to its node", ServiceVariant(pod={"nodeSelector": {HOST: WORKER_1}})),
     "apart": (
         "a pod on every worker, none may be missing in an update",
-        Built(replicas=4, pod=_apart("apart"), spec=_rolling(maxUnavailable=0, maxSurge=1)),
+        ServiceVariant(replicas=4, pod=_anti_affinity("apart"), spec=_rolling(maxUnavailable=0, maxSurge=1)),
     ),
-    "on-master": ("one pod on the control-plane nodes", Built(pod=MASTERS)),
-    "on-masters": ("two pods on two control-plane nodes", Built(replicas=2, pod={**MASTERS, **_apart("on-masters")})),
+    "on-master": ("one pod on the control-plane nodes", ServiceVariant(pod=ON_CONTROL_PLANE)),
+    "on-masters": (
+        "two pods on two control-plane nodes",
+        ServiceVariant(replicas=2, pod={**ON_CONTROL_PLANE, **_anti_affinity("on-masters")}),
+    ),
 }
 
 
 def webhooks(names: Iterable[str]) -> list[str]:
-    """Those that must agree to pods of these services."""
-    return sorted({SERVICES[name][1].asks for name in names} - {""})
+    """Return the names of the webhooks that must admit the pods of these services."""
+    return sorted({SERVICES[name][1].webhook for name in names} - {""})

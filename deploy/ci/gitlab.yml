@@ -1,10 +1,10 @@
-# Findings in the merge request, the report as an artefact, and a schedule for your clusters.
+# Shows findings in the merge request, keeps the report as an artifact, and audits your cluster on a schedule.
 #
 #   include: {remote: "https://HOST/evenkeel/deploy/ci/gitlab.yml"}
 #   variables: {EVENKEEL_MANIFESTS: deploy/, EVENKEEL_PACKAGE: "https://HOST/evenkeel/archive/COMMIT.tar.gz"}
 #
 # Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or path of its wheel or source archive.
-# For the nightly job make a pipeline schedule, and a variable EVENKEEL_KUBECONFIG of type File.
+# For the nightly job, create a pipeline schedule and a variable EVENKEEL_KUBECONFIG of type File.
 .evenkeel:
   image: python:3.13-slim
   variables:
@@ -23,7 +23,7 @@ evenkeel:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   script:
-    # The exit code is that of the audit; what it says is shown as well.
+    # Print the summary, then exit with the audit's exit code.
     - code=0; evenkeel audit --manifests="$EVENKEEL_MANIFESTS" --run-dir=evenkeel --output=gitlab > codequality.json || code=$?
     - evenkeel report show evenkeel
     - exit $code
@@ -36,7 +36,7 @@ evenkeel-nightly:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   timeout: 1h
-  resource_group: evenkeel # two nights never overlap
+  resource_group: evenkeel # nightly runs never overlap
   script:
     - evenkeel run --cluster=kubeconfig --kubeconfig="$EVENKEEL_KUBECONFIG"
   artifacts:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The load tests as a ConfigMap on standard output: deploy/locust/configmap.sh | kubectl -n NAMESPACE apply -f -
+# Prints the load tests as a ConfigMap: deploy/locust/configmap.sh | kubectl -n NAMESPACE apply -f -
 set -eu
 cd "$(dirname "$0")/../.."
 exec kubectl create configmap loadtests --dry-run=client --output yaml \

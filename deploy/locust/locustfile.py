@@ -1,4 +1,4 @@
-"""Plain readers in a step, for pods: the files of loadtests/ lie side by side there, as a ConfigMap lays them."""
+"""The locustfile for pods: plain HTTP users with a step load. A ConfigMap mounts loadtests/ as one flat directory."""
 
 import sys
 import types
@@ -8,5 +8,5 @@ package = types.ModuleType("loadtests")
 package.__path__ = [str(Path(__file__).parent)]  # so that `loadtests.pace` is pace.py beside this file
 sys.modules["loadtests"] = package
 
-from loadtests.plain import PlainUser  # noqa: E402, F401 - what locust looks for
+from loadtests.plain import PlainUser  # noqa: E402, F401 - Locust discovers these classes
 from loadtests.step import Step  # noqa: E402, F401

@@ -1,4 +1,4 @@
-# The same test for the Locust operator (locust-k8s-operator 2, API locust.io/v2), which makes master and workers itself.
+# The same test for the Locust operator (locust-k8s-operator 2, API locust.io/v2), which creates the master and worker pods.
 #
 #   deploy/locust/configmap.sh | kubectl -n loadtest apply -f -
 #   kubectl -n loadtest apply -f deploy/locust/locusttest.yaml

@@ -56,7 +56,7 @@ metadata: {name: locust-worker, labels: {app: locust-worker}}
 spec:
   parallelism: 2
   completions: 2
-  backoffLimit: 4 # a worker that came before its master's name tries again
+  backoffLimit: 4 # a worker that starts before the master's DNS name exists is retried
   activeDeadlineSeconds: 300
   template:
     metadata: {labels: {app: locust-worker}}

@@ -8,23 +8,24 @@ from typing import Any, NoReturn, Protocol
 
 from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.base import Object
-from evenkeel.snapshot import places
+from evenkeel.snapshot import field_lines
 from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.workloads import Workload
 
-_OBJECTS = (Workload, Object)
+_KUBERNETES_TYPES = (Workload, Object)
 
 
-class Unknown(Unreadable):  # reads as what it says
-    """The control can't give a verdict; the text says why and what would help."""
+class VerdictUnknown(Unreadable):
+    """The control cannot reach a verdict. The message says why, and what would help."""
 
 
-class Named(Protocol):
-    """What a finding needs of an object. Kubernetes objects and `Workload`s have it."""
+class Subject(Protocol):
+    """Anything that a finding can be about, such as a Kubernetes object or a `Workload`."""
 
     @property
-    def reference(self) -> str: ...
+    def reference(self) -> str:
+        """The name of the subject in findings, such as "Deployment shop/web"."""
 
 
 @dataclass
@@ -36,46 +37,51 @@ class Finding:
     value: Any
     message: str
     subject: Any = None  # the object itself, for waivers; not part of a report
-    same_as: str = ""  # the control that finds the same fault
-    waiver: dict[str, str] | None = None  # that covers it, as reports describe it
-    severity: str = ""  # by the failure matrix, if there is one; `ADVICE` for advice
+    same_as: str = ""  # the id of a control that reports the same problem
+    waiver: dict[str, str] | None = None  # the waiver that covers it, as in run.json
+    severity: str = ""  # from the failure matrix, if there is one; `ADVICE` for advice
 
     @property
     def file(self) -> str:
+        """The manifest file that defines the object, or an empty string."""
         return str(getattr(self.subject, "file", "") or "")
 
     @property
     def line(self) -> int:
-        """The line of the field, or of its nearest parent that exists; else of the object."""
-        begins = int(getattr(self.subject, "line", 0) or 0)
-        return places.line(self.file, begins, self.path, self.object) if self.file and begins else begins
+        """The line of the field in the manifest, or of its nearest existing parent, or of the object; 0 if unknown."""
+        object_line = int(getattr(self.subject, "line", 0) or 0)
+        return (
+            field_lines.field_line(self.file, object_line, self.path, self.object)
+            if self.file and object_line
+            else object_line
+        )
 
 
 class Expect:
-    """Collects findings of one control. Judging goes on after a failed expectation: a report lists every object."""
+    """Collects the findings of one control. A failed expectation does not stop it, so all objects are reported."""
 
     def __init__(self) -> None:
         self.findings: list[Finding] = []
-        self.unsure: list[str] = []
+        self.unknown_reasons: list[str] = []
         self.notes: list[str] = []
-        self._names: dict[str, set[str]] = defaultdict(set)  # of what was judged, by kind
-        self._last: Named | str | None = None  # most controls expect several things of one object in a row
+        self._checked: dict[str, set[str]] = defaultdict(set)  # the checked objects, by kind
+        self._last_subject: Subject | str | None = None  # most controls expect several things of one object in a row
 
     @property
-    def judged(self) -> dict[str, int]:
-        """How many objects were judged, by kind; under "" what is none of Kubernetes' objects, such as the cluster."""
-        return {kind: len(names) for kind, names in self._names.items()}
+    def checked_counts(self) -> dict[str, int]:
+        """The number of checked objects by kind. Other subjects, such as the cluster, are counted under ""."""
+        return {kind: len(names) for kind, names in self._checked.items()}
 
-    def _count(self, subject: Named | str) -> None:
-        self._last = subject
-        if isinstance(subject, _OBJECTS):
-            self._names[subject.kind].add(subject.reference)
+    def _count(self, subject: Subject | str) -> None:
+        self._last_subject = subject
+        if isinstance(subject, _KUBERNETES_TYPES):
+            self._checked[subject.kind].add(subject.reference)
         else:
-            self._names[""].add(_name(subject))
+            self._checked[""].add(_reference(subject))
 
     def __call__(
         self,
-        subject: Named | str,
+        subject: Subject | str,
         ok: object,
         message: str = "",
         *,
@@ -83,54 +89,66 @@ class Expect:
         value: Any = None,
         same_as: str = "",
     ) -> bool:
-        """Judge one object. `message` says what is wrong and is only used when `ok` is false; `path` is the field
-        (`spec.replicas`) and `value` its value. `same_as`: the control that finds the same fault, so that it is said
-        once. Returns whether it held.
+        """Check one object: record a finding if `ok` is false, and return whether `ok` is true.
+
+        `message` says what is wrong. `path` is the field (`spec.replicas`) and `value` its value. `same_as` is the id
+        of a control that reports the same problem, so that it counts only once.
         """
-        if subject is not self._last:
+        if subject is not self._last_subject:
             self._count(subject)
         if ok:
             return True
-        about = None if isinstance(subject, str) else subject
-        said = Finding(_name(subject), path, redact.value(value), redact.text(message), about, same_as)
-        self.findings.append(said)
+        resource = None if isinstance(subject, str) else subject
+        finding = Finding(_reference(subject), path, redact.value(value), redact.text(message), resource, same_as)
+        self.findings.append(finding)
         return False
 
-    def enough(self, subject: Named | str, count: int, wanted: int, of: str, *, path: str, value: Any = None) -> bool:
-        """Judge a number, `of` what is counted: "1 Ready pod(s), wanted 2"."""
-        if count >= wanted:
+    def at_least(
+        self, subject: Subject | str, count: int, minimum: int, unit: str, *, path: str, value: Any = None
+    ) -> bool:
+        """Expect `count` to reach `minimum`, and return whether it does. A finding reads "1 Ready pod(s), wanted 2"."""
+        if count >= minimum:
             return self(subject, True)
-        return self(subject, False, f"{count} {of}, wanted {wanted}", path=path, value=value)
+        return self(subject, False, f"{count} {unit}, wanted {minimum}", path=path, value=value)
 
-    def uncertain(self, subject: Named | str, reason: str) -> None:
-        """This object can't be judged; the others can. Without findings the verdict becomes `unknown`."""
+    def uncertain(self, subject: Subject | str, reason: str) -> None:
+        """Record that this object cannot be checked. Unless the control fails, its verdict becomes `unknown`."""
         self._count(subject)
-        self.unsure.append(f"{_name(subject)}: {redact.text(reason)}")
+        self.unknown_reasons.append(f"{_reference(subject)}: {redact.text(reason)}")
 
     def note(self, text: str) -> None:
-        """Something a reader should know whatever the verdict: what was accepted or not checked."""
-        said = redact.text(text)
-        if said not in self.notes:
-            self.notes.append(said)
+        """Add a remark for the report, such as what was accepted or not checked."""
+        redacted = redact.text(text)
+        if redacted not in self.notes:
+            self.notes.append(redacted)
 
-    def stated(self, subject: Named | str, statement: str | None, otherwise: str) -> None:
-        """For an object that can't be checked. It passes if the profile's `statements` describe it, which the report
-        notes; else it is uncertain, for the reason `otherwise`.
+    def attested(self, subject: Subject | str, statement: str | None, otherwise: str) -> None:
+        """Accept an object that cannot be checked if the profile has a `statement` about it, and add a note.
+
+        Without a statement, record the object as uncertain for the reason `otherwise`.
         """
         if statement:
             self(subject, True)
-            self.note(f"{_name(subject)}: not checked, but stated in the profile: {statement}")
+            self.note(f"{_reference(subject)}: not checked, but stated in the profile: {statement}")
         else:
             self.uncertain(subject, otherwise)
 
     def unknown(self, reason: str) -> NoReturn:
-        """Ends the control with verdict `unknown` for this reason. Raises `Unknown`."""
-        raise Unknown(reason)
+        """End the control with the verdict `unknown`.
+
+        Raises:
+            VerdictUnknown: Always.
+        """
+        raise VerdictUnknown(reason)
 
     def not_applicable(self, reason: str) -> NoReturn:
-        """Ends the control, because it doesn't apply to this cluster. Raises `NotApplicable`."""
+        """End the control with the verdict `not-applicable`.
+
+        Raises:
+            NotApplicable: Always.
+        """
         raise NotApplicable(reason)
 
 
-def _name(subject: Named | str) -> str:
+def _reference(subject: Subject | str) -> str:
     return subject if isinstance(subject, str) else subject.reference

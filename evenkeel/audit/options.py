@@ -1,4 +1,4 @@
-"""The options of a run of the suites: pytest has them all, and commands of `evenkeel` those that they need."""
+"""The command-line options of a run. pytest accepts all of them, and each `evenkeel` command those that it needs."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from evenkeel import clusters
 if TYPE_CHECKING:
     import pytest
 
-SETS = ("standard", "complete")
-"""`standard` belongs to every run; what takes long, or is rare, only to a `complete` one."""
+CONTROL_SETS = ("standard", "complete")
+"""The sets of controls. Every run includes `standard`; `complete` adds slow controls and rare failures."""
 
 
 class Option(NamedTuple):
-    """The default has the type of the value: a list where the option may be repeated."""
+    """A command-line option. The type of `default` is the option's type; a list means that it may be repeated."""
 
     help: str
     metavar: str | None = None
@@ -37,15 +37,15 @@ OPTIONS = {
     "manifests": Option("Manifests: a file, a directory, or - for standard input; may be repeated.", "PATH", []),
     "snapshot": Option("A file written by `evenkeel snapshot save`.", "FILE"),
     "profile": Option(
-        "Thresholds and budgets: kubeadm, managed, edge, kind, lab, or your own file; default: what suits the cluster.",
+        "Thresholds and recovery objectives: kubeadm, managed, edge, kind, lab, or a file; default: detected.",
         "NAME|FILE",
     ),
     "waivers": Option("File that lists accepted findings.", "FILE"),
-    "controls": Option("Only these ids, layers, severities: APP-01,SYS,high; APP+high: both apply.", "SEL"),
+    "controls": Option("Run only these ids, layers or severities: APP-01,SYS,high (any), APP+high (both).", "SEL"),
     "set": Option(
         "complete adds the slow experiments and load tests; a control that --controls names by its id belongs to both.",
         default="standard",
-        choices=SETS,
+        choices=CONTROL_SETS,
     ),
     "strict_verdicts": Option("Count `unknown` as failed.", default=False),  # pytest has a --strict of its own
     "allow_disruption": Option(
@@ -59,39 +59,39 @@ OPTIONS = {
     "since": Option("Earlier run to compare with; default: the newest of this cluster beside --run-dir.", "RUN"),
     "approved_by": Option("Who approved this run, or its change number, for the report.", "TEXT"),
     "app": Option(
-        "Application to test: a deployment unless KIND is statefulset or service; with commas between several, of "
-        "which faults hit the first.",
+        "Application to test: a deployment unless KIND is statefulset or service. Separate several with commas; "
+        "faults target the first.",
         "[KIND/]NAMESPACE/NAME",
-        "reference/web",  # which the lab has
+        "reference/web",  # the lab's reference application
     ),
     "app_url": Option("URL to probe the application at from outside too; the lab has one.", "URL"),
-    "app_header": Option("Header for that URL, or @FILE with headers, for secrets; may be repeated.", "NAME:VALUE", []),
-    "app_ca": Option("CA certificate for that URL; default: this machine's trust store.", "FILE"),
-    "app_expect": Option("Text that a good answer contains; default: any answer.", "TEXT"),
-    "app_rate": Option("Requests a second to that URL on new connections, and as many on open ones.", "N", 20.0),
+    "app_header": Option("Header for --app-url, or @FILE to read secret headers; may be repeated.", "NAME:VALUE", []),
+    "app_ca": Option("CA certificate for --app-url; default: this machine's trust store.", "FILE"),
+    "app_expect": Option("Text that a successful response must contain; default: any.", "TEXT"),
+    "app_rate": Option("Requests per second to --app-url on new connections, and as many on open ones.", "N", 20.0),
     "prometheus_url": Option("Prometheus to compare each fault with; the lab has its own.", "URL"),
     "grafana_url": Option("Grafana to annotate with each fault; token in $GRAFANA_TOKEN.", "URL"),
     "data": Option(
-        "Database or queue of your own that must keep what it acknowledges during each fault: postgres://…", "URL"
+        "Your database or queue, checked for lost acknowledged writes during each fault: postgres://…", "URL"
     ),
     "timings": Option("Timings of a new lab.", choices=("fast", "default")),
 }
-"""By the names that `config.getoption` has them by, after `evenkeel_`."""
+"""The options by name. `config.getoption` knows each as `evenkeel_<name>`."""
 
 
-def add(parser: pytest.Parser) -> None:
-    """As `--name`, or as `--evenkeel-name` where another plugin, or the project, has an option of that name."""
+def add_options(parser: pytest.Parser) -> None:
+    """Register each option as `--name`, or as `--evenkeel-name` if another plugin or the project uses that name."""
     group = parser.getgroup("evenkeel", "conformance and chaos tests for highly available Kubernetes")
     for name, option in OPTIONS.items():
-        how: dict[str, Any] = {"dest": f"evenkeel_{name}", "default": option.default, "help": option.help}
+        arguments: dict[str, Any] = {"dest": f"evenkeel_{name}", "default": option.default, "help": option.help}
         if option.default is False:
-            how["action"] = "store_true"
+            arguments["action"] = "store_true"
         elif isinstance(option.default, list):
-            how |= {"action": "append", "metavar": option.metavar}
+            arguments |= {"action": "append", "metavar": option.metavar}
         else:
-            how |= {"type": type(option.default), "metavar": option.metavar, "choices": option.choices}
+            arguments |= {"type": type(option.default), "metavar": option.metavar, "choices": option.choices}
         flag = name.replace("_", "-")
         try:
-            group.addoption(f"--{flag}", **how)
+            group.addoption(f"--{flag}", **arguments)
         except (ValueError, ArgumentError):
-            group.addoption(f"--evenkeel-{flag}", **how)
+            group.addoption(f"--evenkeel-{flag}", **arguments)

@@ -1,8 +1,8 @@
-"""The pytest plugin of the suites: options, what a test is given, and verdicts.
+"""The pytest plugin that runs controls: it adds the options, provides the fixtures and computes the verdicts.
 
-Options are checked when pytest is configured; a mistake is one clear line and exit code 4. A control is a test marked
-by `evenkeel.audit.control.control`: its verdict is made here when its function ends, added to the report's
-`user_properties` as `("evenkeel.control", {...})`, and turned into pytest's own outcome.
+Options are validated when pytest is configured; an invalid one gives a one-line error and exit code 4. A control is a
+test decorated with `evenkeel.audit.control.control`. When it returns, its verdict is added to the report's
+`user_properties` as `("evenkeel.control", {...})` and translated into a pytest outcome.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from typing import Any
 import pytest
 
 from evenkeel.audit import catalogue, options, selection, suites, verdict
-from evenkeel.audit.control import LAYERS, SEVERITIES, Control, control_of
+from evenkeel.audit.control import LAYERS, SEVERITIES, Control, get_control
 from evenkeel.audit.expect import Expect
-from evenkeel.audit.nouns import NOUNS
-from evenkeel.audit.session import Session
+from evenkeel.audit.fixtures import VIEW_FIXTURES
+from evenkeel.audit.session import AuditSession
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.inputs import limits
@@ -29,168 +29,184 @@ from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View
 from evenkeel.wording import printable
 
-AUDITS = 4  # layers, the first ones, whose controls only look
-PROPERTY = "evenkeel.control"
-SESSION = pytest.StashKey[Session]()
-CONTROL = pytest.StashKey[Control]()
-INTERRUPTION = pytest.StashKey[KeyboardInterrupt]()
+READ_ONLY_LAYER_COUNT = 4  # the first entries of LAYERS, whose controls are read-only
+CONTROL_PROPERTY = "evenkeel.control"
+SESSION_KEY = pytest.StashKey[AuditSession]()
+CONTROL_KEY = pytest.StashKey[Control]()
+INTERRUPTION_KEY = pytest.StashKey[KeyboardInterrupt]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    options.add(parser)
+    """Register Evenkeel's command-line options."""
+    options.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    """Register the markers, and open the audit session unless tests are only collected.
+
+    Raises:
+        pytest.UsageError: An option is invalid, or the cluster is unreachable.
+    """
     config.addinivalue_line("markers", "control(id, title, …): a claim that must hold (evenkeel.audit.control)")
     for layer in LAYERS.values():
         config.addinivalue_line("markers", f"layer_{layer}: a control of the {layer} layer")
     for severity in SEVERITIES:
         config.addinivalue_line("markers", f"severity_{severity}: a control of {severity} severity")
-    for name in options.SETS:
+    for name in options.CONTROL_SETS:
         config.addinivalue_line("markers", f"set_{name}: a control of the {name} set")
-    config.addinivalue_line("markers", "judged_last: a control about the run itself, judged after all others")
-    config.stash[SESSION] = Session(config)
+    config.addinivalue_line("markers", "evaluated_last: a control about the run itself, run after all others")
+    config.stash[SESSION_KEY] = AuditSession(config)
     if config.getoption("collectonly"):
         return
     try:
-        config.stash[SESSION].open()
+        config.stash[SESSION_KEY].open()
     except KeyboardInterrupt as interruption:
-        config.stash[INTERRUPTION] = interruption
+        config.stash[INTERRUPTION_KEY] = interruption
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection(session: pytest.Session) -> None:
-    """End a run that was interrupted while it connected. Only now is the recorder there to write its report."""
-    if INTERRUPTION in session.config.stash:
-        raise session.config.stash[INTERRUPTION]
+    """Re-raise an interruption that occurred while connecting, now that the recorder can write its report."""
+    if INTERRUPTION_KEY in session.config.stash:
+        raise session.config.stash[INTERRUPTION_KEY]
 
 
-class Suite(pytest.Module):
-    """A file of the built-in suites. It is imported in one way, whatever import mode and packages a project has."""
+class BuiltInSuiteModule(pytest.Module):
+    """A built-in suite file, imported independently of the project's import mode and package layout."""
 
     def _getobj(self) -> ModuleType:
-        return suites.imported(self.path)
+        return suites.import_suite(self.path)
 
 
 def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> pytest.Module | None:
-    if not module_path.is_relative_to(suites.FOLDER):
+    """Return a collector for a built-in suite file, or None for any other file."""
+    if not module_path.is_relative_to(suites.SUITES_DIR):
         return None
-    named = f"suites/{module_path.relative_to(suites.FOLDER).as_posix()}"  # the same wherever pytest is started
-    return Suite.from_parent(parent, path=module_path, nodeid=named)
+    node_id = f"suites/{module_path.relative_to(suites.SUITES_DIR).as_posix()}"  # the same wherever pytest is started
+    return BuiltInSuiteModule.from_parent(parent, path=module_path, nodeid=node_id)
 
 
-def session_of(config: pytest.Config) -> Session:
-    return config.stash[SESSION]
+def get_session(config: pytest.Config) -> AuditSession:
+    """Return the audit session of the pytest run."""
+    return config.stash[SESSION_KEY]
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Find the controls, keep those of `--controls` and `--set`, put those about the run last."""
+    """Keep the controls selected by `--controls` and `--set`, and sort the tests into execution order.
+
+    Raises:
+        pytest.UsageError: The selection or a waiver names an unknown control, or there is nothing to audit.
+    """
     for item in items:
-        if control := control_of(getattr(item, "function", None)):
-            item.stash[CONTROL] = control
-    session, found = session_of(config), {control.id for control in map(_control, items) if control is not None}
-    session.check_waivers(found)
-    chosen, standard = session.option("controls"), session.option("set") == "standard"
-    keeps = _selected(chosen, found) if chosen else None
+        if control := get_control(getattr(item, "function", None)):
+            item.stash[CONTROL_KEY] = control
+    session = get_session(config)
+    collected_ids = {control.id for control in map(_item_control, items) if control is not None}
+    session.check_waivers(collected_ids)
+    expression = session.option("controls")
+    standard_only = session.option("set") == "standard"
+    matches = _parse_selection(expression, collected_ids) if expression else None
 
-    def wanted(item: pytest.Item) -> bool:
-        control = _control(item)
+    def is_selected(item: pytest.Item) -> bool:
+        control = _item_control(item)
         if control is None:
-            return keeps is None
-        if standard and control.set != "standard" and not selection.names(chosen, control.id):
+            return matches is None
+        if standard_only and control.set != "standard" and not selection.names_control(expression, control.id):
             return False
-        return keeps is None or keeps(control)
+        return matches is None or matches(control)
 
-    kept = [item for item in items if wanted(item)]
-    if len(kept) < len(items):
-        config.hook.pytest_deselected(items=[item for item in items if item not in kept])
-    items[:] = sorted(kept, key=_turn)
-    if any(_control(item) is not None for item in items) and not config.getoption("collectonly"):
+    selected = [item for item in items if is_selected(item)]
+    if len(selected) < len(items):
+        config.hook.pytest_deselected(items=[item for item in items if item not in selected])
+    items[:] = sorted(selected, key=_execution_order)
+    if any(_item_control(item) is not None for item in items) and not config.getoption("collectonly"):
         session.check_source()
 
 
-def _control(item: pytest.Item) -> Control | None:
-    return item.stash.get(CONTROL, None)
+def _item_control(item: pytest.Item) -> Control | None:
+    return item.stash.get(CONTROL_KEY, None)
 
 
-def _bounded(control: Control) -> AbstractContextManager[None]:
-    """Ends an audit control that takes too long. Controls that run experiments have no such limit."""
-    if control.layer in list(LAYERS.values())[:AUDITS]:
-        return limits.interrupting(limits.CONTROL_S, "the control took more than")
+def _time_limit(control: Control) -> AbstractContextManager[None]:
+    """Return a context that interrupts a slow read-only control. Controls that run experiments have no limit."""
+    if control.layer in list(LAYERS.values())[:READ_ONLY_LAYER_COUNT]:
+        return limits.cpu_time_limit(limits.CONTROL_S, "the control took more than")
     return nullcontext()
 
 
-def _turn(item: pytest.Item) -> tuple[int, int, int]:
-    """Audits in the order of the catalogue, then all other tests in their own order, then controls about the run
+def _execution_order(item: pytest.Item) -> tuple[int, int, int]:
+    """Return a sort key: read-only controls in catalogue order, then other tests, then controls about the run
     itself.
     """
-    control = _control(item)
-    last = int(item.get_closest_marker("judged_last") is not None)
-    layers = list(LAYERS.values())[:AUDITS]
+    control = _item_control(item)
+    last = int(item.get_closest_marker("evaluated_last") is not None)
+    layers = list(LAYERS.values())[:READ_ONLY_LAYER_COUNT]
     if control is None or control.layer not in layers:
-        return (last, AUDITS, 0)
+        return (last, READ_ONLY_LAYER_COUNT, 0)
     return (last, layers.index(control.layer), int(control.id.partition("-")[2]))
 
 
-def _selected(text: str, found: set[str]) -> Callable[[Control], bool]:
+def _parse_selection(expression: str, collected_ids: set[str]) -> Callable[[Control], bool]:
     try:
         try:
-            return selection.parse(text, found)
+            return selection.parse_selection(expression, collected_ids)
         except selection.SelectionError:
-            # perhaps a control outside the directories that were asked for: then it selects nothing, but is no mistake
-            return selection.parse(text, catalogue.controls())
+            # A control outside the collected directories selects nothing, but is not an error.
+            return selection.parse_selection(expression, catalogue.all_controls())
     except selection.SelectionError as error:
         raise pytest.UsageError(str(error)) from error
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, object]:
-    """Run the control's function, make its verdict, report it, and translate it into pytest's outcome."""
-    control = _control(pyfuncitem)
+    """Run a control, record its verdict, and translate the verdict into a pytest outcome."""
+    control = _item_control(pyfuncitem)
     if control is None:
         return (yield)
-    session = session_of(pyfuncitem.config)
+    session = get_session(pyfuncitem.config)
     expect = pyfuncitem.funcargs.get("expect")
-    if session.read is not None:
-        session.read.forget_reads()
+    if session.loaded_snapshot is not None:
+        session.loaded_snapshot.reset_kinds_read()
     started = time.perf_counter()
     error: BaseException | None = None
     try:
-        with _bounded(control):
+        with _time_limit(control):
             yield
     except (Exception, pytest.skip.Exception) as raised:
         error = raised
     except pytest.fail.Exception as raised:
         error = AssertionError(str(raised))
-    outcome = verdict.conclude(
+    outcome = verdict.compute_outcome(
         control,
         expect if isinstance(expect, Expect) else None,
         error,
-        snapshot=session.read,
+        snapshot=session.loaded_snapshot,
         waivers=session.waivers,
-        weights=session.weights,
+        classifier=session.classifier,
     )
     outcome.duration_s = time.perf_counter() - started
     _record(pyfuncitem, outcome)
-    _as_pytest(outcome, strict=session.option("strict_verdicts"))
+    _raise_pytest_outcome(outcome, strict=session.option("strict_verdicts"))
     return True
 
 
 def _record(item: pytest.Item, outcome: verdict.Outcome) -> None:
-    item.user_properties.append((PROPERTY, outcome.as_dict()))
-    session_of(item.config).record(outcome)
+    item.user_properties.append((CONTROL_PROPERTY, outcome.as_dict()))
+    get_session(item.config).record(outcome)
 
 
-def _as_pytest(outcome: verdict.Outcome, *, strict: bool) -> None:
-    """fail → a failed test whose text is the findings, without a traceback through this plugin; broken → the error
-    itself; what is neither pass nor fail → skip with its verdict.
+def _raise_pytest_outcome(outcome: verdict.Outcome, *, strict: bool) -> None:
+    """Fail or skip the test according to the verdict, or re-raise the control's own error.
+
+    `fail` fails the test with the findings and no traceback. Verdicts other than `pass` and `fail` skip it, except that
+    `unknown` fails it if `strict` is set.
     """
     __tracebackhide__ = True
     if outcome.error is not None:
         raise outcome.error
     if outcome.verdict == "fail":
-        pytest.fail(verdict.summary(outcome), pytrace=False)
+        pytest.fail(verdict.format_findings(outcome), pytrace=False)
     if outcome.verdict == "unknown" and strict:
         pytest.fail(f"{outcome.control.id} unknown, and --strict-verdicts: {outcome.reason}", pytrace=False)
     if outcome.verdict != "pass":
@@ -198,84 +214,87 @@ def _as_pytest(outcome: verdict.Outcome, *, strict: bool) -> None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skips a control that needs a live cluster, or all of its namespaces, before its fixtures are set up."""
-    control, session = _control(item), session_of(item.config)
+    """Skip a control, before its fixtures run, if it needs a live cluster or all namespaces and the run lacks them."""
+    control = _item_control(item)
+    session = get_session(item.config)
     if control is None:
         return
     if control.live and not session.live:
-        outcome = verdict.conclude(control, None, NoCluster("needs a live cluster"))
+        outcome = verdict.compute_outcome(control, None, NoCluster("needs a live cluster"))
     elif control.cluster_wide and session.namespace:
-        outcome = verdict.conclude(control, None, Unreadable(NEEDS_CLUSTER))
+        outcome = verdict.compute_outcome(control, None, Unreadable(NEEDS_CLUSTER))
     else:
         return
     _record(item, outcome)
-    _as_pytest(outcome, strict=session.option("strict_verdicts"))
+    _raise_pytest_outcome(outcome, strict=session.option("strict_verdicts"))
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
-    """A control whose fixtures failed did not run: its verdict is `unknown`, with their error."""
-    control = _control(item)
+    """Record the verdict `unknown`, with the error, for a control whose fixtures failed."""
+    control = _item_control(item)
     error = call.excinfo.value if call.excinfo is not None else None
-    said = any(name == PROPERTY for name, _ in item.user_properties)
-    if control is not None and error is not None and call.when == "setup" and not said:
-        broken = RuntimeError(str(error)) if isinstance(error, AssertionError) else error  # it is no finding
-        _record(item, verdict.conclude(control, None, broken))
+    recorded = any(name == CONTROL_PROPERTY for name, _ in item.user_properties)
+    if control is not None and error is not None and call.when == "setup" and not recorded:
+        setup_error = RuntimeError(str(error)) if isinstance(error, AssertionError) else error  # not a finding
+        _record(item, verdict.compute_outcome(control, None, setup_error))
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    session.exitstatus = session_of(session.config).exit_status(int(session.exitstatus))
+    """Replace pytest's exit code with the audit's."""
+    session.exitstatus = get_session(session.config).exit_status(int(session.exitstatus))
 
 
-@pytest.hookimpl(trylast=True)  # the last line says what is wrong
+@pytest.hookimpl(trylast=True)  # errors belong at the end of the output
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    for problem in session_of(config).problems():
+    """Print an error line for each input that could not be read."""
+    for problem in get_session(config).problems():
         terminalreporter.write_line(printable(f"ERROR: {problem}"), red=True)
 
 
-# What a test is given ------------------------------------------------------------------------------------------------
+# Fixtures ------------------------------------------------------------------------------------------------------------
 
 
 @pytest.fixture(scope="session")
 def snapshot(pytestconfig: pytest.Config) -> Snapshot:
     """The snapshot that all controls of the run check."""
-    return session_of(pytestconfig).snapshot
+    return get_session(pytestconfig).snapshot
 
 
 @pytest.fixture(scope="session")
 def profile(pytestconfig: pytest.Config) -> Profile:
-    """Thresholds and scope."""
-    return session_of(pytestconfig).profile
+    """The profile of the run, with its thresholds and scope."""
+    return get_session(pytestconfig).profile
 
 
 @pytest.fixture(scope="session")
 def waivers(pytestconfig: pytest.Config) -> Waivers:
     """The waivers of this run."""
-    return session_of(pytestconfig).waivers
+    return get_session(pytestconfig).waivers
 
 
 @pytest.fixture(scope="session")
 def cluster(pytestconfig: pytest.Config) -> Cluster:
     """The cluster, for tests that change it. Skips where only manifests or a snapshot were given."""
-    found = session_of(pytestconfig).cluster
-    if found is None:
+    connected = get_session(pytestconfig).cluster
+    if connected is None:
         pytest.skip("needs a cluster: --cluster=lab or --kubeconfig FILE")
-    return found
+    return connected
 
 
 @pytest.fixture
 def expect() -> Expect:
-    """Collects the findings of a control."""
+    """The collector for the findings of one control."""
     return Expect()
 
 
-def _fixture(name: str, noun: type[View]) -> Any:
-    def made(snapshot: Snapshot, profile: Profile) -> View:
-        return noun(snapshot, profile)
+def _view_fixture(name: str, view_class: type[View]) -> Any:
+    def create_view(snapshot: Snapshot, profile: Profile) -> View:
+        return view_class(snapshot, profile)
 
-    made.__doc__ = noun.__doc__
-    return pytest.fixture(scope="session", name=name)(made)
+    create_view.__doc__ = view_class.__doc__
+    return pytest.fixture(scope="session", name=name)(create_view)
 
 
-for _name, _noun in NOUNS.items():
-    globals()[f"noun_{_name}"] = _fixture(_name, _noun)
+for _name, _view_class in VIEW_FIXTURES.items():
+    globals()[f"fixture_{_name}"] = _view_fixture(_name, _view_class)

@@ -1,35 +1,37 @@
-"""What several controls ask of whatever must survive a loss: replicas, nodes, and a disruption budget."""
+"""Redundancy checks that several controls share: replicas, spread over nodes, and disruption budgets."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.audit.expect import Expect, Named
+from evenkeel.audit.expect import Expect, Subject
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.profile import Profile
 from evenkeel.snapshot.views.workloads import Workload
 
 
-def replicas(workload: Workload, profile: Profile, expect: Expect) -> None:
-    """The fewest pods that it may run with are enough."""
+def check_replicas(workload: Workload, profile: Profile, expect: Expect) -> None:
+    """Expect the workload's minimum replica count to reach the profile's `min_replicas`."""
     path, value = workload.replicas_evidence
-    expect.enough(workload, workload.effective_replicas, profile.min_replicas, "replica(s)", path=path, value=value)
+    expect.at_least(workload, workload.effective_replicas, profile.min_replicas, "replica(s)", path=path, value=value)
 
 
-def ready(subject: Named, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
-    """Enough of its pods, all of which are Ready, on enough nodes."""
+def check_ready_pods(subject: Subject, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
+    """Expect enough Ready pods, on enough nodes. All of `pods` must be Ready."""
     names = [pod.name for pod in pods]
-    expect.enough(subject, len(pods), profile.min_replicas, "Ready pod(s)", path="pods", value=names)
+    expect.at_least(subject, len(pods), profile.min_replicas, "Ready pod(s)", path="pods", value=names)
     if len(pods) >= 2:
-        apart(subject, pods, profile, expect)
+        check_node_spread(subject, pods, profile, expect)
 
 
-def apart(subject: Named, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
+def check_node_spread(subject: Subject, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
+    """Expect the pods to run on at least the profile's `min_nodes_per_service` nodes."""
     nodes = sorted({pod.spec.node_name for pod in pods})
     message = f"{len(pods)} Ready pod(s), all on {', '.join(nodes)}"
     expect(subject, len(nodes) >= profile.min_nodes_per_service, message, path="pods.spec.nodeName", value=nodes)
 
 
-def budgeted(workload: Workload, expect: Expect) -> None:
+def check_disruption_budget(workload: Workload, expect: Expect) -> None:
+    """Expect a PodDisruptionBudget to select the workload's pods."""
     message = "no PodDisruptionBudget selects its pods"
     expect(workload, workload.budgets, message, path="spec.template.metadata.labels", value=workload.pod_labels)

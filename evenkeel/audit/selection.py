@@ -1,4 +1,4 @@
-"""`--controls`: which controls a run includes."""
+"""Parses `--controls`, which selects the controls of a run."""
 
 from __future__ import annotations
 
@@ -6,36 +6,39 @@ import re
 from collections.abc import Callable, Iterable
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
-from evenkeel.wording import near
+from evenkeel.wording import did_you_mean
 
 
 class SelectionError(ValueError):
-    """A word of the selection matches no control; the text says which, and what is similar."""
+    """The selection is empty, or one of its terms matches no control."""
 
 
-def parse(text: str, known: Iterable[str]) -> Callable[[Control], bool]:
-    """A predicate for `APP-01,SYS,high`: controls that match any of the words; `APP+high`: both words.
+def parse_selection(text: str, control_ids: Iterable[str]) -> Callable[[Control], bool]:
+    """Return a predicate for a selection such as `APP-01,SYS,high` (any term matches) or `APP+high` (both match).
 
-    A word is a control's id, a layer (`APP` or `application`) or a severity. `known` are the ids there are. Raises
-    `SelectionError`.
+    A term is one of `control_ids`, a layer (`APP` or `application`) or a severity.
+
+    Raises:
+        SelectionError: The selection is empty or has an unknown term.
     """
-    ids = set(known)
-    choices = [
-        [_word(word.strip(), ids) for word in choice.split("+")]
-        for choice in filter(None, (part.strip() for part in text.split(",")))
+    ids = set(control_ids)
+    alternatives = [
+        [_term_predicate(term.strip(), ids) for term in alternative.split("+")]
+        for alternative in filter(None, (part.strip() for part in text.split(",")))
     ]
-    if not choices:
+    if not alternatives:
         raise SelectionError("--controls is empty: give ids, layers or severities, such as APP-01,SYS,high")
-    return lambda control: any(all(test(control) for test in choice) for choice in choices)
+    return lambda control: any(all(predicate(control) for predicate in alternative) for alternative in alternatives)
 
 
-def names(text: str, id: str) -> bool:  # noqa: A002 - the word of the catalogue
-    """Whether the selection names this control by its id, not only by its layer or severity."""
-    return id in re.split(r"[,+\s]+", text.upper())
+def names_control(text: str, control_id: str) -> bool:
+    """Return whether the selection `text` names the control by its id, not only by its layer or severity."""
+    return control_id in re.split(r"[,+\s]+", text.upper())
 
 
-def _word(word: str, ids: set[str]) -> Callable[[Control], bool]:
-    upper, lower = word.upper(), word.lower()
+def _term_predicate(term: str, ids: set[str]) -> Callable[[Control], bool]:
+    upper = term.upper()
+    lower = term.lower()
     if upper in ids:
         return lambda control: control.id == upper
     layer = LAYERS.get(upper, lower if lower in LAYERS.values() else None)
@@ -44,4 +47,4 @@ def _word(word: str, ids: set[str]) -> Callable[[Control], bool]:
     severity = next((s for s in SEVERITIES if lower in (s, s[0])), None)
     if severity is not None:
         return lambda control: control.severity == severity
-    raise SelectionError(f"--controls: unknown control {word!r}{near(upper, [*ids, *LAYERS, *SEVERITIES])}")
+    raise SelectionError(f"--controls: unknown control {term!r}{did_you_mean(upper, [*ids, *LAYERS, *SEVERITIES])}")

@@ -1,4 +1,4 @@
-"""The input of one run: its options, and the profile, waivers, cluster and snapshot that they name."""
+"""The inputs of one run: its options, and the profile, waivers, cluster and snapshot that they refer to."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from evenkeel import clusters
 from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
 from evenkeel.audit import waivers as waiving
-from evenkeel.audit.advice import Weights
+from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters import detection
@@ -27,43 +27,50 @@ from evenkeel.kube.decode import Problem
 from evenkeel.profile import Profile
 from evenkeel.snapshot import manifests
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.wording import near, one_line
+from evenkeel.wording import did_you_mean, one_line
 
 
-class Session:
-    """One run. `open` checks all options; slow steps are done when first needed."""
+class AuditSession:
+    """The state of one run. `open` validates the options; the cluster's snapshot is read on first use."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.outcomes: list[Outcome] = []
         self.cluster: Cluster | None = None
-        self.read: Snapshot | None = None
+        self.loaded_snapshot: Snapshot | None = None
         self.profile = Profile(name="kubeadm")  # until the options are read
         self.waivers = Waivers()
-        self.weights = Weights()  # until somebody has estimated what losses cost
+        self.classifier = FindingClassifier()  # until the failure matrix has been estimated
 
     def option(self, name: str) -> Any:
+        """Return the value of the option `name`, a key of `evenkeel.audit.options.OPTIONS`."""
         return self.config.getoption(f"evenkeel_{name}")
 
     @cached_property
     def provider(self) -> str:
-        """The name of one, or "none" when manifests, a snapshot or nothing at all is judged."""
+        """The name of the cluster provider, or "none" if the run checks manifests, a saved snapshot or nothing."""
         name, kubeconfig, context = map(self.option, ("cluster", "kubeconfig", "context"))
         from_files = self.option("manifests") or self.option("snapshot")
         # A pytest run that only happens to load this plugin must not contact the current context.
-        by_default = (self.config.getoption("evenkeel", default=False) or self.option("namespace")) and not from_files
-        if name == "none" or not (name or kubeconfig or context or by_default):
+        use_current_context = (
+            self.config.getoption("evenkeel", default=False) or self.option("namespace")
+        ) and not from_files
+        if name == "none" or not (name or kubeconfig or context or use_current_context):
             return "none"
-        with _in_one_line(ValueError):
+        with _as_usage_error(ValueError):
             return clusters.select(name, kubeconfig, context, fallback="none")
 
     @property
-    def _provided(self) -> Provider:
+    def _cluster_provider(self) -> Provider:
         """Manifests and snapshots are treated like a cluster given by a kubeconfig."""
         return clusters.provider(self.provider if self.provider != "none" else clusters.BY_KUBECONFIG)
 
     def open(self) -> None:
-        """Check the options and reach what they name. Raises pytest.UsageError, in one line, for any mistake."""
+        """Validate the options, load the files that they name, and connect to the cluster.
+
+        Raises:
+            pytest.UsageError: An option or a file is invalid, or the cluster is unreachable.
+        """
         sources = [name for name in ("manifests", "snapshot") if self.option(name)]
         if self.provider != "none":
             sources.append(f"a cluster ({self.provider})")
@@ -76,156 +83,175 @@ class Session:
                 "--namespace needs a cluster or a snapshot; for manifests, set the profile's `scope`"
             )
         self._select_profile({})  # reports a mistake in the file before anything slow is read
-        if file := self.option("waivers") or self._provided.waivers:
-            with _in_one_line(waiving.WaiverError):
-                self.waivers = waiving.read(Path(file))
+        if file := self.option("waivers") or self._cluster_provider.waivers:
+            with _as_usage_error(waiving.WaiverError):
+                self.waivers = waiving.read_waivers(Path(file))
         if self.option("manifests"):
-            with _in_one_line(OSError, LimitError):
-                self.read = manifests.read(self.option("manifests"))
+            with _as_usage_error(OSError, LimitError):
+                self.loaded_snapshot = manifests.read(self.option("manifests"))
             self.profile = self.profile.for_manifests()
         elif self.option("snapshot"):
-            from evenkeel.snapshot import saved  # what it hides takes patterns that no other audit needs
+            from evenkeel.snapshot import saved  # imported late: only saved snapshots need its patterns
 
-            with _in_one_line(OSError, LimitError, saved.SavedError):
-                self.read = self._confined(saved.load(Path(self.option("snapshot"))))
-            self._select_profile(self.read.cluster)
+            with _as_usage_error(OSError, LimitError, saved.SnapshotFileError):
+                self.loaded_snapshot = self._restrict_to_namespace(saved.load(Path(self.option("snapshot"))))
+            self._select_profile(self.loaded_snapshot.cluster)
         if self.provider != "none":
-            self._reach()
-        self._ask_about()
+            self._connect()
+        self._check_external_systems()
         self.waivers.annotations = self.profile.annotation_waivers
         self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
 
-    def _confined(self, snapshot: Snapshot) -> Snapshot:
+    def _restrict_to_namespace(self, snapshot: Snapshot) -> Snapshot:
         """Apply `--namespace` to a saved snapshot."""
         namespace = self.option("namespace")
         if namespace in ("", snapshot.namespace):
             return snapshot
-        if not any(each.namespace == namespace for objects in snapshot.objects.values() for each in objects):
+        if not any(resource.namespace == namespace for objects in snapshot.objects.values() for resource in objects):
             raise pytest.UsageError(
                 f"{self.option('snapshot')} has nothing of namespace {namespace}: check --namespace"
             )
-        return snapshot.confined(namespace)
+        return snapshot.restrict_to_namespace(namespace)
 
     @property
     def namespace(self) -> str:
         """The only namespace that the run covers, or an empty string."""
         if self.cluster is not None:
             return self.cluster.confined_to
-        return self.read.namespace if self.read is not None else ""
+        return self.loaded_snapshot.namespace if self.loaded_snapshot is not None else ""
 
     def _select_profile(self, facts: Mapping[str, Any]) -> None:
-        with _in_one_line(profiles.ProfileError):
+        with _as_usage_error(profiles.ProfileError):
             selected = detection.select_profile(self.option("profile"), facts)
         self.profile = selected.with_prometheus_url(self.option("prometheus_url"))
 
-    def _ask_about(self) -> None:
-        """Checks that a Prometheus or Grafana given as an option answers, while one from the profile or the provider
-        may be down; and that `--data` names a system that can be written to.
+    def _check_external_systems(self) -> None:
+        """Check that a Prometheus or Grafana given as an option responds, and that `--data` names a supported system.
+
+        A Prometheus or Grafana from the profile or the provider may be down.
         """
         from evenkeel.data.catalogue import find
         from evenkeel.data.system import DataError
-        from evenkeel.prometheus import watchers
+        from evenkeel.prometheus import config_check
 
-        with _in_one_line(watchers.WatcherError, DataError):
+        with _as_usage_error(config_check.MonitoringConfigError, DataError):
             client = self.client if self.cluster else None
-            watchers.check(self.profile, self.option("prometheus_url"), self.option("grafana_url"), client)
+            config_check.check(self.profile, self.option("prometheus_url"), self.option("grafana_url"), client)
             if url := self.option("data"):
                 find(url)
 
-    def _reach(self) -> None:
-        from evenkeel.clusters import open_cluster, reach  # what reads a cluster is slow to import
+    def _connect(self) -> None:
+        from evenkeel.clusters import discovery, open_cluster  # imported late: the cluster clients load slowly
         from evenkeel.clusters.cluster import ClusterError
         from evenkeel.kube.client import connect
 
-        with _in_one_line(ClusterError):
+        with _as_usage_error(ClusterError):
             self.cluster = open_cluster(self.provider, self.option("kubeconfig"), self.option("context"))
-            self.cluster.reach_nodes_by(self.profile.nodes)
+            self.cluster.configure_node_access(self.profile.nodes)
             self.client = connect(self.cluster)
-            self.facts = reach.enter(self.cluster, self.client, self.option("namespace"))
+            self.facts = discovery.connect(self.cluster, self.client, self.option("namespace"))
         self._select_profile(self.facts)
         if not self.profile.prometheus.url:
-            self.profile = self.profile.with_prometheus_url(self.cluster.entrances().prometheus)
+            self.profile = self.profile.with_prometheus_url(self.cluster.external_urls().prometheus)
         if self.option("allow_disruption"):
             self._refuse_if_busy()
 
     def _refuse_if_busy(self) -> None:
-        """Two runs that break a cluster would judge each other's faults."""
+        """Refuse to start while another run disrupts the cluster, because each would measure the other's faults."""
         from evenkeel.kube.rest import Rest, RestError
-        from evenkeel.safety import ground, lease
+        from evenkeel.safety import lease, run_namespace
 
         try:
-            lease.refuse_if_busy(Rest(self.client), self.namespace or ground.NAMESPACE)
+            lease.refuse_if_busy(Rest(self.client), self.namespace or run_namespace.NAMESPACE)
         except lease.LeaseBusyError as error:
-            raise pytest.UsageError(f"{error}. Without --allow-disruption it only looks, at any time") from error
+            raise pytest.UsageError(
+                f"{error}. A read-only run, without --allow-disruption, is possible at any time"
+            ) from error
         except RestError:
-            pass  # whoever has no right to look is told so before the first experiment
+            pass  # missing permissions are reported before the first experiment
 
     @property
     def live(self) -> bool:
         """Whether the run checks a cluster, or a snapshot of one."""
-        return self.provider != "none" or (self.read is not None and self.read.live)
+        return self.provider != "none" or (self.loaded_snapshot is not None and self.loaded_snapshot.live)
 
     @cached_property
     def snapshot(self) -> Snapshot:
-        """Read when the first control needs it; this takes seconds on a cluster."""
-        if self.read is None:
+        """The snapshot to check. Reading a cluster on first access takes seconds.
+
+        Raises:
+            pytest.UsageError: No cluster, snapshot or manifests were given.
+        """
+        if self.loaded_snapshot is None:
             if self.provider == "none":
-                raise pytest.UsageError(NOTHING_GIVEN)
+                raise pytest.UsageError(NO_INPUT_MESSAGE)
             from evenkeel.snapshot import live
 
-            self.read = live.read(self.client, self.facts)
+            self.loaded_snapshot = live.read(self.client, self.facts)
             self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
-        return self.read
+        return self.loaded_snapshot
 
     def check_waivers(self, collected: set[str]) -> None:
-        """Every waiver names a control that exists."""
+        """Check that every waiver names an existing control. `collected` are the ids that pytest collected.
+
+        Raises:
+            pytest.UsageError: A waiver names an unknown control.
+        """
         missing = self.waivers.controls() - collected
         if missing:
-            known = catalogue.controls()
-            for control in sorted(missing - set(known)):
+            all_controls = catalogue.all_controls()
+            for control in sorted(missing - set(all_controls)):
                 raise pytest.UsageError(
-                    f"waivers {self.waivers.file}: unknown control {control!r}{near(control, known)}"
+                    f"waivers {self.waivers.file}: unknown control {control!r}{did_you_mean(control, all_controls)}"
                 )
 
     def check_source(self) -> None:
-        if self.read is None and self.provider == "none":
-            raise pytest.UsageError(NOTHING_GIVEN)
+        """Check that the run has an input.
+
+        Raises:
+            pytest.UsageError: No cluster, snapshot or manifests were given.
+        """
+        if self.loaded_snapshot is None and self.provider == "none":
+            raise pytest.UsageError(NO_INPUT_MESSAGE)
 
     def record(self, outcome: Outcome) -> None:
+        """Store a control's outcome, and note whether its waivers could have matched."""
         self.outcomes.append(outcome)
         if outcome.verdict in ("pass", "fail", "waived", "advice"):
-            self.waivers.judged.add(outcome.control.id)
+            self.waivers.evaluated_controls.add(outcome.control.id)
 
     def problems(self) -> list[Problem]:
-        """Manifests that could not be read, each with file and line; or why nothing at all of a cluster could be."""
-        if self.read is None:
+        """Return the manifests that could not be read, with file and line, or the reason why a cluster was
+        unreadable.
+        """
+        if self.loaded_snapshot is None:
             return []
-        if not self.read.live:
-            return self.read.problems
-        if len(self.read) or not self.read.unreadable:
+        if not self.loaded_snapshot.live:
+            return self.loaded_snapshot.problems
+        if len(self.loaded_snapshot) or not self.loaded_snapshot.unreadable:
             return []
-        ((why, _),) = Counter(self.read.unreadable.values()).most_common(1)
-        from evenkeel.kube.raw import has_no_right
+        ((reason, _),) = Counter(self.loaded_snapshot.unreadable.values()).most_common(1)
+        from evenkeel.kube.raw import is_list_forbidden
 
-        if has_no_right(why):
-            why += ". With rights in one namespace only, name it with --namespace"
-        return [Problem(message=f"nothing of the cluster could be read: {why}")]
+        if is_list_forbidden(reason):
+            reason += ". With rights in one namespace only, name it with --namespace"
+        return [Problem(message=f"nothing of the cluster could be read: {reason}")]
 
     def exit_status(self, status: int) -> int:
-        """pytest's own, but 4 when manifests could not be read, and 5 when no control applied to anything."""
+        """Return pytest's exit code `status`, but 4 if input could not be read, and 5 if no control was applicable."""
         if status not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
             return status
         if self.problems():
             return int(pytest.ExitCode.USAGE_ERROR)
-        judged = [o for o in self.outcomes if o.verdict != "not-applicable"]
-        if self.outcomes and not judged and status == pytest.ExitCode.OK:
+        applicable = [o for o in self.outcomes if o.verdict != "not-applicable"]
+        if self.outcomes and not applicable and status == pytest.ExitCode.OK:
             return int(pytest.ExitCode.NO_TESTS_COLLECTED)
         return status
 
     def header(self) -> dict[str, Any]:
-        """Cluster, profile and problems as run.json has them."""
-        if self.read is not None and self.read.cluster:
-            cluster = dict(self.read.cluster)
+        """Return the `cluster`, `profile` and `problems` entries of run.json."""
+        if self.loaded_snapshot is not None and self.loaded_snapshot.cluster:
+            cluster = dict(self.loaded_snapshot.cluster)
         elif self.option("manifests"):
             cluster = {"name": ", ".join(map(str, self.option("manifests"))), "provider": "manifests"}
         elif self.option("snapshot"):
@@ -242,27 +268,27 @@ class Session:
 def profile_header(profile: Profile) -> dict[str, Any]:
     """Return the name and the values of `profile` for run.json, without secrets."""
     values = msgspec.to_builtins(profile)
-    for apart in ("name", "extends", "description"):
-        del values[apart]
+    for metadata_key in ("name", "extends", "description"):
+        del values[metadata_key]
     values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
     values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
-    probes = {service: [probe.redacted() for probe in each] for service, each in profile.probes.items()}
+    probes = {service: [probe.redacted() for probe in definitions] for service, definitions in profile.probes.items()}
     values["probes"] = msgspec.to_builtins(probes)
     return {"name": profile.name, "values": values}
 
 
-NOTHING_GIVEN = (
-    "nothing to judge: give --manifests PATH, --snapshot FILE, --kubeconfig FILE, --context NAME or --cluster=lab"
+NO_INPUT_MESSAGE = (
+    "nothing to check: give --manifests PATH, --snapshot FILE, --kubeconfig FILE, --context NAME or --cluster=lab"
 )
 
 
 @contextmanager
-def _in_one_line(*mistakes: type[Exception]) -> Iterator[None]:
-    """What is wrong with an option is said in one line."""
+def _as_usage_error(*error_types: type[Exception]) -> Iterator[None]:
+    """Convert the given exceptions into a `pytest.UsageError` with a one-line message."""
     try:
         yield
-    except mistakes as error:
-        said = one_line(str(error))
-        if isinstance(error, OSError) and error.filename and not said.startswith(str(error.filename)):
-            said = f"{error.filename}: {error.strerror or said}"
-        raise pytest.UsageError(said) from error
+    except error_types as error:
+        message = one_line(str(error))
+        if isinstance(error, OSError) and error.filename and not message.startswith(str(error.filename)):
+            message = f"{error.filename}: {error.strerror or message}"
+        raise pytest.UsageError(message) from error

@@ -9,16 +9,16 @@ from types import ModuleType
 
 from evenkeel.installation import content
 
-FOLDER = content.folder("suites")
-AUDITS = ("system", "application", "access", "lifecycle")
+SUITES_DIR = content.folder("suites")
+READ_ONLY_SUITES = ("system", "application", "access", "lifecycle")
 """Suites that only read."""
-MEASURED = ("recovery", "elasticity")
+DISRUPTIVE_SUITES = ("recovery", "elasticity")
 """Suites that run experiments and load tests."""
 
 
-def imported(file: Path) -> ModuleType:
-    """The module of a suite's file, under a name that no user's project has."""
-    name = ".".join(("evenkeel_suites", *file.relative_to(FOLDER).with_suffix("").parts))
+def import_suite(file: Path) -> ModuleType:
+    """Import a suite file under a module name that cannot collide with the user's project, and return the module."""
+    name = ".".join(("evenkeel_suites", *file.relative_to(SUITES_DIR).with_suffix("").parts))
     if name in sys.modules:
         return sys.modules[name]
     spec = importlib.util.spec_from_file_location(name, file)

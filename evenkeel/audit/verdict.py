@@ -1,4 +1,4 @@
-"""Makes the verdict of a control."""
+"""Computes the verdict of a control from its findings."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from evenkeel.audit.advice import ADVICE, Weights
+from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.control import SEVERITIES, Control
 from evenkeel.audit.expect import Expect, Finding, NotApplicable
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
@@ -19,7 +19,7 @@ from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.ownership import owner
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable
 
-NOTHING = "there is nothing here to which it applies"
+NOT_APPLICABLE_REASON = "there is nothing here to which it applies"
 
 
 @dataclass
@@ -31,121 +31,127 @@ class Outcome:
     reason: str
     findings: list[Finding] = field(default_factory=list)
     duration_s: float = 0.0
-    judged: dict[str, int] = field(default_factory=dict)  # how many objects, by kind
+    checked_counts: dict[str, int] = field(default_factory=dict)  # how many objects, by kind
     error: BaseException | None = None
 
     @property
-    def open(self) -> list[Finding]:
-        """Findings that count and that no waiver covers."""
-        return [each for each in self.findings if each.waiver is None and each.severity != ADVICE]
+    def open_findings(self) -> list[Finding]:
+        """The findings that are neither advice nor covered by a waiver."""
+        return [finding for finding in self.findings if finding.waiver is None and finding.severity != ADVICE]
 
     @property
     def severity(self) -> str:
-        """Of the worst finding that counts; without one, the control's own."""
-        found = {finding.severity for finding in self.open}
-        return next((severity for severity in SEVERITIES if severity in found), self.control.severity)
+        """The severity of the worst open finding, or the control's own if there is none."""
+        severities = {finding.severity for finding in self.open_findings}
+        return next((severity for severity in SEVERITIES if severity in severities), self.control.severity)
 
     def as_dict(self) -> dict[str, Any]:
-        """The entry of `controls[]` in run.json (schema evenkeel.run/v1)."""
+        """Return the entry of `controls[]` in run.json (schema evenkeel.run/v1)."""
         return {
-            **self.control.described(),
+            **self.control.as_dict(),
             "severity": self.severity,
             "verdict": self.verdict,
             "reason": self.reason,
-            "findings": [_finding(finding) for finding in self.findings],
-            "checked": self.judged,
+            "findings": [_finding_as_dict(finding) for finding in self.findings],
+            "checked": self.checked_counts,
             "duration_s": round(self.duration_s, 6),
         }
 
 
-def _finding(finding: Finding) -> dict[str, Any]:
-    said: dict[str, Any] = {
+def _finding_as_dict(finding: Finding) -> dict[str, Any]:
+    entry: dict[str, Any] = {
         "object": finding.object,
         "path": finding.path,
         "value": finding.value,
         "message": finding.message,
     }
     if finding.file:
-        said |= {"file": finding.file, "line": finding.line}
-    if named := owner(finding.subject):
-        said["owner"] = named
+        entry |= {"file": finding.file, "line": finding.line}
+    if owner_name := owner(finding.subject):
+        entry["owner"] = owner_name
     if finding.waiver is not None:
-        said["waiver"] = finding.waiver
+        entry["waiver"] = finding.waiver
     if finding.severity == ADVICE:
-        said["advice"] = True
-    return said
+        entry["advice"] = True
+    return entry
 
 
-def conclude(
+def compute_outcome(
     control: Control,
     expect: Expect | None,
     error: BaseException | None,
     *,
     snapshot: Snapshot | None = None,
     waivers: Waivers = NO_WAIVERS,
-    weights: Weights | None = None,
+    classifier: FindingClassifier | None = None,
 ) -> Outcome:
-    """Makes the verdict from a control's findings and from how its function ended. Never `pass` for what could not be
-    read: an error, something unreadable or an object that could not be decoded is `unknown`, and a control that checked
-    nothing is `not-applicable`. A finding that counts and that no waiver covers is `fail`.
+    """Return the outcome of a control from its findings and from the `error` that ended its function, if any.
+
+    An open finding gives `fail`. An error, unreadable input or an undecodable object gives `unknown`, never `pass`. A
+    control that checked no object is `not-applicable`.
     """
     collected = expect or Expect()
-    findings, unsure = list(collected.findings), list(collected.unsure)
-    said = redact.text(str(error))  # a cluster may have written it
-    ended = Outcome(control, "unknown", said, judged=collected.judged)
+    findings = list(collected.findings)
+    unknown_reasons = list(collected.unknown_reasons)
+    error_text = redact.text(str(error))  # the text may come from the cluster
+    aborted = Outcome(control, "unknown", error_text, checked_counts=collected.checked_counts)
     match error:
         case None:
             pass
         case NotApplicable() | NoCluster():
-            if not findings and not unsure:
-                ended.verdict = "not-applicable"
-                return ended
+            if not findings and not unknown_reasons:
+                aborted.verdict = "not-applicable"
+                return aborted
         case Unreadable() | LimitError():
-            return ended  # a finding made before may rest on what could not be read: nothing is certain now
+            return aborted  # earlier findings may depend on what could not be read
         case RecursionError():
-            ended.reason = "an object is nested too deeply to be checked"
-            return ended
+            aborted.reason = "an object is nested too deeply to be checked"
+            return aborted
         case AssertionError():
-            findings.append(Finding(control.title, "", None, said.partition("\n")[0] or "assertion failed"))
+            findings.append(Finding(control.title, "", None, error_text.partition("\n")[0] or "assertion failed"))
         case pytest.skip.Exception():
-            unsure.append(said)
+            unknown_reasons.append(error_text)
         case _:
-            ended.reason, ended.error = f"the control raised an error: {type(error).__name__}: {said}", error
-            return ended
+            aborted.reason = f"the control raised an error: {type(error).__name__}: {error_text}"
+            aborted.error = error
+            return aborted
 
     for finding in findings:
-        waiver = waivers.waiver(control.id, finding)
-        finding.waiver = waiver.described() if waiver is not None else None
-        finding.severity = weights.severity(control, finding) if weights is not None else ""
-    outcome = Outcome(control, "pass", "; ".join(collected.notes), findings, judged=ended.judged)
-    unread = snapshot.unread() if snapshot is not None else []
-    if outcome.open:
+        waiver = waivers.find(control.id, finding)
+        finding.waiver = waiver.as_dict() if waiver is not None else None
+        finding.severity = classifier.severity(control, finding) if classifier is not None else ""
+    outcome = Outcome(control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts)
+    unread = snapshot.decode_problems() if snapshot is not None else []
+    if outcome.open_findings:
         outcome.verdict = "fail"
-    elif unsure or unread:
-        outcome.verdict, outcome.reason = "unknown", "; ".join([*unsure, *(redact.text(str(each)) for each in unread)])
+    elif unknown_reasons or unread:
+        outcome.verdict = "unknown"
+        outcome.reason = "; ".join([*unknown_reasons, *(redact.text(str(item)) for item in unread)])
     elif any(finding.waiver is None for finding in findings):
         outcome.verdict = "advice"
     elif findings:
         outcome.verdict = "waived"
-        outcome.reason = "; ".join(dict.fromkeys(each.waiver["justification"] for each in findings if each.waiver))
-    elif expect is not None and not outcome.judged:
-        outcome.verdict, outcome.reason = "not-applicable", outcome.reason or NOTHING
+        outcome.reason = "; ".join(dict.fromkeys(item.waiver["justification"] for item in findings if item.waiver))
+    elif expect is not None and not outcome.checked_counts:
+        outcome.verdict = "not-applicable"
+        outcome.reason = outcome.reason or NOT_APPLICABLE_REASON
     return outcome
 
 
-def judge(
+def evaluate_control(
     control: Control,
     snapshot: Snapshot,
-    given: Mapping[str, Any],
+    fixtures: Mapping[str, Any],
     *,
     waivers: Waivers = NO_WAIVERS,
 ) -> Outcome:
-    """Run a control on a snapshot without pytest: `given` has its arguments by name. Never raises if the
-    control itself raises an error; that is in `Outcome.error`.
+    """Run a control on a snapshot without pytest. `fixtures` holds the control's arguments by name.
+
+    An error in the control is not raised, but returned in `Outcome.error`.
     """
-    names = inspect.signature(control.function).parameters
-    expect = Expect() if "expect" in names else None
-    snapshot.forget_reads()
+    parameters = inspect.signature(control.function).parameters
+    expect = Expect() if "expect" in parameters else None
+    snapshot.reset_kinds_read()
     started = time.perf_counter()
     error: BaseException | None = None
     try:
@@ -153,22 +159,22 @@ def judge(
             raise NoCluster("needs a live cluster")
         if control.cluster_wide:
             snapshot.require_cluster()
-        control.function(**{name: expect if name == "expect" else given[name] for name in names})
+        control.function(**{name: expect if name == "expect" else fixtures[name] for name in parameters})
     except (Exception, pytest.skip.Exception) as raised:
         error = raised
-    outcome = conclude(control, expect, error, snapshot=snapshot, waivers=waivers)
+    outcome = compute_outcome(control, expect, error, snapshot=snapshot, waivers=waivers)
     outcome.duration_s = time.perf_counter() - started
     return outcome
 
 
-def summary(outcome: Outcome, limit: int = 20) -> str:
-    """The findings as readable lines, for pytest's output."""
+def format_findings(outcome: Outcome, limit: int = 20) -> str:
+    """Return the first `limit` open findings and the remedy as text for pytest's output."""
     lines = [f"{outcome.control.id} {outcome.control.title}"]
-    open_findings: Sequence[Finding] = outcome.open
+    open_findings: Sequence[Finding] = outcome.open_findings
     for finding in open_findings[:limit]:
-        place = f" ({finding.file}:{finding.line})" if finding.file else ""
+        location = f" ({finding.file}:{finding.line})" if finding.file else ""
         evidence = f" [{finding.path} = {finding.value!r}]" if finding.path else ""
-        lines.append(f"  {finding.object}: {finding.message}{evidence}{place}")
+        lines.append(f"  {finding.object}: {finding.message}{evidence}{location}")
     if len(open_findings) > limit:
         lines.append(f"  … and {len(open_findings) - limit} more")
     lines.append(f"  remedy: {outcome.control.remedy}")

@@ -13,20 +13,20 @@ import yaml
 
 from evenkeel.audit.expect import Finding
 from evenkeel.inputs import bounded_yaml
-from evenkeel.kube.decode import explain
-from evenkeel.kube.loose import mapping
-from evenkeel.wording import near
+from evenkeel.kube.decode import format_validation_error
+from evenkeel.kube.unstructured import mapping
+from evenkeel.wording import did_you_mean
 
-ANNOTATION = "evenkeel.dev/waive"
-"""On an object: "APP-12: reason". Honoured only where the profile allows it."""
+WAIVER_ANNOTATION = "evenkeel.dev/waive"
+"""The annotation that waives findings on an object, as "APP-12: reason". The profile must allow it."""
 
 
 class WaiverError(ValueError):
-    """The waiver file is wrong; the text says where and how, in one line."""
+    """The waiver file is unreadable or invalid. The one-line message names the file and the problem."""
 
 
 class Selector(msgspec.Struct, frozen=True):
-    """The objects of a waiver: empty fields match everything; `name` is a glob."""
+    """Selects the objects that a waiver covers. Empty fields match everything; `namespace` and `name` are globs."""
 
     kind: str = ""
     namespace: str = ""
@@ -34,6 +34,7 @@ class Selector(msgspec.Struct, frozen=True):
     labels: dict[str, str] = {}
 
     def matches(self, finding: Finding) -> bool:
+        """Return whether the finding's object has the selected kind, namespace, name and labels."""
         kind, _, path = finding.object.partition(" ")
         namespace, _, name = path.rpartition("/")
         if self.kind and self.kind != kind:
@@ -60,9 +61,11 @@ class Waiver(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def reference(self) -> str:
+        """The name of the waiver in findings, such as "waiver 2 of APP-12"."""
         return f"waiver {self.number} of {self.control}"
 
-    def described(self) -> dict[str, str]:
+    def as_dict(self) -> dict[str, str]:
+        """Return the waiver as it appears in run.json."""
         return {
             "justification": self.justification,
             "owner": self.owner,
@@ -79,78 +82,92 @@ class Waivers:
     today: date = field(default_factory=lambda: datetime.now(UTC).date())
     file: str = ""
     annotations: bool = False  # whether annotations on objects count
-    used: set[int] = field(default_factory=set)
-    judged: set[str] = field(default_factory=set)  # controls whose findings were looked at
+    matched_indexes: set[int] = field(default_factory=set)
+    evaluated_controls: set[str] = field(default_factory=set)  # ids of the controls that reached a verdict
 
-    def waiver(self, control: str, finding: Finding) -> Waiver | None:
-        """The valid waiver that covers a finding. An expired one counts as matched, but covers nothing."""
-        for number, waiver in enumerate(self.waivers):
+    def find(self, control: str, finding: Finding) -> Waiver | None:
+        """Return the valid waiver that covers a finding, or None. An expired one counts as matched but covers
+        nothing.
+        """
+        for index, waiver in enumerate(self.waivers):
             if waiver.control == control and waiver.selector.matches(finding):
-                self.used.add(number)
+                self.matched_indexes.add(index)
                 if not self.expired(waiver):
                     return waiver
-        return self._annotated(control, finding) if self.annotations else None
+        return self._from_annotation(control, finding) if self.annotations else None
 
-    def _annotated(self, control: str, finding: Finding) -> Waiver | None:
+    def _from_annotation(self, control: str, finding: Finding) -> Waiver | None:
         annotations = getattr(finding.subject, "annotations", None) or {}
-        for line in str(annotations.get(ANNOTATION, "")).splitlines():
-            waived, colon, why = line.partition(":")
-            if waived.strip() == control and colon and why.strip():
+        for line in str(annotations.get(WAIVER_ANNOTATION, "")).splitlines():
+            control_id, colon, justification = line.partition(":")
+            if control_id.strip() == control and colon and justification.strip():
                 owner = f"annotation of {finding.object}"
-                return Waiver(control=control, justification=why.strip(), owner=owner, expires=date.max)
+                return Waiver(control=control, justification=justification.strip(), owner=owner, expires=date.max)
         return None
 
     def expired(self, waiver: Waiver) -> bool:
+        """Return whether the waiver's last valid day has passed."""
         return waiver.expires < self.today
 
     def unmatched(self) -> list[Waiver]:
-        """Waivers that matched no finding, although their control gave a verdict."""
-        return [w for n, w in enumerate(self.waivers) if n not in self.used and w.control in self.judged]
+        """Return the waivers that matched no finding, although their control reached a verdict."""
+        return [
+            w
+            for n, w in enumerate(self.waivers)
+            if n not in self.matched_indexes and w.control in self.evaluated_controls
+        ]
 
     def controls(self) -> set[str]:
+        """Return the ids of the controls that have waivers."""
         return {w.control for w in self.waivers}
 
 
 NO_WAIVERS = Waivers()
 
-_KEYS = ("control", "selector", "justification", "owner", "expires", "ticket")
+_WAIVER_KEYS = ("control", "selector", "justification", "owner", "expires", "ticket")
 
 
-def read(path: Path, *, today: date | None = None) -> Waivers:
-    """Waivers from a YAML file with a list `waivers`. Raises `WaiverError` for an invalid file."""
+def read_waivers(path: Path, *, today: date | None = None) -> Waivers:
+    """Return the waivers of a YAML file that has a list under the key `waivers`.
+
+    Raises:
+        WaiverError: The file is unreadable or invalid.
+    """
     try:
-        raw = bounded_yaml.load_file(path)
+        document = bounded_yaml.load_file(path)
     except OSError as error:
         raise WaiverError(f"waivers {path}: {error.strerror or error}") from error
     except yaml.YAMLError as error:
-        raise WaiverError(f"waivers {bounded_yaml.broken(path, error)}") from error
-    entries = raw.get("waivers") if isinstance(raw, dict) else None
-    if not isinstance(entries, list) or set(raw) != {"waivers"}:
+        raise WaiverError(f"waivers {bounded_yaml.format_error(path, error)}") from error
+    entries = document.get("waivers") if isinstance(document, dict) else None
+    if not isinstance(entries, list) or set(document) != {"waivers"}:
         raise WaiverError(f"waivers {path}: expected one key, 'waivers', with a list")
-    found = Waivers([_waiver(entry, str(path), number) for number, entry in enumerate(entries, 1)], file=str(path))
+    waivers = Waivers(
+        [_parse_waiver(entry, str(path), number) for number, entry in enumerate(entries, 1)], file=str(path)
+    )
     if today is not None:
-        found.today = today
-    return found
+        waivers.today = today
+    return waivers
 
 
-def _waiver(entry: Any, file: str, number: int) -> Waiver:
-    where = f"waivers {file}, entry {number}"
+def _parse_waiver(entry: Any, file: str, number: int) -> Waiver:
+    location = f"waivers {file}, entry {number}"
     if not isinstance(entry, dict):
-        raise WaiverError(f"{where}: expected keys and values")
-    given = {key: value for key, value in entry.items() if value is not None}
-    for part, known in ((given, _KEYS), (mapping(given, "selector"), Selector.__struct_fields__)):
-        for key in part:
-            if key not in known:
-                raise WaiverError(f"{where}: unknown key {key!r}{near(str(key), known)}")
+        raise WaiverError(f"{location}: expected keys and values")
+    fields = {key: value for key, value in entry.items() if value is not None}
+    for section, allowed_keys in ((fields, _WAIVER_KEYS), (mapping(fields, "selector"), Selector.__struct_fields__)):
+        for key in section:
+            if key not in allowed_keys:
+                raise WaiverError(f"{location}: unknown key {key!r}{did_you_mean(str(key), allowed_keys)}")
     for key in ("control", "justification", "owner"):
-        if not str(given.get(key, "")).strip():
-            raise WaiverError(f"{where}: {key} is missing")
-    if isinstance(given.get("expires"), datetime):
-        given["expires"] = given["expires"].date()
+        if not str(fields.get(key, "")).strip():
+            raise WaiverError(f"{location}: {key} is missing")
+    if isinstance(fields.get("expires"), datetime):
+        fields["expires"] = fields["expires"].date()
     try:
-        return msgspec.convert({"expires": "", **given, "file": file, "number": number}, Waiver)
+        return msgspec.convert({"expires": "", **fields, "file": file, "number": number}, Waiver)
     except msgspec.ValidationError as error:
-        wrong = explain(error)
-        if wrong.startswith("expires"):
-            wrong = "expires must be a date, such as 2027-03-31"
-        raise WaiverError(f"{where} ({given['control']}): {wrong}") from error
+        problem = format_validation_error(error)
+        if problem.startswith("expires"):
+            problem = "expires must be a date, such as 2027-03-31"
+        raise WaiverError(f"{location} ({fields['control']}): {problem}") from error

@@ -14,17 +14,17 @@ from evenkeel.kube.rest import Rest
 from evenkeel.prober.prober import Prober
 
 POLL_S = 0.02
-NOTICED_S = 1.0  # a shorter lapse is only a hole in the samples, which the error bar accounts for
+MIN_LAPSE_S = 1.0  # a shorter lapse is only a hole in the samples, which the error bar accounts for
 GIVE_UP_S = 10.0  # a fault that nobody can observe is rolled back
 
 
 def endpoint(context: ExperimentContext) -> Endpoint:
     """Return the API endpoint for the prober, with the latest credentials."""
     latest = context.rest.client.endpoint()
-    return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=context.cluster.curve))
+    return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=context.cluster.tls_curve))
 
 
-def keep_fresh(context: ExperimentContext, prober: Prober) -> None:
+def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
     """Send new credentials to a started prober until it ends.
 
     They are refreshed before they expire. After a 401, the observer's own requests refresh them.
@@ -45,10 +45,10 @@ def is_lost(context: ExperimentContext) -> bool:
     return bool(lapses) and lapses[-1].end == math.inf and time.monotonic() - lapses[-1].start > GIVE_UP_S
 
 
-def lapse(rest: Rest, since: float) -> str:
+def describe_lapse(rest: Rest, since: float) -> str:
     """Return why there was no access at some time after `since` (monotonic clock), or an empty string."""
-    for one in rest.client.login.lapses:
-        if one.end - max(one.start, since) > NOTICED_S:
-            seconds = min(one.end, time.monotonic()) - one.start
-            return f"not measured for {seconds:.1f} s: {one.reason}; restore access and run the experiment again"
+    for lapse in rest.client.login.lapses:
+        if lapse.end - max(lapse.start, since) > MIN_LAPSE_S:
+            seconds = min(lapse.end, time.monotonic()) - lapse.start
+            return f"not measured for {seconds:.1f} s: {lapse.reason}; restore access and run the experiment again"
     return ""

@@ -5,22 +5,24 @@ from __future__ import annotations
 import msgspec
 
 from evenkeel.kube.access import ClusterError
-from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.kube.rest import Rest, resource
+from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches_map
 from evenkeel.safety.preflight import Permission, allow
 
-DEPLOYMENT, STATEFUL_SET, SERVICE = "Deployment", "StatefulSet", "Service"
-FORMS = "NAMESPACE/NAME of a Deployment, or KIND/NAMESPACE/NAME with deployment, statefulset or service as KIND"
+DEPLOYMENT = "Deployment"
+STATEFUL_SET = "StatefulSet"
+SERVICE = "Service"
+NAME_FORMATS = "NAMESPACE/NAME of a Deployment, or KIND/NAMESPACE/NAME with deployment, statefulset or service as KIND"
 _KINDS = {kind.lower(): kind for kind in (DEPLOYMENT, STATEFUL_SET, SERVICE)}
 
 Workload = Deployment | StatefulSet
 
 
 class Application(msgspec.Struct, frozen=True):
-    """One application. `service` is the Service that it was named by, if it was."""
+    """An application under test. `service` is set if the user named it by its Service."""
 
     kind: str
     namespace: str
@@ -32,56 +34,63 @@ class Application(msgspec.Struct, frozen=True):
 
     @property
     def permissions(self) -> tuple[Permission, ...]:
-        """What reading it needs, as it was named."""
+        """The permissions needed to read the application, including the lookup by its Service."""
         if self.kind != SERVICE and not self.service:
             return allow("get", f"{self.kind.lower()}s", "apps", self.namespace)
-        behind = [allow("get list", kind, "apps", self.namespace) for kind in ("deployments", "statefulsets")]
-        return (*allow("get", "services", "", self.namespace), *behind[0], *behind[1])
+        workloads = [allow("get list", kind, "apps", self.namespace) for kind in ("deployments", "statefulsets")]
+        return (*allow("get", "services", "", self.namespace), *workloads[0], *workloads[1])
 
 
 def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
-    """Those that a comma-separated list names; the first is the one that faults hit. A bare name is a Deployment in
-    `namespace`. Raises ValueError."""
-    found = []
-    for word in filter(None, (part.strip() for part in text.split(","))):
-        parts = word.split("/") if "/" in word else [namespace, word]
+    """Parse the comma-separated value of `--app`. A bare name is a Deployment in `namespace`.
+
+    Raises:
+        ValueError: The list is empty, or an item has an invalid format.
+    """
+    applications = []
+    for item in filter(None, (part.strip() for part in text.split(","))):
+        parts = item.split("/") if "/" in item else [namespace, item]
         kind = _KINDS.get(parts.pop(0).lower()) if len(parts) == 3 else DEPLOYMENT
         if kind is None or len(parts) != 2 or not all(parts):
-            raise ValueError(f"--app {word!r}: write {FORMS}; with commas between several")
-        found.append(Application(kind, *parts))
-    if not found:
-        raise ValueError(f"--app names no application: write {FORMS}")
-    return tuple(dict.fromkeys(found))
+            raise ValueError(f"--app {item!r}: write {NAME_FORMATS}; with commas between several")
+        applications.append(Application(kind, *parts))
+    if not applications:
+        raise ValueError(f"--app names no application: write {NAME_FORMATS}")
+    return tuple(dict.fromkeys(applications))
 
 
-def _path(one: Application) -> str:
-    return resource("services" if one.kind == SERVICE else f"apps/v1/{one.kind.lower()}s", one.namespace, one.name)
+def _path(app: Application) -> str:
+    return resource_path("services" if app.kind == SERVICE else f"apps/v1/{app.kind.lower()}s", app.namespace, app.name)
 
 
-def workload(rest: Rest, one: Application) -> Workload:
-    """Its Deployment or StatefulSet. Raises `RestError`, also when there is none."""
-    return rest.get(_path(one), StatefulSet) if one.kind == STATEFUL_SET else rest.get(_path(one), Deployment)
+def workload(rest: Rest, app: Application) -> Workload:
+    """Return the application's Deployment or StatefulSet. Raises `RestError` if it is missing or can't be read."""
+    return rest.get(_path(app), StatefulSet) if app.kind == STATEFUL_SET else rest.get(_path(app), Deployment)
 
 
-def is_there(rest: Rest, one: Application) -> bool:
-    """Whether there is what it was named by. Raises `RestError`."""
-    return rest.find(_path(one), Object) is not None
+def exists(rest: Rest, app: Application) -> bool:
+    """Return whether the object that `app` names exists. Raises `RestError` if the request fails."""
+    return rest.find(_path(app), Object) is not None
 
 
-def resolved(rest: Rest, one: Application) -> Application:
-    """The same, or the workload behind it where it is a Service. Raises `RestError`, and ClusterError unless there is
-    exactly one."""
-    if one.kind != SERVICE:
-        return one
-    selector = rest.get(_path(one), Service).spec.selector
-    there: list[Workload] = [*rest.items(resource("apps/v1/deployments", one.namespace), Deployment)]
-    there += rest.items(resource("apps/v1/statefulsets", one.namespace), StatefulSet)
-    found = [
-        Application(type(each).__name__, one.namespace, each.name, one.name)
-        for each in there
-        if matches_map(selector, each.spec.template.metadata.labels or {})
+def resolve(rest: Rest, app: Application) -> Application:
+    """Return the workload behind `app` if it is a Service, and otherwise `app` itself.
+
+    Raises:
+        RestError: A request failed.
+        ClusterError: The Service does not select exactly one workload.
+    """
+    if app.kind != SERVICE:
+        return app
+    selector = rest.get(_path(app), Service).spec.selector
+    workloads: list[Workload] = [*rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)]
+    workloads += rest.items(resource_path("apps/v1/statefulsets", app.namespace), StatefulSet)
+    selected = [
+        Application(type(candidate).__name__, app.namespace, candidate.name, app.name)
+        for candidate in workloads
+        if matches_map(selector, candidate.spec.template.metadata.labels or {})
     ]
-    if len(found) == 1:
-        return found[0]
-    behind = ", ".join(map(str, found)) or "no Deployment and no StatefulSet"
-    raise ClusterError(f"faults are aimed at one workload, and behind {one} is {behind}: name one with --app")
+    if len(selected) == 1:
+        return selected[0]
+    names = ", ".join(map(str, selected)) or "no Deployment and no StatefulSet"
+    raise ClusterError(f"faults are aimed at one workload, and behind {app} is {names}: name one with --app")

@@ -1,4 +1,4 @@
-"""What a fault works on: the cluster, its API, and the applications under test."""
+"""The experiment context: the cluster, its API client and the applications under test."""
 
 from __future__ import annotations
 
@@ -13,23 +13,23 @@ from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Lease, Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.prober.config import Target
-from evenkeel.safety.guarded import Around, GuardedRest, guarded
+from evenkeel.safety.guarded import ChangeContext, GuardedRest, guarded
 from evenkeel.safety.preflight import ClusterState, health
 
 
 class ExperimentContext(msgspec.Struct):
-    """Reads are made when asked for, and always anew: a fault changes what they say."""
+    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state."""
 
     cluster: Cluster
     rest: Rest
-    applications: Sequence[Application]  # all that are measured; faults hit the first
+    applications: Sequence[Application]  # all are measured; faults target the first
     target: str = ""  # which of the fault's targets the experiment is about
-    inside: Sequence[str] = ()
-    """What pods of ours ask inside the cluster, as the profile has it; without any there are no such pods."""
-    outside: str = ""  # the URL at which clients outside reach the first; empty where none is known
+    internal_routes: Sequence[str] = ()
+    """The routes that probe pods use inside the cluster (the profile's `inside`). If empty, no probe pods start."""
+    external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown
 
     @property
     def app_namespace(self) -> str:
@@ -39,14 +39,15 @@ class ExperimentContext(msgspec.Struct):
     def app_name(self) -> str:
         return self.applications[0].name
 
-    def asking(self, ask: Callable[[], None], around: Around) -> ExperimentContext:
-        """Return a copy that calls `ask` before each change, and makes the change within `around`."""
+    def with_guard(self, check: Callable[[], None], around: ChangeContext) -> ExperimentContext:
+        """Return a copy that calls `check` before each change, and makes the change within `around`."""
         return msgspec.structs.replace(
-            self, cluster=guarded(self.cluster, ask, around), rest=GuardedRest(self.rest, ask, around)
+            self, cluster=guarded(self.cluster, check, around), rest=GuardedRest(self.rest, check, around)
         )
 
     @property
     def app(self) -> str:
+        """The kind, namespace and name of the application that faults target."""
         return str(self.applications[0])
 
     def api_target(self, path: str, **fields: Any) -> Target:
@@ -57,67 +58,81 @@ class ExperimentContext(msgspec.Struct):
         return Target(url=f"{self.rest.host}{path}", api=True, **fields)
 
     def workload(self) -> Workload:
-        """The application that faults hit. Raises `RestError`, also when there is none."""
+        """Return the workload that faults target.
+
+        Raises:
+            RestError: The request failed, or the workload does not exist.
+        """
         return application.workload(self.rest, self.applications[0])
 
     def deployment(self) -> Deployment:
-        """The same for faults that only a Deployment can have. Raises `RestError`, and ClusterError when it is none."""
-        found = self.workload()
-        if not isinstance(found, Deployment):
-            raise ClusterError(f"this fault needs a Deployment, and {self.app} is none: name one with --app")
-        return found
+        """Return the target workload, for faults that require a Deployment.
+
+        Raises:
+            RestError: The workload could not be read.
+            ClusterError: The workload is not a Deployment.
+        """
+        workload = self.workload()
+        if not isinstance(workload, Deployment):
+            raise ClusterError(f"this fault needs a Deployment, and {self.app} is not one: name one with --app")
+        return workload
 
     def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
-        """The application's pods that have not finished. Raises `RestError`."""
+        """Return the application's pods that have not finished. Raises `RestError` if they can't be listed."""
         return self._pods(self.app_namespace, selector or self.workload().spec.selector)
 
     def _pods(self, namespace: str, selector: LabelSelector | None) -> list[Pod]:
-        pods = self.rest.items(resource("pods", namespace), Pod)
+        pods = self.rest.items(resource_path("pods", namespace), Pod)
         return [p for p in pods if matches(selector, p.labels) and not p.finished]
 
     def nodes(self) -> list[Node]:
+        """Return the cluster's nodes. Raises `RestError` if they can't be listed."""
         return self.rest.items("/api/v1/nodes", Node)
 
     def pod(self, namespace: str, pod: str) -> Pod | None:
-        """None when it is gone. Raises `RestError`."""
-        return self.rest.find(resource("pods", namespace, pod), Pod)
+        """Return the pod, or None if it does not exist. Raises `RestError` if the request fails."""
+        return self.rest.find(resource_path("pods", namespace, pod), Pod)
 
     def lease(self, component: str, namespace: str = "kube-system") -> Lease:
-        """A component's leader election. Raises `RestError`."""
-        return self.rest.get(resource("coordination.k8s.io/v1/leases", namespace, component), Lease)
+        """Return the leader election Lease of `component`. Raises `RestError` if it can't be read."""
+        return self.rest.get(resource_path("coordination.k8s.io/v1/leases", namespace, component), Lease)
 
     def cluster_state(self) -> ClusterState:
+        """Return the nodes and the control-plane pods. Raises `RestError` if they can't be listed."""
         return ClusterState.read(self.rest)
 
-    def troubles(self) -> list[str]:
-        """What is not as it should be, in words; empty when all is well. Never raises: no answer is a trouble too."""
+    def health_problems(self) -> list[str]:
+        """Return a message for each unhealthy node, control-plane pod and application.
+
+        A failed API request is returned as a problem instead of being raised.
+        """
         try:
             unhealthy = [] if self.cluster.confined_to else health(self.cluster_state())
-            found = [f"{r.object} {r.value}" for r in unhealthy]
-            return found + [trouble for one in self.applications for trouble in self._troubles(one)]
+            problems = [f"{refusal.object} {refusal.value}" for refusal in unhealthy]
+            return problems + [problem for app in self.applications for problem in self._application_problems(app)]
         except RestError as error:
             return [str(error)]
 
-    def _troubles(self, one: Application) -> list[str]:
-        workload = application.workload(self.rest, one)
-        wanted = replicas(workload)
-        ready = sum(p.ready for p in self._pods(one.namespace, workload.spec.selector))
-        if ready < wanted:
-            return [f"{one} {ready} of {wanted} replicas Ready"]
-        return [f"{one} has not finished its rollout"] if rolling(workload) else []
+    def _application_problems(self, app: Application) -> list[str]:
+        workload = application.workload(self.rest, app)
+        desired = desired_replicas(workload)
+        ready = sum(p.ready for p in self._pods(app.namespace, workload.spec.selector))
+        if ready < desired:
+            return [f"{app} {ready} of {desired} replicas Ready"]
+        return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []
 
 
-def replicas(workload: Workload) -> int:
-    """How many are wanted."""
+def desired_replicas(workload: Workload) -> int:
+    """Return `spec.replicas`, which defaults to 1."""
     return 1 if workload.spec.replicas is None else workload.spec.replicas
 
 
-def rolling(workload: Workload) -> bool:
-    """Whether its controller is still exchanging pods, or has not yet seen what is wanted."""
+def is_rolling_out(workload: Workload) -> bool:
+    """Return whether the workload's controller is still replacing pods, or has not observed the latest spec."""
     status = workload.status
     if not status.observed_generation:
-        return False  # it says nothing about itself
+        return False  # the controller has not reported a status
     counts = {status.replicas, status.available_replicas}
     if isinstance(workload, Deployment):  # a StatefulSet may be told to leave some pods as they are
         counts.add(status.updated_replicas)
-    return counts != {replicas(workload)} or status.observed_generation < workload.metadata.generation
+    return counts != {desired_replicas(workload)} or status.observed_generation < workload.metadata.generation

@@ -7,16 +7,20 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from evenkeel.audit.application.rollout import of_deployment
+from evenkeel.audit.application.rollout import deployment_bounds
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, resource
+from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.blast_radius import Footprint
 
-SCALES = {"scale_deployment": "deployments", "scale_statefulset": "statefulsets", "scale_microservice": "deployments"}
+SCALE_ACTIONS = {
+    "scale_deployment": "deployments",
+    "scale_statefulset": "statefulsets",
+    "scale_microservice": "deployments",
+}
 
 Arguments = Mapping[str, Any]
 
@@ -57,14 +61,14 @@ def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     if action == "drain_nodes":
         nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
         return Footprint(nodes=[node.name for node in nodes if arguments.get("name") in (None, "", node.name)])
-    if action in SCALES or action == "rollout_deployment":
+    if action in SCALE_ACTIONS or action == "rollout_deployment":
         return _resized(rest, action, arguments)
     raise ClusterError("the experiment has an action whose effect on pods Evenkeel does not know")
 
 
 def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
     namespace = arguments.get("ns", "default")
-    pods = rest.items(resource("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
+    pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
     uids = {pod.metadata.uid for pod in pods if re.search(arguments.get("name_pattern") or "", pod.name)}
     count = int(arguments.get("qty", 1))
     if arguments.get("all"):
@@ -76,12 +80,12 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     namespace = arguments.get("ns", "default")
-    path = resource(f"apps/v1/{SCALES.get(action, 'deployments')}", namespace, arguments["name"])
+    path = resource_path(f"apps/v1/{SCALE_ACTIONS.get(action, 'deployments')}", namespace, arguments["name"])
     workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
-    pods = rest.items(resource("pods", namespace), Pod)
+    pods = rest.items(resource_path("pods", namespace), Pod)
     uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
-    if action in SCALES:
+    if action in SCALE_ACTIONS:
         count = max(0, len(uids) - int(arguments["replicas"]))
     else:
-        count = of_deployment(workload, len(uids)).unavailable
+        count = deployment_bounds(workload, len(uids)).unavailable
     return Footprint(uids=uids, namespace=namespace, max_pods=count)

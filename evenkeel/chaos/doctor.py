@@ -1,4 +1,4 @@
-"""What can be broken in a cluster, and what would make the rest possible. Reads only."""
+"""Determines which faults a cluster supports, and what would enable the others. This only reads from the cluster."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos import role
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import preparation
 from evenkeel.clusters.cluster import Capability, Cluster
@@ -15,14 +15,16 @@ from evenkeel.kube.rest import Rest
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import preflight
 from evenkeel.safety.preflight import Refusal
-from evenkeel.wording import few
+from evenkeel.wording import join_truncated
 
-OF_THE_CONTROL_PLANE = (".faults.control_plane.", ".faults.etcd.")
-HIDDEN = "its provider runs the control plane, whose nodes can't be reached; ask the provider how it is tested"
+CONTROL_PLANE_PACKAGES = (".faults.control_plane.", ".faults.etcd.")
+MANAGED_CONTROL_PLANE = (
+    "its provider runs the control plane, whose nodes can't be reached; ask the provider how it is tested"
+)
 
 
 class Ability(msgspec.Struct, frozen=True, kw_only=True):
-    """A capability or a fault: possible, or why not and what would help."""
+    """A capability or a fault. `why_not` gives the reason and the remedy if it is unavailable."""
 
     name: str
     title: str = ""
@@ -30,14 +32,17 @@ class Ability(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def possible(self) -> bool:
+        """Whether the cluster supports it."""
         return not self.why_not
 
 
 class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
+    """The capabilities and faults that a cluster supports, as `evenkeel doctor` reports them."""
+
     cluster: str
     distribution: str
-    profile: str  # that suits it
-    nodes_by: str  # the way into them, in words; empty: none
+    profile: str  # the profile that matches the cluster
+    nodes_by: str  # the method of node access; empty if there is none
     power_by: str
     capabilities: list[Ability]
     faults: list[Ability]
@@ -45,39 +50,47 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
-    """Raises `ClusterError`, `RestError`."""
+    """Return the diagnosis for `cluster`. Raises `ClusterError` if the cluster can't be read."""
     if cluster.confined_to:
         return _examine_namespace(cluster, distribution, profile)
-    reasons = {capability: cluster.why_not(capability) for capability in Capability}
-    hidden = not any(node.role == "control-plane" for node in cluster.nodes())
-    nodes_by, power_by = cluster.ways_into_nodes()
-    refused = preflight.permissions(Rest.of(cluster), preparation.NODE_PODS) if cluster.by_pods else []
+    reasons = {capability: cluster.unsupported_reason(capability) for capability in Capability}
+    managed = not any(node.role == "control-plane" for node in cluster.nodes())
+    nodes_by, power_by = cluster.describe_node_access()
+    refused = (
+        preflight.permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS)
+        if cluster.uses_node_pods
+        else []
+    )
     return Diagnosis(
         cluster=cluster.name,
         distribution=distribution,
         profile=profile,
         nodes_by=nodes_by,
         power_by=power_by,
-        capabilities=[Ability(name=one.value, why_not=why) for one, why in reasons.items()],
+        capabilities=[Ability(name=capability.value, why_not=reason) for capability, reason in reasons.items()],
         faults=[
             Ability(
-                name=f"{fault.id} {fault.path.stem}",
+                name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
                 title=fault.title,
-                why_not=_why_not(fault, reasons, hidden, refused),
+                why_not=_why_not(fault, reasons, managed, refused),
             )
-            for fault in catalogue.every().values()
+            for fault in catalogue.all_faults().values()
         ],
     )
 
 
 def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
     faults = []
-    for fault in catalogue.every().values():
+    for fault in catalogue.all_faults().values():
         why_not = NEEDS_CLUSTER
-        if fault.namespaced:
-            refusals = preflight.permissions(Rest.of(cluster), role.in_namespace([fault], cluster.confined_to))
-            why_not = few([refusal.value for refusal in refusals], 1)
-        faults.append(Ability(name=f"{fault.id} {fault.path.stem}", title=fault.title, why_not=why_not))
+        if fault.requirements.namespaced:
+            refusals = preflight.permissions(
+                Rest.for_cluster(cluster), role.namespace_permissions([fault], cluster.confined_to)
+            )
+            why_not = join_truncated([refusal.value for refusal in refusals], 1)
+        faults.append(
+            Ability(name=f"{fault.id} {experiment_file.relative_path(fault).stem}", title=fault.title, why_not=why_not)
+        )
     return Diagnosis(
         cluster=cluster.name,
         distribution=distribution,
@@ -90,8 +103,8 @@ def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Dia
     )
 
 
-def _why_not(fault: Fault, reasons: dict[Capability, str], hidden: bool, refused: Sequence[Refusal]) -> str:
-    if hidden and fault.needs and any(part in fault.__module__ for part in OF_THE_CONTROL_PLANE):
-        return HIDDEN
-    lacking = [f"needs {need}: {reasons[need]}" for need in sorted(fault.needs) if reasons[need]]
-    return "; ".join(lacking or (dict.fromkeys(map(str, refused)) if fault.needs else ()))
+def _why_not(fault: Fault, reasons: dict[Capability, str], managed: bool, refused: Sequence[Refusal]) -> str:
+    if managed and fault.requirements.capabilities and any(part in fault.__module__ for part in CONTROL_PLANE_PACKAGES):
+        return MANAGED_CONTROL_PLANE
+    missing = [f"needs {need}: {reasons[need]}" for need in sorted(fault.requirements.capabilities) if reasons[need]]
+    return "; ".join(missing or (dict.fromkeys(map(str, refused)) if fault.requirements.capabilities else ()))

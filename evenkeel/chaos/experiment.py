@@ -1,7 +1,9 @@
-"""An experiment's file: which fault, on which target, and how long it is observed.
+"""Reads and writes experiment files: which fault is injected, on which target, and how long it is observed.
 
-The files in experiments/ have Chaos Toolkit's format, which calls `evenkeel.chaos.toolkit`. Each has one action, whose
-arguments are the fields below; fields that it leaves out have their defaults.
+The files in experiments/ are Chaos Toolkit experiments. Each has a steady-state hypothesis with probes from
+chaostoolkit-kubernetes, and one action that calls `evenkeel.chaos.toolkit`. The action's arguments are the fields of
+`Experiment`; omitted fields have their defaults. Only `chaos run` evaluates the hypothesis: `evenkeel chaos run` reads
+the action alone, and relies on its own health checks before and after the fault.
 """
 
 from __future__ import annotations
@@ -18,18 +20,37 @@ import yaml
 
 from evenkeel.inputs import bounded_yaml
 from evenkeel.installation import content
-from evenkeel.wording import near
+from evenkeel.wording import did_you_mean
 
-HERE = content.folder("experiments")
+FOLDER = content.folder("experiments")
 TOOLKIT = "evenkeel.chaos.toolkit"
-_FILE = Template("""\
+NODE_PROBE = "nodes-are-ready"
+_TEMPLATE = Template("""\
 title: $title
 description: >-
 $description
 tags: [$fault]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "$${app_namespace}", label_selector: "$${app_selector}", min_count: "$${app_replicas}"}
+    - type: probe
+      name: $node_probe
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: $name
@@ -42,53 +63,65 @@ method:
 
 
 class UnknownExperimentError(Exception):
-    """There is no such experiment; the text names what there is."""
+    """No experiment has the requested name or fault id. The message suggests similar names."""
 
 
 class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, omit_defaults=True):
-    """One fault and how it is watched. Durations are seconds."""
+    """A fault, its target, and the durations of the experiment's phases in seconds."""
 
-    name: str = ""  # of its file
+    name: str = ""  # the file name without its suffix
     title: str = ""
-    fault: str  # its id
-    target: str  # one of the fault's
-    observe_s: tuple[float, float] = (5.0, 60.0)  # at least; and at the most, when something has not recovered
-    healthy_within_s: float = 180.0  # after healing
-    settle_s: float = 2.0  # for which the cluster must be healthy before it counts
+    fault: str  # the fault id, such as F-01
+    target: str  # one of the fault's targets
+    observe_s: tuple[float, float] = (5.0, 60.0)  # minimum, and maximum if something has not recovered
+    healthy_within_s: float = 180.0  # time limit for the cluster to be healthy after the rollback
+    settle_s: float = 2.0  # how long the cluster must stay healthy to count as recovered
     reports_s: float = 11.0
-    """After the last failure of the API. A kubelet that can't tell the API server of a pod's state tries again when the
-    next pod changes, or every 10 s (`syncPeriod` of pkg/kubelet/status in Kubernetes 1.36). Until then the API shows
-    what was true before."""
-    baseline_s: float = 3.0  # without a failed probe, before the fault
-    afterglow_s: float = 2.0  # measured once the cluster is healthy again
-    patience_s: float = 30.0  # for a cluster that isn't healthy before it
+    """How long to wait for up-to-date pod statuses after the last failed API request. A kubelet that can't report a
+    pod's status retries when the next pod changes, or every 10 s (`syncPeriod` of pkg/kubelet/status in Kubernetes
+    1.36). Until then the API shows the old status.
+    """
+    baseline_s: float = 3.0  # how long all probes must succeed before the fault
+    cooldown_s: float = msgspec.field(default=2.0, name="afterglow_s")  # how long probing goes on after the recovery
+    preflight_timeout_s: float = msgspec.field(default=30.0, name="patience_s")  # the wait for a healthy cluster
 
 
-def written(one: Experiment, description: str) -> str:
-    """The text of an experiment's file. What is as usual is left out."""
-    arguments = msgspec.to_builtins(one)
-    return _FILE.substitute(
+def to_yaml(experiment: Experiment, description: str) -> str:
+    """Return the YAML text of an experiment file. Arguments that have their default value are omitted."""
+    arguments = msgspec.to_builtins(experiment)
+    return _TEMPLATE.substitute(
+        node_probe=NODE_PROBE,
         title=arguments.pop("title"),
         name=arguments.pop("name"),
-        fault=one.fault,
+        fault=experiment.fault,
         description=textwrap.fill(description, 116, initial_indent="  ", subsequent_indent="  "),
         arguments=yaml.safe_dump(arguments, default_flow_style=True, sort_keys=False, width=200).strip(),
     )
 
 
 def read(path: Path) -> Experiment:
-    """An experiment's file. Raises `ValueError` naming what is wrong in it."""
-    return described(bounded_yaml.load_file(path), path)
+    """Read an experiment file.
+
+    Raises:
+        ValueError: The file is not an experiment with exactly one fault.
+        yaml.YAMLError: The file is not valid YAML.
+        OSError: The file can't be read.
+    """
+    return from_document(bounded_yaml.load_file(path), path)
 
 
-def breaks_by_itself(document: Mapping[str, Any]) -> bool:
-    """Whether a Chaos Toolkit experiment is one of Evenkeel's: a call of `run_fault`, which does everything."""
-    calls = [activity.get("provider") or {} for activity in document["method"]]
-    return any(call.get("module") == TOOLKIT for call in calls)
+def calls_builtin_fault(document: Mapping[str, Any]) -> bool:
+    """Return whether the method of a Chaos Toolkit experiment calls one of Evenkeel's built-in faults."""
+    providers = [activity.get("provider") or {} for activity in document["method"]]
+    return any(provider.get("module") == TOOLKIT for provider in providers)
 
 
-def described(document: Mapping[str, Any], path: Path) -> Experiment:
-    """What a file with one call of `run_fault` says. Raises `ValueError` naming what is wrong in it."""
+def from_document(document: Mapping[str, Any], path: Path) -> Experiment:
+    """Convert a Chaos Toolkit experiment, loaded from `path`, whose only action calls `run_fault`.
+
+    Raises:
+        ValueError: The document does not have exactly one action with valid arguments.
+    """
     try:
         [action] = document["method"]
         return msgspec.convert(
@@ -98,22 +131,26 @@ def described(document: Mapping[str, Any], path: Path) -> Experiment:
         raise ValueError(f"{path}: not a valid experiment with one fault: {error}") from error
 
 
-def every() -> dict[str, Experiment]:
-    """All of them by name, in order. Read once."""
-    return _in(HERE)
+def load_all() -> dict[str, Experiment]:
+    """Return all shipped experiments by name, sorted by file name. The files are read once."""
+    return _read_folder(FOLDER)
 
 
 @cache
-def _in(folder: Path) -> dict[str, Experiment]:
+def _read_folder(folder: Path) -> dict[str, Experiment]:
     return {path.stem: read(path) for path in sorted(folder.rglob("*.yaml"), key=lambda path: path.name)}
 
 
 def find(name: str) -> Experiment:
-    """One by its name, or by the id of its fault. Raises `UnknownExperimentError`."""
-    known = every()
-    by_fault = {experiment.fault: experiment for experiment in known.values()}
-    found = by_fault.get(name.upper()) or known.get(name)
-    if found is None:
-        suggestion = near(name, [*known, *by_fault])
+    """Return the shipped experiment with this name or fault id.
+
+    Raises:
+        UnknownExperimentError: There is no such experiment.
+    """
+    by_name = load_all()
+    by_fault = {experiment.fault: experiment for experiment in by_name.values()}
+    match = by_fault.get(name.upper()) or by_name.get(name)
+    if match is None:
+        suggestion = did_you_mean(name, [*by_name, *by_fault])
         raise UnknownExperimentError(f"no experiment {name!r}{suggestion}; `evenkeel chaos list` shows all")
-    return found
+    return match

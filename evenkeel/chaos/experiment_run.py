@@ -8,50 +8,54 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.chaos.checks.seen_meanwhile import Known
+from evenkeel.chaos.checks.audit_detection import ControlBaseline
 from evenkeel.chaos.clients.client import Client
-from evenkeel.chaos.clients.defined import Defined
+from evenkeel.chaos.clients.user_probes import ProfileProbes
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Victim
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import Observer
-from evenkeel.chaos.observing.sight import NEVER
+from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.result import Check, timestamp
+from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping.monitor import Monitor
-from evenkeel.chaos.watch import Watch
 from evenkeel.clusters.pressure import CpuUsage
 from evenkeel.data.writer import Writer
 from evenkeel.prober.prober import Prober
 from evenkeel.profile import Profile
 from evenkeel.safety.guard import GuardError
 
-NOBODY = Victim("", "")
+NO_VICTIM = Victim("", "")
 
 
 class Clock:
-    """The monotonic clock everything is judged by, and one wall-clock anchor to print it with."""
+    """The monotonic clock that all measurements use, with a fixed offset to the wall clock for display."""
 
     def __init__(self) -> None:
-        self._ahead = time.time() - time.monotonic()
+        self._offset = time.time() - time.monotonic()
 
     def now(self) -> float:
+        """Return the monotonic time in seconds."""
         return time.monotonic()
 
     def wall(self, monotonic_s: float) -> float:
-        """Unix time of a monotonic reading."""
-        return monotonic_s + self._ahead
+        """Convert a monotonic time to Unix time."""
+        return monotonic_s + self._offset
 
     def text(self, monotonic_s: float) -> str:
+        """Format a monotonic time as a timestamp for run.json."""
         return timestamp(self.wall(monotonic_s))
 
 
 class ExperimentRun(msgspec.Struct):
-    """One experiment on one cluster: what its steps share. There is one at a time: the Lease allows one per cluster.
+    """The state that the steps of one experiment share. The run's Lease allows one experiment per cluster at a time.
 
-    Times are readings of the monotonic clock, infinite for what has not happened.
+    Times are seconds on the monotonic clock, and `NEVER` (infinity) for events that have not happened.
     """
 
     experiment: Experiment
@@ -63,12 +67,12 @@ class ExperimentRun(msgspec.Struct):
     id: str = ""
     clock: Clock = msgspec.field(default_factory=Clock)
     started: float = msgspec.field(default_factory=time.monotonic)
-    steady_since: float = NEVER  # every probe was good from here to the injection
-    injected: float = NEVER  # the injection has begun
-    in_place: float = NEVER  # it has ended
+    steady_since: float = NEVER  # every probe succeeded between this time and the injection
+    injected: float = NEVER  # when the injection started
+    in_place: float = NEVER  # when the injection finished
     proven: float = NEVER
-    healing: float = NEVER  # healing has begun
-    healed: float = NEVER
+    rollback_started: float = NEVER  # also set for a fault that needs no rollback
+    rollback_finished: float = NEVER
     healthy: float = NEVER
     probed_until: float = NEVER
     cut_short: bool = False  # the prober or a stop condition ended the observation before the recovery
@@ -78,51 +82,52 @@ class ExperimentRun(msgspec.Struct):
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     blast_radius: list[str] = []  # the accepted outages
 
-    victim: Victim = NOBODY
+    victim: Victim = NO_VICTIM
     victim_nodes: VictimNodes = msgspec.field(default_factory=VictimNodes)
     before: Evidence = {}
     after: Evidence = {}
-    known: dict[str, Known] = {}  # by control: what it had found before the fault
-    entry: int | None = None  # in the undo journal
+    control_baselines: dict[str, ControlBaseline] = {}  # by control id: its findings before the fault
+    journal_entry: int | None = None  # the id of the fault's rollback in the journal
 
-    troubles: list[str] = []  # why the verdict can't be pass, in the order met
-    refused: list[str] = []
+    problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
+    refusals: list[str] = []
     not_applicable: str = ""
     checks: list[Check] = []
 
-    watch: Watch | None = None
-    defined: Defined = msgspec.field(default_factory=Defined)  # the profile's probes
+    session: SafetySession | None = None
+    profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the profile's probes
     prober: Prober | None = None
-    clients: list[Client] = []  # that probe from inside the cluster
+    clients: list[Client] = []  # the probe pods inside the cluster
     unprobed: list[str] = []  # what is not measured from inside, and why
-    writer: Writer | None = None  # to the user's own database or queue
-    raft: tuple[Raft | None, Raft | None] = (None, None)  # etcd's leadership before and after
+    writer: Writer | None = None  # writes to the user's own database or queue
+    etcd_leadership: tuple[Raft | None, Raft | None] = (None, None)  # etcd's leadership before and after
 
     def __post_init__(self) -> None:
-        when = time.strftime("%Y%m%dT%H%M%S", time.gmtime())
-        self.id = f"{self.experiment.name}-{when}-{secrets.token_hex(3)}"
+        start_time = time.strftime("%Y%m%dT%H%M%S", time.gmtime())
+        self.id = f"{self.experiment.name}-{start_time}-{secrets.token_hex(3)}"
 
     @property
     def samples_path(self) -> Path:
+        """The file to which the prober writes its samples."""
         return self.settings.samples_directory() / f"{self.id}.samples"
 
     @property
-    def guarded(self) -> Watch:
-        """The running watchdog. Raises `GuardError` if there is none: then nothing may be changed."""
-        if self.watch is None:
+    def active_session(self) -> SafetySession:
+        """The session with the journal and the watchdog. Raises `GuardError` if there is none."""
+        if self.session is None:
             raise GuardError("no watchdog is running for this experiment; nothing is changed")
-        return self.watch
+        return self.session
 
     @property
-    def probing(self) -> Prober:
-        """Raises `LookupError` when none was started."""
+    def active_prober(self) -> Prober:
+        """The experiment's prober. Raises `LookupError` if none was started."""
         if self.prober is None:
-            raise LookupError("nothing is probed")
+            raise LookupError("no prober was started for this experiment")
         return self.prober
 
     @property
     def observed(self) -> Observation:
-        """What the fault is judged by while it lasts."""
+        """The state transitions observed so far, from which the fault is evaluated."""
         return Observation(self.context, self.victim, self.observer.changes, self.injected)
 
     def read_cpu_usage(self) -> None:

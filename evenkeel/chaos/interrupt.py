@@ -1,6 +1,6 @@
-"""Ctrl-C and SIGTERM during an experiment: it is healed, measured and judged, then the run ends.
+"""Handles Ctrl-C and SIGTERM: the current experiment is rolled back and evaluated, and then the run ends.
 
-A caller that runs several experiments must ask `asked_to_end`, or the next one begins.
+A caller that runs several experiments must use `track_signals`, or the next experiment would start.
 """
 
 from __future__ import annotations
@@ -12,63 +12,67 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from types import FrameType
 
-SAID = "interrupted; the running experiment was ended early"
+MESSAGE = "interrupted; the running experiment was ended early"
 
 
 @contextmanager
-def asked_to_end() -> Iterator[Callable[[], bool]]:
-    """Whether Ctrl-C or SIGTERM has come since then, however often it is asked. In the main thread only."""
+def track_signals() -> Iterator[Callable[[], bool]]:
+    """Yield a function that returns whether SIGINT or SIGTERM has arrived within the block. Main thread only."""
     reader, writer = os.pipe()
     os.set_blocking(reader, False)
     os.set_blocking(writer, False)
-    before = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
+    previous = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
 
-    seen: set[int] = set()
+    received: set[int] = set()
 
-    def came() -> bool:
+    def was_interrupted() -> bool:
         with suppress(BlockingIOError):
-            seen.update(os.read(reader, 4096))
-        return not seen.isdisjoint({signal.SIGINT, signal.SIGTERM})
+            received.update(os.read(reader, 4096))
+        return not received.isdisjoint({signal.SIGINT, signal.SIGTERM})
 
     try:
-        yield came
+        yield was_interrupted
     finally:
-        signal.set_wakeup_fd(before)
+        signal.set_wakeup_fd(previous)
         os.close(reader)
         os.close(writer)
 
 
 class Interrupted(KeyboardInterrupt):
-    """Somebody asks the experiment to end; the text names the signal. It is no `Exception`: a fault's proof, which may
-    fail in any way, must not take it for the cluster's failure."""
+    """A signal asked the experiment to end. The message names the signal.
+
+    This is not an `Exception`, so that the retry loop that verifies a fault does not mistake it for a cluster error.
+    """
 
 
-def why(error: BaseException) -> str:
-    """What ended a run early, for its last line."""
+def describe(error: BaseException) -> str:
+    """Return the reason why a run ended early, for the last line of its output."""
     return f"ended early by {error}" if isinstance(error, Interrupted) else str(error) or "interrupted"
 
 
 @contextmanager
-def ending_in_order() -> Iterator[None]:
-    """The first Ctrl-C or SIGTERM is raised as `Interrupted`. Later ones wait: what is being undone must be finished. A
-    signal that was ignored before, as in a shell's background, stays so."""
+def graceful_shutdown() -> Iterator[None]:
+    """Raise `Interrupted` on the first SIGINT or SIGTERM, and ignore later ones so that the rollback can finish.
+
+    A signal that was already ignored, as in a shell's background job, stays ignored.
+    """
     if threading.current_thread() is not threading.main_thread():
         yield  # only the main thread gets signals
         return
-    asked = (signal.SIGINT, signal.SIGTERM)
-    before = {number: signal.getsignal(number) for number in asked}
+    handled = (signal.SIGINT, signal.SIGTERM)
+    previous = {number: signal.getsignal(number) for number in handled}
 
-    def end(number: int, frame: FrameType | None) -> None:
-        for one in asked:
-            if before[one] is not signal.SIG_IGN:
-                signal.signal(one, lambda *_: None)
+    def handle(number: int, frame: FrameType | None) -> None:
+        for signum in handled:
+            if previous[signum] is not signal.SIG_IGN:
+                signal.signal(signum, lambda *_: None)
         raise Interrupted(signal.Signals(number).name)
 
-    for one in asked:
-        if before[one] is not signal.SIG_IGN:
-            signal.signal(one, end)
+    for signum in handled:
+        if previous[signum] is not signal.SIG_IGN:
+            signal.signal(signum, handle)
     try:
         yield
     finally:
-        for one, handler in before.items():
-            signal.signal(one, handler if handler is not None else signal.SIG_DFL)
+        for signum, handler in previous.items():
+            signal.signal(signum, handler if handler is not None else signal.SIG_DFL)

@@ -7,22 +7,31 @@ from pathlib import Path
 
 from evenkeel.chaos import access
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.observing.sight import NEVER
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Hole, Latency, Target, Verdict, Window
+from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
 from evenkeel.prober import config
-from evenkeel.prober.config import ONLY_WATCHED, REFERENCE
-from evenkeel.prober.latency import latency, timeline
-from evenkeel.prober.outage import GOOD_RUN, NO_ACCESS, RESOLUTION_S, Interval, Outage, doubtful, outage, stalls
+from evenkeel.prober.config import OBSERVED_ONLY_KINDS, REFERENCE
+from evenkeel.prober.latency import latency_quantiles, timeline
+from evenkeel.prober.outage import (
+    NO_ACCESS_REASONS,
+    RESOLUTION_S,
+    SUCCESS_THRESHOLD,
+    Interval,
+    Outage,
+    compute_outage,
+    find_stalls,
+    possible_outages,
+)
 from evenkeel.prober.partial import PartialOutage, longest_partial_outage
 from evenkeel.prober.sample import Recording, Sample
 
 ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
 
 
-def doubts(run: ExperimentRun, recording: Recording) -> list[str]:
-    """Why the recording may be incomplete for all targets."""
-    if run.probing.ended_early:
-        return [f"the prober ended before the experiment: {run.probing.ended_early}"]
+def recording_problems(run: ExperimentRun, recording: Recording) -> list[str]:
+    """Return the reasons why the recording may be incomplete for all targets."""
+    if run.active_prober.ended_early:
+        return [f"the prober ended before the experiment: {run.active_prober.ended_early}"]
     if recording.suspended_s is None:
         return ["the samples file is incomplete: its end was removed after the prober had written it"]
     if recording.suspended_s > RESOLUTION_S:
@@ -32,84 +41,105 @@ def doubts(run: ExperimentRun, recording: Recording) -> list[str]:
 
 
 def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target]:
-    """What each target's probes say, from the beginning of the baseline until the prober was told to stop; `file` has
-    them all. While the reference target may have been out, nothing else's failure counts."""
-    since, until = run.steady_since, min(run.probed_until, run.clock.now())
-    samples = {name: [s for s in one if s.scheduled > since] for name, one in recording.samples.items()}
-    own = stalls(samples.values())
+    """Return the result for each target, from the start of the baseline until the prober was stopped.
+
+    `file` is where the samples are stored. Failures do not count while the reference target may have been unavailable.
+    """
+    since = run.steady_since
+    until = min(run.probed_until, run.clock.now())
+    samples = {name: [s for s in series if s.scheduled > since] for name, series in recording.samples.items()}
+    prober_stalls = find_stalls(samples.values())
 
     def during_outages_of(*kinds: str) -> list[Interval]:
         return [
             interval
-            for one in recording.targets
-            if one.kind in kinds
-            for interval in doubtful(samples[one.name], outage(samples[one.name], one.interval_s, own=own).windows)
+            for other in recording.targets
+            if other.kind in kinds
+            for interval in possible_outages(
+                samples[other.name],
+                compute_outage(samples[other.name], other.interval_s, prober_stalls=prober_stalls).windows,
+            )
         ]
 
     reference = during_outages_of(REFERENCE)
-    found = []
+    results = []
     for target in recording.targets:
-        excuses = [] if target.kind == REFERENCE else reference
+        excluded = [] if target.kind == REFERENCE else reference
         if target.service_proxy:  # while the API is out, nothing is known of the service behind it
-            excuses = [*excuses, *during_outages_of("api-read", "api-write")]
-        seen = outage(samples[target.name], target.interval_s, own=own, reference=excuses, since=since, until=until)
-        found.append(_target(run, file, target, samples[target.name], seen))
-    return found
+            excluded = [*excluded, *during_outages_of("api-read", "api-write")]
+        measured = compute_outage(
+            samples[target.name],
+            target.interval_s,
+            prober_stalls=prober_stalls,
+            reference=excluded,
+            since=since,
+            until=until,
+        )
+        results.append(_target(run, file, target, samples[target.name], measured))
+    return results
 
 
-def _target(run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], found: Outage) -> Target:
-    kind, fault = target.kind, run.fault
-    budget = None if kind in ONLY_WATCHED or kind in fault.stops else run.profile.budget(fault.id, kind)
-    verdict = _verdict(found, budget, stops=kind in fault.stops)
-    partial = longest_partial_outage(found.windows, target.interval_s)
-    if partial.seconds <= found.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
+def _target(
+    run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
+) -> Target:
+    kind = target.kind
+    fault = run.fault
+    limit_s = (
+        None
+        if kind in OBSERVED_ONLY_KINDS or kind in fault.disruption.stopped_probes
+        else run.profile.budget(fault.id, kind)
+    )
+    verdict = _verdict(measured, limit_s, stops=kind in fault.disruption.stopped_probes)
+    partial = longest_partial_outage(measured.windows, target.interval_s)
+    if partial.seconds <= measured.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
         partial = PartialOutage()  # it adds nothing, or the profile limits the share of failures instead
-    if budget is not None and partial.seconds > budget:
+    if limit_s is not None and partial.seconds > limit_s:
         verdict = FAIL
-    reason = _doubt(found, budget) if verdict == UNKNOWN else ""
+    reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = run.profile.budget_by_default(fault.id, kind)
-    cut_short = _cut_short(run, target, samples, found)
-    if cut_short and verdict == PASS and budget is not None:
+    cut_short = _cut_short(run, target, samples, measured)
+    if cut_short and verdict == PASS and limit_s is not None:
         verdict = UNKNOWN
-        reason = f"out for at least {found.longest:.1f} s, and not seen to recover by itself"
-    denied = [hole for hole in found.holes if hole.why in NO_ACCESS and hole.length > access.NOTICED_S]
+        reason = f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
+    denied = [hole for hole in measured.holes if hole.reason in NO_ACCESS_REASONS and hole.length > access.MIN_LAPSE_S]
     if denied and verdict != FAIL:
-        verdict, reason = UNKNOWN, f"not measured: {denied[0].why} for {denied[0].length:.1f} s"
-    at = run.clock.text
+        verdict = UNKNOWN
+        reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
+    timestamp = run.clock.text
     return Target(
         name=target.name,
         kind=kind,
         application=target.application,
         probe=target.probe or target.request,
         functional=target.functional,
-        budget_s=budget,
+        budget_s=limit_s,
         verdict=verdict,
         reason=reason,
-        requests=found.requests,
-        failed=found.failed,
-        longest_outage_s=round(found.longest, 3),
-        total_outage_s=round(found.total, 3),
-        error_bar_s=round(found.error_bar, 3),
-        at_least_s=round(found.at_least, 3),
+        requests=measured.requests,
+        failed=measured.failed,
+        longest_outage_s=round(measured.longest, 3),
+        total_outage_s=round(measured.total, 3),
+        error_bar_s=round(measured.error_bar, 3),
+        at_least_s=round(measured.at_least, 3),
         partial_outage_s=round(partial.seconds, 3),
         partial_share=round(partial.share, 3),
         cut_short=cut_short,
         windows=[
             Window(
-                start=at(w.start),
-                end=at(w.end),
-                duration_s=round(w.duration, 3),
-                error_bar_s=round(w.error_bar, 3),
-                failed=w.failed,
+                start=timestamp(window.start),
+                end=timestamp(window.end),
+                duration_s=round(window.duration, 3),
+                error_bar_s=round(window.error_bar, 3),
+                failed=window.failed,
             )
-            for w in found.windows
+            for window in measured.windows
         ],
-        holes=[Hole(start=at(h.start), end=at(h.end), why=h.why) for h in found.holes],
+        holes=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
         latency=Latency(
-            before=latency(s for s in samples if s.scheduled < run.injected),
-            during=latency(s for s in samples if run.injected <= s.scheduled < run.healed),
-            after=latency(s for s in samples if s.scheduled >= run.healed),
+            before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
+            during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
+            after=latency_quantiles(s for s in samples if s.scheduled >= run.rollback_finished),
         ),
         samples=file.name if run.settings.run_directory else None,
         timeline=timeline(samples, run.injected),
@@ -122,35 +152,39 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
         return False
     if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_S:
         return True
-    latest = [sample for sample in samples if sample.outcome.judged][-GOOD_RUN:]
+    latest = [sample for sample in samples if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):
         return True
-    if run.entry is None:
+    if run.journal_entry is None:
         return False  # nothing was rolled back
-    if run.recovered and target.kind not in run.fault.stops:
+    if run.recovered and target.kind not in run.fault.disruption.stopped_probes:
         # The recovery may have been concluded from probes that had not all arrived.
-        return any(window.start + ONGOING_S <= run.healing < window.end for window in measured.windows)
-    return any(window.start <= run.healing <= window.end + ONGOING_S for window in measured.windows)
+        return any(window.start + ONGOING_S <= run.rollback_started < window.end for window in measured.windows)
+    return any(window.start <= run.rollback_started <= window.end + ONGOING_S for window in measured.windows)
 
 
-def _verdict(found: Outage, budget: float | None, *, stops: bool) -> Verdict:
-    """Of a target that the fault `stops`, and of one that is only watched, no outage is too long."""
-    if found.requests == 0:
+def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
+    """Return the verdict on an outage. Without a limit, or if the fault `stops` the target, no outage is too long."""
+    if measured.requests == 0:
         return UNKNOWN
-    if budget is None:
-        return PASS if stops or found.failed == 0 else UNKNOWN
-    if found.at_least > budget:
-        return FAIL  # surely, whatever became of the probes that say nothing
-    if found.at_most > budget and round(found.error_bar, 3) > RESOLUTION_S:
+    if limit_s is None:
+        return PASS if stops or measured.failed == 0 else UNKNOWN
+    if measured.at_least > limit_s:
+        return FAIL  # certain, regardless of the samples that can't be evaluated
+    if measured.at_most > limit_s and round(measured.error_bar, 3) > RESOLUTION_S:
         return UNKNOWN
     return PASS
 
 
-def _doubt(found: Outage, budget: float | None) -> str:
-    """Why it can't be judged, in words."""
-    if found.doubt is None or budget is None:
-        return "was not measured" if found.requests == 0 else f"{found.failed} of {found.requests} requests failed"
-    said = f"{found.doubt.why} for {found.doubt.length:.1f} s"
-    if found.doubt.length > budget:
-        return f"{said}, longer than the budget of {budget:g} s"
-    return f"{said}, so the outage may have lasted {found.at_most:.1f} s; the budget is {budget:g} s"
+def _why_unknown(measured: Outage, limit_s: float | None) -> str:
+    """Return why the outage can't be evaluated against its limit."""
+    if measured.longest_hole is None or limit_s is None:
+        return (
+            "was not measured"
+            if measured.requests == 0
+            else f"{measured.failed} of {measured.requests} requests failed"
+        )
+    gap = f"{measured.longest_hole.reason} for {measured.longest_hole.length:.1f} s"
+    if measured.longest_hole.length > limit_s:
+        return f"{gap}, longer than the limit of {limit_s:g} s"
+    return f"{gap}, so the outage may have lasted {measured.at_most:.1f} s; the limit is {limit_s:g} s"

@@ -6,7 +6,7 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.client import connect
 from evenkeel.profile import Profile
-from evenkeel.prometheus import watchers
+from evenkeel.prometheus import config_check
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 
@@ -20,7 +20,7 @@ def check_options(settings: Settings) -> None:
     """
     if settings.prometheus_url or settings.grafana_url:
         client = connect(settings.open_cluster())
-        watchers.check(settings.load_profile(), settings.prometheus_url, settings.grafana_url, client)
+        config_check.check(settings.load_profile(), settings.prometheus_url, settings.grafana_url, client)
 
 
 def prometheus_for(settings: Settings, profile: Profile, cluster: Cluster) -> Prometheus | None:
@@ -32,10 +32,10 @@ def prometheus_for(settings: Settings, profile: Profile, cluster: Cluster) -> Pr
     Raises:
         PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
     """
-    url = settings.prometheus_url or profile.prometheus.url or cluster.entrances().prometheus
+    url = settings.prometheus_url or profile.prometheus.url or cluster.external_urls().prometheus
     if not url:
         return None
     try:
-        return Prometheus(profile.prometheus.at(url), connect(cluster))
+        return Prometheus(profile.prometheus.with_url(url), connect(cluster))
     except ClusterError as error:
         raise PrometheusError(str(error)) from error

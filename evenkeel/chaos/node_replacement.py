@@ -26,19 +26,19 @@ _POOL_LABEL = re.compile(
 )
 
 
-def same_pool(one: Node, other: Node) -> bool:
+def same_pool(node: Node, other: Node) -> bool:
     """Return whether two nodes have the same role and, by their labels, belong to the same node pool."""
-    return one.role == other.role and _pool_labels(one) == _pool_labels(other)
+    return node.role == other.role and _pool_labels(node) == _pool_labels(other)
 
 
 def _pool_labels(node: Node) -> dict[str, str]:
     return {key: value for key, value in node.labels.items() if _POOL_LABEL.search(key)}
 
 
-def _same_machine(one: Node, other: Node) -> bool:
-    if one.spec.provider_id and other.spec.provider_id:
-        return one.spec.provider_id == other.spec.provider_id
-    return one.name == other.name
+def _same_machine(node: Node, other: Node) -> bool:
+    if node.spec.provider_id and other.spec.provider_id:
+        return node.spec.provider_id == other.spec.provider_id
+    return node.name == other.name
 
 
 def _boot(node: Node) -> tuple[str, str]:
@@ -116,11 +116,14 @@ class VictimNodes:
 
     def _check(self, old: Node, new: Node | None) -> Check:
         if new is not None:
-            verdict, outcome = PASS, f"was replaced by {_describe(new)}, which is Ready"
+            verdict = PASS
+            outcome = f"was replaced by {_describe(new)}, which is Ready"
         elif self.must_return:
-            verdict, outcome = FAIL, "is gone, and no Ready node of its role and pool has replaced it"
+            verdict = FAIL
+            outcome = "is gone, and no Ready node of its role and pool has replaced it"
         else:
-            verdict, outcome = PASS, "was removed from the cluster and not replaced"
+            verdict = PASS
+            outcome = "was removed from the cluster and not replaced"
         return Check(name=CHECK, subject=old.name, verdict=verdict, message=f"node {_describe(old)} {outcome}")
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 import pytest
 
-from evenkeel.audit.plugin import session_of
+from evenkeel.audit.plugin import get_session
 from evenkeel.clusters.cluster import Cluster
 
 if TYPE_CHECKING:
@@ -29,52 +29,52 @@ Run = Callable[..., "Result"]
 def _settings(cluster: Cluster, config: pytest.Config) -> Settings:
     from evenkeel.chaos import runner
 
-    given = session_of(config).option
-    same = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url", "data")
+    option = get_session(config).option
+    forwarded = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url", "data")
     safety = ("accept_outage", "stop_after_outage", "stop_on_query", "stop_on_alert")
     return runner.settings_for(
         cluster,
-        confirmed=bool(given("context")),
+        confirmed=bool(option("context")),
         allow_disruption=True,
-        run_directory=str(Path(given("run_dir")).absolute()) if given("run_dir") else "",
-        app_header=given("app_header"),
-        app_ca=given("app_ca"),
-        **{name: given(name) for name in (*same, *safety)},
+        run_directory=str(Path(option("run_dir")).absolute()) if option("run_dir") else "",
+        app_header=option("app_header"),
+        app_ca=option("app_ca"),
+        **{name: option(name) for name in (*forwarded, *safety)},
     )
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """Ends the run before it judges anything if every experiment would be refused."""
+    """End the session before any test runs if every experiment would be refused."""
     config = session.config
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
-    cluster = session_of(config).cluster
+    cluster = get_session(config).cluster
     if cluster is None or not any("disruption" in getattr(item, "fixturenames", ()) for item in session.items):
         return
     from evenkeel.chaos.procedure import preparation
     from evenkeel.safety.preflight import RefusedError
 
     try:
-        preparation.refuse_all(_settings(cluster, config))
+        preparation.check_settings(_settings(cluster, config))
     except RefusedError as error:
         raise pytest.UsageError(f"--allow-disruption {error}") from error
 
 
 @pytest.fixture(scope="session")
 def disruption(cluster: Cluster, pytestconfig: pytest.Config) -> Iterator[Settings]:
-    """The settings of every experiment of this run; skips without --allow-disruption. Cleans up behind the last one."""
+    """Provide the settings for all experiments, and clean up after the last one. Skips without --allow-disruption."""
     if not pytestconfig.getoption("evenkeel_allow_disruption"):
         pytest.skip(NOT_ALLOWED)
     from evenkeel.chaos import runner
 
     settings = _settings(cluster, pytestconfig)
     yield settings
-    runner.leave(settings)
+    runner.clean_up(settings)
 
 
 @pytest.fixture(scope="session")
 def audits(disruption: Settings) -> Audits:
-    """The audits around every fault of this run."""
+    """Return the audits that run before and after every fault."""
     from evenkeel.chaos import runner
 
     return runner.audits_for(disruption)
@@ -82,7 +82,7 @@ def audits(disruption: Settings) -> Audits:
 
 @pytest.fixture(scope="session")
 def experiments(disruption: Settings) -> list[Result]:
-    """Every experiment of this run in which something was broken, in order; for controls that are judged last."""
+    """Return the results of the experiments that injected a fault, in order, for controls that run last."""
     return []
 
 
@@ -94,19 +94,21 @@ def run(
     record_property: Callable[[str, object], None],
     request: pytest.FixtureRequest,
 ) -> Run:
-    """`run("master-power-cut", target="leader")`: its result, also where it could not be judged. Raises
-    `NotApplicable`, and `Unknown` once the run was asked to end."""
-    from evenkeel.audit.expect import NotApplicable, Unknown
+    """Return a function that runs an experiment and returns its result: `run("master-power-cut", target="leader")`.
+
+    The function raises `NotApplicable` if the cluster does not support the fault, and `Unknown` after an interrupt.
+    """
+    from evenkeel.audit.expect import NotApplicable, VerdictUnknown
     from evenkeel.chaos import interrupt, runner
     from evenkeel.chaos.result import NOT_APPLICABLE
 
-    def one(name: str, target: str = "") -> Result:
-        if request.session.shouldstop == interrupt.SAID:
-            raise Unknown(f"{name}: {interrupt.SAID}")
-        with interrupt.asked_to_end() as asked:
+    def run_experiment(name: str, target: str = "") -> Result:
+        if request.session.shouldstop == interrupt.MESSAGE:
+            raise VerdictUnknown(f"{name}: {interrupt.MESSAGE}")
+        with interrupt.track_signals() as interrupted:
             result = runner.run(name, disruption, target, audits)
-            if asked():
-                request.session.shouldstop = interrupt.SAID
+            if interrupted():
+                request.session.shouldstop = interrupt.MESSAGE
         record_property(PROPERTY, msgspec.to_builtins(result))
         if result.injected is not None:
             experiments.append(result)
@@ -114,4 +116,4 @@ def run(
             raise NotApplicable(result.reason)
         return result
 
-    return one
+    return run_experiment

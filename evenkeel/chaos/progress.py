@@ -14,7 +14,7 @@ _listener: ContextVar[Callable[[str], None] | None] = ContextVar("progress", def
 
 
 def report(message: str) -> None:
-    """Announce what happens from now on. This does nothing outside of `shown`."""
+    """Report the current phase. This does nothing outside of `shown`."""
     if listener := _listener.get():
         listener(message)
 

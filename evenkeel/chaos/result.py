@@ -1,6 +1,6 @@
 """The result of an experiment: an entry of `experiments[]` in run.json, whose model is `evenkeel.result.model`.
 
-Here it is called a result, because an experiment is what the file says that is to be done.
+In this package the type is called `Result`, because `Experiment` is the definition read from an experiment file.
 """
 
 from __future__ import annotations
@@ -12,29 +12,32 @@ from evenkeel.result.model import Bucket as Bucket
 from evenkeel.result.model import Check as Check
 from evenkeel.result.model import Corroboration as Corroboration
 from evenkeel.result.model import Experiment as Result
-from evenkeel.result.model import Hole as Hole
 from evenkeel.result.model import Latency as Latency
 from evenkeel.result.model import Leadership as Leadership
 from evenkeel.result.model import Phase as Phase
+from evenkeel.result.model import ProbeGap as ProbeGap
+from evenkeel.result.model import PrometheusObservation as PrometheusObservation
 from evenkeel.result.model import Proof as Proof
-from evenkeel.result.model import Statement as Statement
 from evenkeel.result.model import Target as Target
 from evenkeel.result.model import Verdict as Verdict
 from evenkeel.result.model import Window as Window
 
 __all__ = ["Result"]
 
-PASS, FAIL, UNKNOWN, NOT_APPLICABLE = Verdict.PASS, Verdict.FAIL, Verdict.UNKNOWN, Verdict.NOT_APPLICABLE
+PASS = Verdict.PASS
+FAIL = Verdict.FAIL
+UNKNOWN = Verdict.UNKNOWN
+NOT_APPLICABLE = Verdict.NOT_APPLICABLE
 
 
 def timestamp(unix_s: float) -> str:
-    """Unix time as run.json has it."""
+    """Format Unix time as a timestamp for run.json."""
     return model.timestamp(datetime.fromtimestamp(unix_s, UTC))
 
 
 def unix(text: str) -> float:
-    """The inverse of `timestamp`."""
-    return model.moment(text).timestamp()
+    """Parse a timestamp from run.json into Unix time."""
+    return model.parse_timestamp(text).timestamp()
 
 
 def outage_text(target: Target) -> str:
@@ -48,15 +51,15 @@ def outage_text(target: Target) -> str:
 
 
 def explain(target: Target) -> str:
-    """One target's figures in one sentence."""
-    said = f"{target.name}: longest outage {outage_text(target)}"
+    """Return one sentence with the target's longest outage, its limit and its failed requests."""
+    message = f"{target.name}: longest outage {outage_text(target)}"
     if target.budget_s is not None:
-        said += f", budget {target.budget_s:g} s"
+        message += f", limit {target.budget_s:g} s"
         if target.verdict == FAIL and target.reason:
-            said += f" ({target.reason})"
-    return f"{said}; {target.failed} of {target.requests} requests failed"
+            message += f" ({target.reason})"
+    return f"{message}; {target.failed} of {target.requests} requests failed"
 
 
 def checked(name: str, holds: bool | None, message: str) -> Check:
-    """A check that passes or fails; `holds` is None where that is not known."""
+    """Return a check that passes if `holds` is True, fails if it is False, and is unknown if it is None."""
     return Check(name=name, verdict=UNKNOWN if holds is None else PASS if holds else FAIL, message=message)

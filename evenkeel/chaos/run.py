@@ -10,8 +10,8 @@ from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.interrupt import Interrupted, ending_in_order
-from evenkeel.chaos.procedure import ending, injection, measuring, preparation, recovery, stop_conditions
+from evenkeel.chaos.interrupt import Interrupted, graceful_shutdown
+from evenkeel.chaos.procedure import injection, measuring, preparation, recovery, stop_conditions, teardown
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import ClusterError
@@ -56,39 +56,43 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             reason=f"not started: preflight failed: {error}",
         )
         return not_started, False
-    with ending_in_order():
+    with graceful_shutdown():
         try:
             preparation.check(experiment_run)  # permission, health, nobody else at work
-            preparation.guard(experiment_run)  # a watchdog that undoes what this process can't
+            preparation.start_watchdog(experiment_run)  # it rolls back if this process dies or hangs
             experiment_run.read_cpu_usage()  # other work shows best before the fault keeps the cluster busy
             measuring.start(experiment_run)  # returns when there is a baseline
             injection.prepare(experiment_run)  # records the rollback
             _disrupt(experiment_run)
-            recovery.heal(experiment_run)
+            recovery.roll_back(experiment_run)
             recovery.wait_healthy(experiment_run)
-            measuring.afterglow(experiment_run)
+            measuring.cooldown(experiment_run)
         except Interrupted as interrupted:
             experiment_run.interrupted = True
             experiment_run.cut_short = True
-            experiment_run.troubles.append(f"interrupted by {interrupted}")
-        except preparation.NotBegunError as refused:
-            experiment_run.refused.append(str(refused))
+            experiment_run.problems.append(f"interrupted by {interrupted}")
+        except preparation.NotStartedError as refused:
+            experiment_run.refusals.append(str(refused))
         except Exception as error:
             logger.info("the experiment ends early", exc_info=True)
-            experiment_run.troubles.append(str(error) or type(error).__name__)
-        for step in (recovery.heal, ending.look_back, ending.tidy):  # each of them, whatever became of the others
+            experiment_run.problems.append(str(error) or type(error).__name__)
+        for step in (
+            recovery.roll_back,
+            teardown.run_final_checks,
+            teardown.clean_up,
+        ):  # run each step, even if an earlier one failed
             try:
                 step(experiment_run)
-            except recovery.NotHealedError as error:
-                if str(error) not in experiment_run.troubles:
-                    experiment_run.troubles.append(str(error))
+            except recovery.RollbackFailedError as error:
+                if str(error) not in experiment_run.problems:
+                    experiment_run.problems.append(str(error))
             except Exception as error:
                 logger.exception("ending the experiment")
-                experiment_run.troubles.append(f"{type(error).__name__}: {error}")
+                experiment_run.problems.append(f"{type(error).__name__}: {error}")
         progress.report("evaluating")
         result = verdict.conclude(experiment_run)
-    built_in = fault.id in catalogue.every()  # the actions of a user's own file may not be repeatable
-    return result, built_in and experiment_run.recovered and not experiment_run.troubles and not result.stopped
+    built_in = fault.id in catalogue.all_faults()  # the actions of a user's own file may not be repeatable
+    return result, built_in and experiment_run.recovered and not experiment_run.problems and not result.stopped
 
 
 def _disrupt(experiment_run: ExperimentRun) -> None:

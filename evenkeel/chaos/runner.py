@@ -9,8 +9,8 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos import custom, experiment, watch
-from evenkeel.chaos.checks.audits import Audits, around
+from evenkeel.chaos import custom, experiment, safety_session
+from evenkeel.chaos.checks.audits import Audits, for_cluster
 from evenkeel.chaos.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.fault import Fault
@@ -20,8 +20,8 @@ from evenkeel.chaos.run import run as run_one
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.result.probed import with_probes
-from evenkeel.safety import ground, lease
+from evenkeel.result.probe_summary import with_probes
+from evenkeel.safety import lease, run_namespace
 from evenkeel.safety.journal import JournalError
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -33,42 +33,52 @@ NOT_ALLOWED = (
 
 
 class UsageError(Exception):
-    """The request is not valid; the text says what is."""
+    """The request is invalid. The message says what is allowed."""
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
-    """What a run would do, and the reasons against it."""
+    """The result of a dry run: what an experiment would do, and why it would be refused."""
 
     name: str
     fault: str
-    would: str  # empty when no victim could be chosen
-    undo: str  # how it is mended
+    would: str  # the planned action; empty if no victim could be chosen
+    undo: str  # the description of the rollback
     refusals: list[str]
     blast_radius: list[str] = []  # the services whose last Ready pod would be hit
     not_applicable: str = ""  # why this cluster cannot have the fault at all
 
 
 def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
-    """By its name, the id of its fault, or the path of a Chaos Toolkit experiment; aimed at `target` if one is given.
-    Raises `UsageError` with what there is."""
+    """Return the experiment and its fault for a name, a fault id or the path of a Chaos Toolkit file.
+
+    `target` overrides the experiment's default target.
+
+    Raises:
+        UsageError: The experiment or the target is unknown, or the file is invalid.
+    """
     try:
         if Path(name).suffix in (".yaml", ".yml", ".json"):
-            found, fault = custom.read(Path(name))
+            chosen, fault = custom.read(Path(name))
         else:
-            found = experiment.find(name)
-            fault = find(found.fault)
+            chosen = experiment.find(name)
+            fault = find(chosen.fault)
     except (UnknownExperimentError, custom.NotAnExperimentError, OSError) as error:
         raise UsageError(str(error)) from error
-    target = target or found.target
+    target = target or chosen.target
     if target not in fault.targets:
-        known = ", ".join(f"{name} ({what})" for name, what in fault.targets.items())
-        raise UsageError(f"{found.name}: unknown target {target!r}; choose from {known}")
-    return msgspec.structs.replace(found, target=target), fault
+        choices = ", ".join(f"{name} ({description})" for name, description in fault.targets.items())
+        raise UsageError(f"{chosen.name}: unknown target {target!r}; choose from {choices}")
+    return msgspec.structs.replace(chosen, target=target), fault
 
 
 def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
-    """Run one experiment to its end, the audits before and after it where they are given. Raises `UsageError`;
-    everything else is in the result's verdict and reason."""
+    """Run one experiment, with `audits` before and after it if they are given.
+
+    Errors during the experiment are reported in the result's verdict and reason.
+
+    Raises:
+        UsageError: The experiment or the target is unknown, or disruption is not allowed.
+    """
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
         raise UsageError(NOT_ALLOWED)
@@ -80,38 +90,46 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
         check = audits.after()
         result.checks.append(check)
         if check.verdict == FAIL and result.verdict == PASS:
-            result.verdict, result.reason = FAIL, with_probes(f"{check.name}: {check.message}", result)
+            result.reason = with_probes(f"{check.name}: {check.message}", result)
+            result.verdict = FAIL
     return result
 
 
 def audits_for(settings: Settings) -> Audits:
-    """The audits of the cluster that the settings name. Raises `ClusterError`, `ProfileError`."""
-    return around(settings.open_cluster(), settings.load_profile())
+    """Return the audits for the cluster that `settings` select. Raises `ClusterError` or `ProfileError`."""
+    return for_cluster(settings.open_cluster(), settings.load_profile())
 
 
 def plan(name: str, settings: Settings, target: str = "") -> Plan:
-    """What would be done to which object; reads only. Raises `UsageError`, `ClusterError`, `ProfileError`."""
+    """Return what the experiment would do, and to which object. This only reads from the cluster.
+
+    Raises:
+        UsageError: The experiment or the target is unknown.
+        ClusterError: The cluster can't be read.
+        ProfileError: The profile is invalid.
+    """
     chosen, fault = find_experiment(name, target)
     experiment_run = preparation.open_run(chosen, settings, fault)
-    experiment_run.context.cluster.dry = True
+    experiment_run.context.cluster.dry_run = True
     refusals: list[str] = []
     radius = consent.BlastRadius()
-    would, undo = "", ""
+    action = ""
+    undo = ""
     try:
         preparation.check(experiment_run)
-    except preparation.NotBegunError as error:
+    except preparation.NotStartedError as error:
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
         try:
-            victim = fault.choose(experiment_run.context, chosen.target)
-            would = fault.plan(victim)
+            victim = fault.select(experiment_run.context, chosen.target)
+            action = f"{fault.title}: {victim}"
             radius = consent.blast_radius(experiment_run.context, fault, victim)
-            refusals += [str(r) for r in injection.refusals(experiment_run, victim, radius)]
+            refusals += [str(refusal) for refusal in injection.refusals(experiment_run, victim, radius)]
             try:
-                back = fault.rollback(experiment_run.context, victim)
-                undo = back.text if back else "not needed, the cluster recovers by itself"
+                rollback = fault.rollback(experiment_run.context, victim)
+                undo = rollback.text if rollback else "not needed, the cluster recovers by itself"
             except RestError:
-                raise  # the API said no: that is a reason not to start
+                raise  # an API error is a reason not to start
             except ClusterError as error:
                 undo = f"not known in a dry run, which does not enter the node: {error}"
         except ClusterError as error:
@@ -121,7 +139,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     return Plan(
         name=chosen.name,
         fault=fault.id,
-        would=would,
+        would=action,
         undo=undo,
         refusals=refusals,
         blast_radius=radius.describe(),
@@ -139,12 +157,12 @@ def busiest_target(name: str, settings: Settings) -> str:
     replicas = {}
     for target in fault.targets:
         with suppress(ClusterError):
-            replicas[target] = fault.choose(context, target).replicas
+            replicas[target] = fault.select(context, target).replicas
     return max(replicas, key=replicas.__getitem__, default="")
 
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:
-    """The settings that lead to a cluster already open."""
+    """Return the settings that select an already opened cluster. `others` are further fields of `Settings`."""
     reference = cluster.reference()
     return Settings(
         cluster=reference["provider"],
@@ -155,24 +173,28 @@ def settings_for(cluster: Cluster, **others: Any) -> Settings:
     )
 
 
-def reach(settings: Settings, *, alone: bool) -> bool:
-    """True when the API answers. Raises `ClusterError` when there is no such cluster or it doesn't; `alone`: also
-    `LeaseBusyError` when another run is at work in it. Who may not look is told by the preflight."""
+def check_reachable(settings: Settings, *, alone: bool) -> bool:
+    """Return True if the cluster's API responds. Missing permissions are left for preflight to report.
+
+    Raises:
+        ClusterError: The cluster does not exist or does not respond.
+        LeaseBusyError: `alone` is set, and another run is in progress.
+    """
     cluster = settings.open_cluster()
-    rest = Rest.of(cluster)
+    rest = Rest.for_cluster(cluster)
     try:
         rest.request("GET", "/version")
     except RestError as error:
         raise ClusterError(f"cluster {cluster.name!r} does not answer: {error}") from error
     with suppress(RestError):
         if alone:
-            lease.refuse_if_busy(rest, ground.namespace(cluster))
+            lease.refuse_if_busy(rest, run_namespace.namespace(cluster))
     return True
 
 
-def leave(settings: Settings) -> None:
-    """After the last experiment: undo what they shared, dismiss the watchdog. Never raises."""
+def clean_up(settings: Settings) -> None:
+    """Remove what the experiments shared and stop the watchdog. Cluster and journal errors are only logged."""
     try:
-        watch.end(settings.open_cluster())
+        safety_session.end(settings.open_cluster())
     except (ClusterError, JournalError) as error:
         logger.warning("left to the watchdog: %s", error)

@@ -1,6 +1,6 @@
 """Runs experiments in random order for a given time. The same seed gives the same order.
 
-Only faults that declare it (`Fault.soaks`) are chosen: etcd keeps its quorum and one replica keeps serving.
+Only faults that declare it (`Disruption.soak_safe`) are chosen: etcd keeps its quorum and one replica keeps serving.
 """
 
 from __future__ import annotations
@@ -16,11 +16,13 @@ from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.result import Result
 from evenkeel.clusters.cluster import Capability
 
-TIME_IS_UP, INTERRUPTED, NOTHING = "time is up", "interrupted", "no experiment can run on this cluster"
+TIME_IS_UP = "time is up"
+INTERRUPTED = "interrupted"
+NO_CANDIDATES = "no experiment can run on this cluster"
 
 
-class Pick(msgspec.Struct, frozen=True, order=True):
-    """One experiment, aimed at one target."""
+class Candidate(msgspec.Struct, frozen=True, order=True):
+    """An experiment with one of its targets, from which a soak run draws."""
 
     fault: str
     experiment: str
@@ -30,8 +32,8 @@ class Pick(msgspec.Struct, frozen=True, order=True):
         return f"{self.fault} {self.experiment} --target {self.target}"
 
 
-class Worst(msgspec.Struct, frozen=True, kw_only=True):
-    """The longest outage that any experiment saw of one kind of target."""
+class LongestOutage(msgspec.Struct, frozen=True, kw_only=True):
+    """The longest outage of one kind of target across all experiments."""
 
     seconds: float
     experiment: str
@@ -42,83 +44,91 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a soak."""
 
     seed: int
-    drawn_from: int  # picks there were
+    drawn_from: int  # the number of candidates
     ran: int
     verdicts: dict[str, int]
-    worst: dict[str, Worst]  # by kind of target, those that have a budget
+    worst: dict[str, LongestOutage]  # by kind of target, for those with a recovery objective
     not_passed: list[str]
     ended: str
 
 
-def picks(capabilities: Collection[Capability]) -> list[Pick]:
-    """Every fault that may soak, with each of its targets that a cluster can do; in order, so that a seed means the
-    same wherever they are the same."""
-    faults = [(find(one.fault), name) for name, one in experiment.every().items()]
+def candidates(capabilities: Collection[Capability]) -> list[Candidate]:
+    """Return the faults that are suitable for a soak run, with each target that `capabilities` support.
+
+    The list is sorted, so that a seed gives the same sequence on all clusters with the same candidates.
+    """
+    faults = [(find(definition.fault), name) for name, definition in experiment.load_all().items()]
     return sorted(
-        Pick(kind.id, name, target)
-        for kind, name in faults
-        if kind.soaks and not kind.exceeds
-        for target in kind.targets
-        if (kind.needs | kind.also_needs.get(target, frozenset())) <= set(capabilities)
+        Candidate(fault.id, name, target)
+        for fault, name in faults
+        if fault.disruption.soak_safe and not fault.disruption.total_loss
+        for target in fault.targets
+        if fault.requirements.capabilities_for(target) <= set(capabilities)
     )
 
 
-def drawn(seed: int, number: int, among: Sequence[Pick]) -> Pick:
-    """The pick with this number: a function of the seed and of what there is, and of nothing else. Pure."""
+def draw(seed: int, number: int, pool: Sequence[Candidate]) -> Candidate:
+    """Return the candidate for round `number`. It depends only on the arguments."""
     digest = hashlib.sha256(f"{seed}/{number}".encode()).digest()
-    return among[int.from_bytes(digest, "big") % len(among)]
+    return pool[int.from_bytes(digest, "big") % len(pool)]
 
 
 def soak(
-    among: Sequence[Pick], seed: int, run: Callable[[Pick], Result], enough: Callable[[], str]
+    pool: Sequence[Candidate], seed: int, run: Callable[[Candidate], Result], enough: Callable[[], str]
 ) -> tuple[list[Result], str]:
-    """Run picks until `enough` returns a reason to stop, or the cluster does not recover. Returns the results and why
-    it ended."""
+    """Run candidates until `enough` returns a reason to stop, or the cluster does not recover.
+
+    Return the results and the reason why the soak run ended.
+    """
     results: list[Result] = []
-    while among:
+    while pool:
         if reason := enough():
             return results, reason
-        pick = drawn(seed, len(results), among)
-        results.append(run(pick))
+        candidate = draw(seed, len(results), pool)
+        results.append(run(candidate))
         if results[-1].injected is not None and results[-1].healthy is None:
-            return results, f"the cluster did not recover after {pick}"
-    return results, NOTHING
+            return results, f"the cluster did not recover after {candidate}"
+    return results, NO_CANDIDATES
 
 
-def reason(interrupted: bool, late: bool) -> str:
-    """Why no further experiment may begin; empty when one may. Pure."""
+def stop_reason(interrupted: bool, late: bool) -> str:
+    """Return why no further experiment may start, or an empty string if one may."""
     return INTERRUPTED if interrupted else TIME_IS_UP if late else ""
 
 
-def summary(seed: int, among: Sequence[Pick], results: Sequence[Result], ended: str) -> Summary:
-    """Pure."""
-    worst: dict[str, Worst] = {}
+def summary(seed: int, pool: Sequence[Candidate], results: Sequence[Result], ended: str) -> Summary:
+    """Count the verdicts of a soak run, and find its longest outages."""
+    worst: dict[str, LongestOutage] = {}
     for result in results:
         for target in result.targets:
-            known = worst.get(target.kind)
-            if target.budget_s is not None and (known is None or target.affected_s > known.seconds):
-                worst[target.kind] = Worst(
+            longest = worst.get(target.kind)
+            if target.budget_s is not None and (longest is None or target.affected_s > longest.seconds):
+                worst[target.kind] = LongestOutage(
                     seconds=target.affected_s,
                     experiment=f"{result.fault} {result.name}",
                     cut_short=target.cut_short,
                 )
     return Summary(
         seed=seed,
-        drawn_from=len(among),
+        drawn_from=len(pool),
         ran=len(results),
-        verdicts=dict(Counter(r.verdict for r in results)),
+        verdicts=dict(Counter(outcome.verdict for outcome in results)),
         worst=dict(sorted(worst.items())),
-        not_passed=[f"{r.fault} {r.name}: {r.verdict}: {r.reason}" for r in results if r.verdict != "pass"],
+        not_passed=[
+            f"{outcome.fault} {outcome.name}: {outcome.verdict}: {outcome.reason}"
+            for outcome in results
+            if outcome.verdict != "pass"
+        ],
         ended=ended,
     )
 
 
-def text(of: Summary) -> str:
-    """For a person at a terminal."""
-    counted = ", ".join(f"{count} {verdict}" for verdict, count in sorted(of.verdicts.items())) or "none"
-    lines = [f"soak with seed {of.seed}: {of.ran} experiments, chosen from {of.drawn_from}: {counted}"]
-    for kind, worst in of.worst.items():
+def format_summary(result: Summary) -> str:
+    """Return the summary as text for the terminal."""
+    counted = ", ".join(f"{count} {verdict}" for verdict, count in sorted(result.verdicts.items())) or "none"
+    lines = [f"soak with seed {result.seed}: {result.ran} experiments, chosen from {result.drawn_from}: {counted}"]
+    for kind, worst in result.worst.items():
         bound = "at least " if worst.cut_short else ""
         lines.append(f"  longest outage of {kind}: {bound}{worst.seconds:.2f} s, in {worst.experiment}")
-    lines += [f"  {line}" for line in of.not_passed]
-    return "\n".join([*lines, f"  ended: {of.ended}"])
+    lines += [f"  {line}" for line in result.not_passed]
+    return "\n".join([*lines, f"  ended: {result.ended}"])

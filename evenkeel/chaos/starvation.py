@@ -53,7 +53,7 @@ class Contention(msgspec.Struct, frozen=True):
 def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
     """Return the worst contention between two consecutive readings, or None if nothing was measured."""
     intervals = [_between(before, after) for before, after in pairwise(filter(None, readings))]
-    return max(filter(None, intervals), key=lambda one: (one.starved, one.other_share), default=None)
+    return max(filter(None, intervals), key=lambda interval: (interval.starved, interval.other_share), default=None)
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:

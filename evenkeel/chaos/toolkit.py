@@ -1,50 +1,91 @@
-"""The functions that Chaos Toolkit calls: the experiment files name `run_fault`, so that
-`chaos run experiments/pods/pod-kill.yaml` does what `evenkeel chaos run pod-kill` does.
+"""The functions that Chaos Toolkit calls.
 
-The files also name this module as a Chaos Toolkit control, here called a hook: it refuses to run without permission,
-and turns the verdict into an exit code, which is 0 only for a pass.
+The experiment files call `run_fault`, so that `chaos run experiments/pods/pod-kill.yaml` does what `evenkeel chaos run
+pod-kill` does. They also name this module as a Chaos Toolkit control. It refuses to run without permission, points the
+probes of the steady-state hypothesis at the cluster under test, and turns the verdict into an exit code, which is 0
+only for a pass.
 """
 
 from __future__ import annotations
 
 import sys
+from contextlib import ExitStack, suppress
 from typing import Any
 
 import msgspec
+from chaoslib.exceptions import InterruptExecution
 
-from evenkeel.chaos import experiment
+from evenkeel import clusters
+from evenkeel.chaos import experiment, hypothesis
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.result import FAIL, PASS
 from evenkeel.chaos.run import run
 from evenkeel.chaos.runner import NOT_ALLOWED
-from evenkeel.chaos.settings import from_environment
+from evenkeel.chaos.settings import Settings, from_environment
+from evenkeel.confidentiality import redact
 
-USAGE = 4
+USAGE_EXIT_CODE = 4
+
+_settings: Settings | None = None  # read once: while the hypothesis is evaluated, KUBECONFIG names a temporary file
+_hypothesis_scope = ExitStack()
 
 
 def configure_control() -> None:
-    """Chaos Toolkit calls it before anything else. Without permission to disrupt: exit code 4."""
+    """Exit with code 4 unless disruption is allowed. Chaos Toolkit calls this hook before anything else."""
+    global _settings
     try:
-        refusal = "" if from_environment().allow_disruption else NOT_ALLOWED
+        _settings = from_environment()
+        refusal = "" if _settings.allow_disruption else NOT_ALLOWED
     except ValueError as error:
         refusal = str(error)
-    if refusal:
+    if refusal or _settings is None:
         sys.stderr.write(f"evenkeel: {refusal}\n")
-        raise SystemExit(USAGE)
+        raise SystemExit(USAGE_EXIT_CODE)
+    with suppress(Exception):  # the hypothesis or the fault reports why the cluster can't be opened
+        cluster = _settings.open_cluster()
+        if _settings.cluster == clusters.BY_KUBECONFIG:
+            _settings = msgspec.structs.replace(_settings, kubeconfig=str(cluster.kubeconfig))
 
 
-def run_fault(fault: str, target: str, **watched: Any) -> dict[str, Any]:
-    """Run one fault as the file says. Returns an entry of `experiments[]` in run.json."""
+def before_hypothesis_control(context: dict[str, Any], configuration: dict[str, Any]) -> None:
+    """Point the probes of the steady-state hypothesis at the cluster and the application under test.
+
+    Raises:
+        InterruptExecution: That is not possible. Chaos Toolkit ignores every other exception of a control, and would
+            then probe whichever cluster the kubeconfig's current context names.
+    """
+    try:
+        _hypothesis_scope.enter_context(hypothesis.targeting(_settings or from_environment(), context, configuration))
+    except Exception as error:
+        message = redact.message(str(error))
+        raise InterruptExecution(
+            f"evenkeel: the steady-state hypothesis can't be evaluated: {message}. "
+            "Check EVENKEEL_CLUSTER, EVENKEEL_CONTEXT and EVENKEEL_APP"
+        ) from None
+
+
+def after_hypothesis_control(context: dict[str, Any]) -> None:
+    """Restore the environment that `before_hypothesis_control` changed."""
+    _hypothesis_scope.close()
+
+
+def run_fault(fault: str, target: str, **durations: Any) -> dict[str, Any]:
+    """Run the fault with this id on `target`, and return the result as an entry of `experiments[]` in run.json.
+
+    `durations` are further fields of `Experiment`, in seconds.
+    """
     shipped = experiment.find(fault)
-    named = {"name": shipped.name, "title": shipped.title, "fault": fault, "target": target, **watched}
-    result = run(msgspec.convert(named, Experiment), from_environment(), find(fault))
+    fields = {"name": shipped.name, "title": shipped.title, "fault": fault, "target": target, **durations}
+    result = run(msgspec.convert(fields, Experiment), _settings or from_environment(), find(fault))
     return dict(msgspec.to_builtins(result))
 
 
 def after_experiment_control(context: dict[str, Any], state: dict[str, Any]) -> None:
-    """Add the result to Chaos Toolkit's journal as `evenkeel`. A `fail` becomes a deviation, any other verdict but
-    `pass` a failed experiment."""
+    """Add the result to Chaos Toolkit's journal under the key `evenkeel`.
+
+    The verdict `fail` becomes a deviation, and any other verdict except `pass` a failed experiment.
+    """
     results = [activity["output"] for activity in state.get("run") or () if isinstance(activity.get("output"), dict)]
     state["evenkeel"] = results[0] if results else {}
     verdict = state["evenkeel"].get("verdict")

@@ -1,4 +1,4 @@
-"""Findings at their file and line, as GitHub and GitLab show them in a change that somebody proposes."""
+"""Formats findings as file and line annotations for GitHub pull requests and GitLab merge requests."""
 
 from __future__ import annotations
 
@@ -10,62 +10,68 @@ from collections.abc import Iterator
 from evenkeel.report import wording
 from evenkeel.result.model import Control, Finding, Run, Verdict
 
-_GITHUB = {"critical": "error", "high": "error", "medium": "warning", "low": "notice"}
-_GITLAB = {"critical": "critical", "high": "major", "medium": "minor", "low": "info"}
+_GITHUB_LEVELS = {"critical": "error", "high": "error", "medium": "warning", "low": "notice"}
+_GITLAB_SEVERITIES = {"critical": "critical", "high": "major", "medium": "minor", "low": "info"}
 
 
 def github(run: Run, text: str) -> str:
-    """The summary, then a workflow command for each finding. GitHub shows ten errors and ten warnings of a step: the
-    worst come first. Within the summary, where names from manifests stand, no command counts.
+    """Return the summary `text`, followed by a workflow command for each finding.
+
+    The worst findings come first, because GitHub shows only ten errors and ten warnings per step. Workflow commands are
+    disabled within the summary, which contains names from manifests.
     """
-    mark = f"end-{secrets.token_hex(8)}"
-    lines = [f"::stop-commands::{mark}", text, f"::{mark}::"]
-    for control, finding in _located(run):
+    resume_token = f"end-{secrets.token_hex(8)}"
+    lines = [f"::stop-commands::{resume_token}", text, f"::{resume_token}::"]
+    for control, finding in _failures_with_file(run):
         title = f"{control.id} {control.title}"
-        where = f"file={_property(_path(finding))},line={finding.line or 1},title={_property(wording.one_line(title))}"
-        lines.append(f"::{_GITHUB.get(control.severity, 'warning')} {where}::{_data(_said(control, finding))}")
+        properties = (
+            f"file={_escape_property(_path(finding))},line={finding.line or 1},"
+            f"title={_escape_property(wording.one_line(title))}"
+        )
+        level = _GITHUB_LEVELS.get(control.severity, "warning")
+        lines.append(f"::{level} {properties}::{_escape_data(_message(control, finding))}")
     return "\n".join(lines)
 
 
 def gitlab(run: Run) -> list[dict[str, object]]:
-    """A report for `artifacts: reports: codequality`."""
+    """Return a report for `artifacts: reports: codequality`."""
     return [
         {
             "check_name": control.id,
-            "description": _said(control, finding),
-            "severity": _GITLAB.get(control.severity, "minor"),
-            # Without the line: a finding that moved is the same.
+            "description": _message(control, finding),
+            "severity": _GITLAB_SEVERITIES.get(control.severity, "minor"),
+            # The line is omitted, so a finding that moved keeps its fingerprint.
             "fingerprint": hashlib.sha256(
                 f"{control.id} {finding.object} {finding.path} {finding.message}".encode("utf-8", "replace")
             ).hexdigest(),
             "location": {"path": _path(finding), "lines": {"begin": finding.line or 1}},
         }
-        for control, finding in _located(run)
+        for control, finding in _failures_with_file(run)
     ]
 
 
-def _located(run: Run) -> Iterator[tuple[Control, Finding]]:
-    """What fails the run and has a file."""
+def _failures_with_file(run: Run) -> Iterator[tuple[Control, Finding]]:
+    """Yield the findings that fail the run and have a file, worst first."""
     for control in sorted(run.controls, key=wording.worst_first):
         if control.verdict is Verdict.FAIL:
-            for finding in wording.counting(control):
+            for finding in wording.blocking_findings(control):
                 if finding.file and not finding.waiver:
                     yield control, finding
 
 
-def _said(control: Control, finding: Finding) -> str:
+def _message(control: Control, finding: Finding) -> str:
     remedy = f". {control.remedy}" if control.remedy else ""
-    return wording.one_line(wording.without_marks(f"{wording.found(finding)}{remedy}"))
+    return wording.one_line(wording.strip_backticks(f"{wording.describe_finding(finding)}{remedy}"))
 
 
 def _path(finding: Finding) -> str:
-    """From the directory that the audit was started in: there the repository lies."""
+    """Return the finding's path relative to the audit's working directory, which is the repository's root."""
     return os.path.normpath(wording.printable(finding.file or ""))
 
 
-def _data(text: str) -> str:
+def _escape_data(text: str) -> str:
     return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
 
 
-def _property(text: str) -> str:
-    return _data(text).replace(":", "%3A").replace(",", "%2C")
+def _escape_property(text: str) -> str:
+    return _escape_data(text).replace(":", "%3A").replace(",", "%2C")

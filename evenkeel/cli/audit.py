@@ -1,5 +1,7 @@
-"""`evenkeel audit`, `explain`, `catalogue` and `snapshot save`. Exit codes: 0 nothing failed, 1 a control failed,
-4 bad input, 5 nothing to judge."""
+"""The commands `evenkeel audit`, `explain`, `catalogue` and `snapshot`.
+
+Exit codes: 0 nothing failed, 1 a control failed, 4 invalid input, 5 nothing to evaluate.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +15,7 @@ import typer
 
 from evenkeel import clusters
 from evenkeel.cli import options
-from evenkeel.cli.answers import NOTHING_JUDGED, print_json, refuse, refusing, say
+from evenkeel.cli.output import EXIT_NOTHING_EVALUATED, exit_on_error, exit_with_error, print_json, print_stderr
 from evenkeel.snapshot import gc_pause
 
 app = typer.Typer(no_args_is_help=True, help="Audit clusters, manifests and snapshots.")
@@ -24,16 +26,16 @@ OUTPUTS = ("text", "json", "matrix", "github", "gitlab")
 
 
 @app.command()
-@options.having(options.JUDGING, "judging")
+@options.with_options(options.EVALUATION_OPTIONS, "evaluation_args")
 def audit(
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
     namespace: options.Namespace = "",
     cluster: options.Cluster = "",
-    manifests: Annotated[list[str] | None, options.described("manifests")] = None,
-    snapshot: Annotated[Path | None, options.described("snapshot")] = None,
+    manifests: Annotated[list[str] | None, options.suite_option("manifests")] = None,
+    snapshot: Annotated[Path | None, options.suite_option("snapshot")] = None,
     suites: options.Suites = None,
-    supposed: Annotated[
+    what_if: Annotated[
         list[str] | None,
         typer.Option(
             "--if",
@@ -43,78 +45,83 @@ def audit(
         ),
     ] = None,
     advice: Annotated[
-        bool, typer.Option("--advice", help="Also print findings that no loss depends on; they never fail an audit.")
+        bool, typer.Option("--advice", help="Also print advisory findings, which never fail an audit.")
     ] = False,
     output: Annotated[
         str,
         typer.Option(
             "--output",
             "-o",
-            metavar="|".join(OUTPUTS),
-            help="matrix: only what each loss would cost and what to fix first; json: the content of run.json; "
+            metavar="FORMAT",
+            help="text: the summary; "
+            "matrix: only the failure matrix and what to fix first; json: the content of run.json; "
             "github: annotations of a pull request; gitlab: a code quality report.",
             callback=options.one_of(*OUTPUTS),
         ),
     ] = "text",
     run_dir: options.RunDir = None,
     *,
-    judging: list[str],
+    evaluation_args: list[str],
 ) -> None:
-    """Audit a cluster, manifests or a saved snapshot. Changes nothing.
+    """Audit a cluster, manifests or a snapshot (read-only).
 
-    Without any of them: the cluster of the kubeconfig's current context.
+    By default, the cluster of the kubeconfig's current context is audited.
     """
     if not manifests and not snapshot:
-        with refusing(ValueError):
+        with exit_on_error(ValueError):
             cluster = clusters.select(cluster, kubeconfig, context, fallback="")
-    source = {"cluster": cluster, "manifests": manifests, "snapshot": snapshot, "if": supposed}
-    given = options.given(kubeconfig=kubeconfig, context=context, namespace=namespace, **source)
-    with gc_pause.paused():  # an audit keeps nearly all that it makes, until it ends
-        from evenkeel.cli import annotations, auditing
+    source = {"cluster": cluster, "manifests": manifests, "snapshot": snapshot, "if": what_if}
+    source_args = options.to_arguments(kubeconfig=kubeconfig, context=context, namespace=namespace, **source)
+    with gc_pause.paused():  # an audit keeps nearly all objects that it allocates
+        from evenkeel.cli import annotations, suite_runner
 
-        done = auditing.audit([*given, *judging], run_dir, suites or ())
-    if done.run is None:
-        raise typer.Exit(done.exit_code)
+        result = suite_runner.audit([*source_args, *evaluation_args], run_dir, suites or ())
+    if result.run is None:
+        raise typer.Exit(result.exit_code)
     if output == "json":
         from evenkeel.result.model import encode
 
-        sys.stdout.buffer.write(encode(done.run))
+        sys.stdout.buffer.write(encode(result.run))
     elif output == "gitlab":
-        print_json(annotations.gitlab(done.run))
+        print_json(annotations.gitlab(result.run))
     else:
         from evenkeel.report import text
 
         width = min(shutil.get_terminal_size().columns, 120)
         brief = output == "matrix"
-        said = text.render(done.run, width=width, color=sys.stdout.isatty(), advice=advice, brief=brief)
-        typer.echo(annotations.github(done.run, said) if output == "github" else said)
-        if done.exit_code == NOTHING_JUDGED:
-            say("nothing to judge: none of the selected controls applies to any object found")
-    for complaint in done.complaints:  # last: it is why the exit code is what it is
-        say(f"ERROR: {complaint}")
-    raise typer.Exit(done.exit_code)
+        summary = text.render(result.run, width=width, color=sys.stdout.isatty(), advice=advice, brief=brief)
+        typer.echo(annotations.github(result.run, summary) if output == "github" else summary)
+        if result.exit_code == EXIT_NOTHING_EVALUATED:
+            print_stderr("nothing to evaluate: none of the selected controls applies to any object found")
+    for error in result.errors:  # printed last, because they explain the exit code
+        print_stderr(f"ERROR: {error}")
+    raise typer.Exit(result.exit_code)
 
 
 @app.command()
-def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Such as APP-13.")]) -> None:
-    """Explain a control: what must hold, why, how it is judged, and what to do when it fails."""
+def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Control id, such as APP-13.")]) -> None:
+    """Explain a control: its requirement, rationale, check and remedy."""
     from evenkeel.audit import catalogue
-    from evenkeel.wording import near
+    from evenkeel.wording import did_you_mean
 
-    known = catalogue.controls()
-    found = known.get(control.upper())
-    if found is None:
-        refuse(f"unknown control {control!r}{near(control.upper(), known)}; `evenkeel catalogue` lists them")
-    where = "a live cluster, or a snapshot of one" if found.live else "clusters, snapshots and manifests"
-    typer.echo(f"{found.id}  {found.title}\n")
+    controls = catalogue.all_controls()
+    definition = controls.get(control.upper())
+    if definition is None:
+        exit_with_error(
+            f"unknown control {control!r}{did_you_mean(control.upper(), controls)}; `evenkeel catalogue` lists them"
+        )
+    scope = "a live cluster, or a snapshot of one" if definition.live else "clusters, snapshots and manifests"
+    typer.echo(f"{definition.id}  {definition.title}\n")
     for name, text in {
-        "layer": f"{found.layer}, severity {found.severity}; judges {where}",
-        "counts": "only where the failure matrix names it as a cause; else it is advice" if found.advice else "always",
-        "why": found.reason,
-        "judged": " ".join(found.judged.split()),
-        "remedy": found.remedy,
-        "source": found.source,
-        "test": catalogue.suite_of(found),
+        "layer": f"{definition.layer}, severity {definition.severity}; applies to {scope}",
+        "counts": "only where the failure matrix names it as a cause; otherwise it is advice"
+        if definition.advice
+        else "always",
+        "why": definition.reason,
+        "check": " ".join(definition.evaluation.split()),
+        "remedy": definition.remedy,
+        "source": definition.source,
+        "test": catalogue.pytest_node_id(definition),
     }.items():
         typer.echo(fill(text, width=100, initial_indent=f"{name + ':':<8} ", subsequent_indent=" " * 9))
 
@@ -122,21 +129,23 @@ def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Such as A
 @app.command("catalogue")
 def list_controls(
     json: options.Json = False,
-    markdown: Annotated[bool, typer.Option("--markdown", help="Print Markdown, as in docs/controls.md.")] = False,
+    markdown: Annotated[
+        bool, typer.Option("--markdown", help="Print Markdown, as in docs/reference/controls.md.")
+    ] = False,
 ) -> None:
     """List every control."""
     from evenkeel.audit import catalogue
 
     if json and markdown:
-        refuse("--json and --markdown can't be combined")
+        exit_with_error("--json and --markdown can't be combined")
     if markdown:
-        typer.echo(catalogue.markdown(), nl=False)
+        typer.echo(catalogue.render_markdown(), nl=False)
     elif json:
-        print_json([catalogue.entry(each) for each in catalogue.controls().values()])
+        print_json([catalogue.json_entry(control) for control in catalogue.all_controls().values()])
     else:
-        for each in catalogue.controls().values():
-            live = "live" if each.live else ""
-            typer.echo(f"{each.id}  {each.severity:<6}  {live:<4}  {each.title}")
+        for control in catalogue.all_controls().values():
+            live = "live" if control.live else ""
+            typer.echo(f"{control.id}  {control.severity:<6}  {live:<4}  {control.title}")
 
 
 @snapshots.command("save")
@@ -148,33 +157,34 @@ def save(
     cluster: options.Cluster = "",
     suites: options.Suites = None,
 ) -> None:
-    """Read a cluster once and keep it, compressed, without anything secret.
+    """Save a compressed snapshot of a cluster, without secrets.
 
-    The contents of Secrets are never read. Of what somebody wrote into variables, arguments, ConfigMaps, annotations
-    and custom objects, the file holds numbers, names of objects and the words that controls look for.
+    The contents of Secrets are never read. Variables, arguments, ConfigMaps, annotations and custom objects are masked.
+
+    Of these, only numbers, object names and the keywords that controls look for are kept.
     """
-    from evenkeel.audit import vocabulary
-    from evenkeel.clusters import open_cluster, reach
+    from evenkeel.audit import keywords
+    from evenkeel.clusters import discovery, open_cluster
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.kube.client import connect
     from evenkeel.result.model import NEEDS_CLUSTER
     from evenkeel.snapshot import evidence, live, saved
 
-    with refusing(ClusterError, OSError, ValueError):
-        found = open_cluster(clusters.select(cluster, kubeconfig, context), kubeconfig, context)
-        client = connect(found)
-        read = live.read(client, reach.enter(found, client, namespace))
-        size = saved.save(read, file, tuple(evidence.ASKERS), vocabulary.words(suites or ()))
-    source = f"namespace {read.namespace} of {found.name}" if read.namespace else found.name
-    typer.echo(f"{file}: {len(read)} objects of {source}, {size / 1024:.0f} KiB")
-    for model, why in read.unreadable.items():
-        if not why.endswith(NEEDS_CLUSTER):
-            say(f"not saved: {model.__name__}: {why}")
+    with exit_on_error(ClusterError, OSError, ValueError):
+        target_cluster = open_cluster(clusters.select(cluster, kubeconfig, context), kubeconfig, context)
+        client = connect(target_cluster)
+        snapshot = live.read(client, discovery.connect(target_cluster, client, namespace))
+        size = saved.save(snapshot, file, tuple(evidence.COLLECTORS), keywords.control_keywords(suites or ()))
+    source = f"namespace {snapshot.namespace} of {target_cluster.name}" if snapshot.namespace else target_cluster.name
+    typer.echo(f"{file}: {len(snapshot)} objects of {source}, {size / 1024:.0f} KiB")
+    for model, reason in snapshot.unreadable.items():
+        if not reason.endswith(NEEDS_CLUSTER):
+            print_stderr(f"not saved: {model.__name__}: {reason}")
 
 
 @snapshots.command("role")
 def role() -> None:
-    """Print the read-only permissions that an audit needs, as RBAC manifests (deploy/rbac/auditor.yaml)."""
-    from evenkeel.snapshot.role import text
+    """Print RBAC manifests with the read-only permissions for an audit."""
+    from evenkeel.snapshot.role import render
 
-    typer.echo(text(), nl=False)
+    typer.echo(render(), nl=False)

@@ -1,4 +1,4 @@
-"""`evenkeel chaos list | files | run | soak | role | heal`."""
+"""The commands `evenkeel chaos list`, `files`, `run`, `soak`, `role` and `heal`."""
 
 from __future__ import annotations
 
@@ -12,23 +12,34 @@ import msgspec
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.answers import FAILED, NOTHING_JUDGED, answer, print_json, refuse, refusing, say, wrapped
-from evenkeel.cli.breaking import WATCHED, Settings, breaking, exit_by, with_settings
+from evenkeel.cli.disruption import EXPERIMENT_OPTIONS, Settings, exit_for_verdicts, experiment_session, with_settings
+from evenkeel.cli.output import (
+    EXIT_FAILED,
+    EXIT_NOTHING_EVALUATED,
+    exit_on_error,
+    exit_with_error,
+    print_json,
+    print_result,
+    print_stderr,
+    wrap_to_terminal,
+)
 
 if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
 
 app = typer.Typer(
-    name="chaos", help="Run faults against a cluster, measure the outages, and undo every change.", no_args_is_help=True
+    name="chaos", help="Inject faults, measure the outages, and roll back every change.", no_args_is_help=True
 )
 
 
 @app.command("list")
 def list_(
     output: options.Output = "text",
-    markdown: Annotated[bool, typer.Option("--markdown", help="As docs/faults.md has it.")] = False,
+    markdown: Annotated[
+        bool, typer.Option("--markdown", help="Print Markdown, as in docs/reference/faults.md.")
+    ] = False,
 ) -> None:
-    """List every experiment with its fault, its targets and what it needs from the cluster."""
+    """List the experiments with their faults, targets and requirements."""
     from evenkeel.chaos import experiment
     from evenkeel.chaos.faults.catalogue import fault
     from evenkeel.cli.chaos_text import faults_markdown
@@ -37,69 +48,88 @@ def list_(
         typer.echo(faults_markdown(), nl=False)
         return
     rows = []
-    for name, one in sorted(experiment.every().items(), key=lambda item: item[1].fault):
-        broken = fault(one.fault)
-        needs, targets = sorted(broken.needs), dict(broken.targets)
-        rows.append({"experiment": name, "fault": one.fault, "title": one.title, "targets": targets, "needs": needs})
+    for name, definition in sorted(experiment.load_all().items(), key=lambda item: item[1].fault):
+        fault_type = fault(definition.fault)
+        needs = sorted(fault_type.requirements.capabilities)
+        targets = dict(fault_type.targets)
+        rows.append(
+            {
+                "experiment": name,
+                "fault": definition.fault,
+                "title": definition.title,
+                "targets": targets,
+                "needs": needs,
+            }
+        )
         if output == "text":
-            typer.echo(f"{one.fault:5} {name:24} {one.title}" + (f"  needs {', '.join(needs)}" if needs else ""))
-            for target, what in targets.items():
-                typer.echo(f"      --target {target:18} {what}")
+            typer.echo(
+                f"{definition.fault:5} {name:24} {definition.title}" + (f"  needs {', '.join(needs)}" if needs else "")
+            )
+            for target, description in targets.items():
+                typer.echo(f"      --target {target:18} {description}")
     if output == "json":
         print_json(rows)
 
 
 @app.command()
 def files(
-    folder: Annotated[Path, typer.Argument(help="Where to write them.")] = Path("experiments"),
+    folder: Annotated[Path, typer.Argument(help="Directory to write to.")] = Path("experiments"),
 ) -> None:
-    """Write the Chaos Toolkit file of every fault, as its class describes it. For whoever adds or changes a fault."""
-    from evenkeel.chaos.faults import catalogue
+    """Write the Chaos Toolkit file of every fault.
 
-    for fault in catalogue.every().values():
-        path = folder / fault.path
+    Run this after adding or changing a fault.
+    """
+    from evenkeel.chaos.faults import catalogue, experiment_file
+
+    for fault in catalogue.all_faults().values():
+        path = folder / experiment_file.relative_path(fault)
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(fault.file)
+        path.write_text(experiment_file.render(fault))
 
 
 @app.command()
-@with_settings(WATCHED | options.APP)
+@with_settings(EXPERIMENT_OPTIONS | options.APP)
 def run(
     ids: Annotated[list[str], typer.Argument(metavar="ID...", help="Experiments: names, fault ids, or files.")],
-    target: Annotated[str, typer.Option(help="What to break; `evenkeel chaos list` shows the choices.")] = "",
+    target: Annotated[str, typer.Option(help="Target of the fault; `evenkeel chaos list` shows the choices.")] = "",
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only show what would be changed.")] = False,
     output: options.Output = "text",
     *,
     settings: Settings,
 ) -> None:
-    """Run experiments one after the other. Exit code 1: one failed; 2: interrupted; 5: none could be judged."""
+    """Run experiments in sequence.
+
+    Exit codes: 1 an experiment failed, 2 interrupted, 5 none was evaluated.
+    """
     from evenkeel.chaos import interrupt, runner
     from evenkeel.cli.chaos_text import plan_text, result_text
 
     results = []
-    with breaking(settings, ids, allowed=settings.allow_disruption and not dry_run):
+    with experiment_session(settings, ids, allowed=settings.allow_disruption and not dry_run):
         if dry_run:
-            plans = [runner.plan(one, settings, target) for one in ids]
+            plans = [runner.plan(experiment_id, settings, target) for experiment_id in ids]
             for plan in plans:
-                typer.echo(msgspec.json.encode(plan).decode() if output == "json" else _fitted(plan_text(plan)))
-            raise typer.Exit(NOTHING_JUDGED if any(plan.refusals for plan in plans) else 0)
+                typer.echo(
+                    msgspec.json.encode(plan).decode() if output == "json" else _wrap_if_terminal(plan_text(plan))
+                )
+            raise typer.Exit(EXIT_NOTHING_EVALUATED if any(plan.refusals for plan in plans) else 0)
         audits = runner.audits_for(settings)
-        with interrupt.asked_to_end() as asked:
-            for one in ids:
-                results.append(runner.run(one, settings, target, audits))
+        with interrupt.track_signals() as was_interrupted:
+            for experiment_id in ids:
+                results.append(runner.run(experiment_id, settings, target, audits))
                 if output == "text":
-                    typer.echo(_fitted(result_text(results[-1])))
-                interrupted = asked()
+                    typer.echo(_wrap_if_terminal(result_text(results[-1])))
+                interrupted = was_interrupted()
                 if interrupted:
-                    say(interrupt.SAID)
+                    print_stderr(interrupt.MESSAGE)
                     break
     if output == "json":
         print_json(results)
-    exit_by({r.verdict for r in results}, interrupted=interrupted)
+    exit_for_verdicts({r.verdict for r in results}, interrupted=interrupted)
 
 
 @app.command()
-@with_settings(WATCHED | options.APP)
+@with_settings(EXPERIMENT_OPTIONS | options.APP)
 def soak(
     minutes: Annotated[float, typer.Option(min=0, help="Start no new experiment after this time.")],
     seed: Annotated[int, typer.Option(help="Repeat the order of an earlier soak; default: random.")] = -1,
@@ -107,34 +137,41 @@ def soak(
     *,
     settings: Settings,
 ) -> None:
-    """Run experiments in random order, and check the cluster after each. Exit codes are those of `run`."""
+    """Run experiments in random order, checking the cluster after each.
+
+    The exit codes are those of `evenkeel chaos run`.
+    """
     from evenkeel.chaos import interrupt, runner
     from evenkeel.chaos import soak as soaking
     from evenkeel.cli.chaos_text import result_text
 
     if not settings.allow_disruption:
-        refuse(runner.NOT_ALLOWED)
+        exit_with_error(runner.NOT_ALLOWED)
     seed = secrets.randbelow(2**31) if seed < 0 else seed
-    with breaking(settings, allowed=True):
+    with experiment_session(settings, allowed=True):
         cluster = settings.open_cluster()
-        among = soaking.picks(cluster.capabilities)
+        candidates = soaking.candidates(cluster.capabilities)
         if cluster.confined_to:
-            among = [pick for pick in among if runner.find_experiment(pick.experiment)[1].namespaced]
+            candidates = [
+                pick for pick in candidates if runner.find_experiment(pick.experiment)[1].requirements.namespaced
+            ]
         audits = runner.audits_for(settings)
-        until = time.monotonic() + 60 * minutes
+        deadline = time.monotonic() + 60 * minutes
 
-        def one(pick: soaking.Pick) -> Result:
+        def run_pick(pick: soaking.Candidate) -> Result:
             result = runner.run(pick.experiment, settings, pick.target, audits)
             if output == "text":
-                typer.echo(_fitted(result_text(result)))
+                typer.echo(_wrap_if_terminal(result_text(result)))
             return result
 
-        with interrupt.asked_to_end() as asked:
-            results, ended = soaking.soak(among, seed, one, lambda: soaking.reason(asked(), time.monotonic() > until))
-            interrupted = asked()
-    summary = soaking.summary(seed, among, results, ended)
-    answer({"soak": summary, "experiments": results}, soaking.text(summary), json=output == "json")
-    exit_by({r.verdict for r in results}, interrupted=interrupted)
+        with interrupt.track_signals() as was_interrupted:
+            results, end_reason = soaking.soak(
+                candidates, seed, run_pick, lambda: soaking.stop_reason(was_interrupted(), time.monotonic() > deadline)
+            )
+            interrupted = was_interrupted()
+    summary = soaking.summary(seed, candidates, results, end_reason)
+    print_result({"soak": summary, "experiments": results}, soaking.format_summary(summary), json=output == "json")
+    exit_for_verdicts({r.verdict for r in results}, interrupted=interrupted)
 
 
 @app.command()
@@ -142,95 +179,101 @@ def role(
     ids: Annotated[
         list[str] | None, typer.Argument(metavar="[ID...]", help="Fault ids; default: all that need only the API.")
     ] = None,
-    app: options.App = options.REFERENCE,
+    app: options.App = options.REFERENCE_APP,
     namespace: Annotated[
         str,
         typer.Option("--namespace", "-n", metavar="NAME", help="Print only a Role, for runs within this namespace."),
     ] = "",
     nodes: Annotated[
-        bool, typer.Option("--nodes", help="Without ids: also the faults that reach nodes, by privileged pods.")
+        bool, typer.Option("--nodes", help="Without ids, also include faults that use privileged pods on nodes.")
     ] = False,
 ) -> None:
-    """Print the least permissions that these faults need, as manifests: a service account, roles and bindings."""
+    """Print RBAC manifests with the least permissions for these faults."""
     from evenkeel.chaos.application import parse
     from evenkeel.chaos.faults.catalogue import fault
-    from evenkeel.chaos.role import everywhere, namespace_text, text, with_nodes
+    from evenkeel.chaos.role import api_only_faults, manifests, namespace_manifests, node_faults
     from evenkeel.clusters.cluster import ClusterError
 
-    ids = [one.upper() for one in ids or ()]
+    ids = [entry.upper() for entry in ids or ()]
     try:
         applications = parse(app, namespace)
-        faults = [fault(one) for one in ids] if ids else with_nodes() if nodes else everywhere()
+        faults = [fault(entry) for entry in ids] if ids else node_faults() if nodes else api_only_faults()
     except (KeyError, ValueError) as error:
-        refuse(error.args[0])
+        exit_with_error(error.args[0])
     if namespace:
-        selected = faults if ids or nodes else [one for one in faults if one.namespaced]
-        with refusing(ClusterError):
-            typer.echo(namespace_text(selected, namespace), nl=False)
+        selected = faults if ids or nodes else [entry for entry in faults if entry.requirements.namespaced]
+        with exit_on_error(ClusterError):
+            typer.echo(namespace_manifests(selected, namespace), nl=False)
         return
-    asked = "".join(f" {one}" for one in ids) or (" --nodes" if nodes else "")
-    asked += "" if app == options.REFERENCE else f" --app {app}"
-    typer.echo(text(faults, applications, asked), nl=False)
+    arguments = "".join(f" {entry}" for entry in ids) or (" --nodes" if nodes else "")
+    arguments += "" if app == options.REFERENCE_APP else f" --app {app}"
+    typer.echo(manifests(faults, applications, arguments), nl=False)
 
 
 @app.command()
 def heal(
     cluster: Annotated[
-        str, typer.Option(metavar="NAME", help="Undo changes in this cluster only: lab or kubeconfig.")
+        str, typer.Option(metavar="NAME", help="Roll back only in this cluster: lab or kubeconfig.")
     ] = "",
     kubeconfig: options.Kubeconfig = None,
-    context: Annotated[str, typer.Option(metavar="NAME", help="Undo changes in this context's cluster only.")] = "",
+    context: Annotated[str, typer.Option(metavar="NAME", help="Roll back only in this context's cluster.")] = "",
     namespace: Annotated[
         str,
-        typer.Option("--namespace", "-n", metavar="NAME", help="Undo only runs that were confined to this namespace."),
+        typer.Option("--namespace", "-n", metavar="NAME", help="Roll back only runs confined to this namespace."),
     ] = "",
-    patience: Annotated[float, typer.Option(help="Seconds to keep trying.")] = 60.0,
+    timeout_s: Annotated[float, typer.Option("--patience", help="Timeout for the rollbacks, in seconds.")] = 60.0,
     take_over: Annotated[
         bool,
-        typer.Option(
-            "--take-over", help="Stop the watchdog that still tries to undo a dead run's changes, and try now."
-        ),
+        typer.Option("--take-over", help="Stop the watchdog that is rolling back a killed run, and retry now."),
     ] = False,
     dismiss: Annotated[
         list[str] | None,
         typer.Option(
             metavar="RUN[:ENTRY]",
-            help="Give up this rollback, or all of a run's. The change is NOT undone. May be repeated.",
+            help="Abandon this rollback, or all rollbacks of a run. The change is NOT undone. May be repeated.",
         ),
     ] = None,
-    reason: Annotated[str, typer.Option(help="Why it is dismissed; recorded in the journal.")] = "",
+    reason: Annotated[str, typer.Option(help="Reason for --dismiss; recorded in the journal.")] = "",
     output: options.Output = "text",
 ) -> None:
-    """Undo the changes of runs that were killed. Runs that are still running are left alone. If changes are left in
-    several clusters, name one. Exit code 1: something could not be undone."""
+    """Roll back the changes of runs that were killed.
+
+    Active runs are not affected. If several clusters have changes, name one.
+
+    Exit code 1: a change could not be rolled back.
+    """
     from evenkeel.clusters import open_cluster, select
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.safety import leftovers
     from evenkeel.safety.journal import JournalError
     from evenkeel.safety.state import StateError, journal_paths
 
-    named = bool(cluster or kubeconfig or context)
-    with refusing(StateError, JournalError, ClusterError, ValueError):
+    cluster_named = bool(cluster or kubeconfig or context)
+    with exit_on_error(StateError, JournalError, ClusterError, ValueError):
         outcomes = leftovers.dismiss(journal_paths(), dismiss or (), reason)
         for change in (change for outcome in outcomes for change in outcome.dismissed):
-            say(f"dismissed, NOT undone: {change}")
-        found = leftovers.find(journal_paths())
-        if named:
-            found = leftovers.of(found, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context))
+            print_stderr(f"dismissed, NOT undone: {change}")
+        pending = leftovers.find(journal_paths())
+        if cluster_named:
+            pending = leftovers.for_cluster(
+                pending, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context)
+            )
     if namespace:
-        others = [one for one in found if one.cluster.get("namespace") != namespace]
+        others = [leftover for leftover in pending if leftover.cluster.get("namespace") != namespace]
         if others:
-            say(f"skipped {len(others)} run(s) not confined to namespace {namespace}: heal them without --namespace")
-        found = [one for one in found if one not in others]
-    dead = [one for one in found if one.state != leftovers.State.RUNNING]
-    clusters = sorted({one.where for one in dead})
-    if len(clusters) > 1 and not named:
-        refuse(f"changes are left in {', '.join(clusters)}: name one with --context or --cluster=lab")
-    deadline = time.monotonic() + patience
-    for one in found:
-        if one in dead:
-            say(f"{one.run} in {one.where}: undoing {len(one.changes)} change(s)")
-        outcomes.append(leftovers.undo(one, max(0.0, deadline - time.monotonic()), take_over=take_over))
+            print_stderr(
+                f"skipped {len(others)} run(s) not confined to namespace {namespace}: heal them without --namespace"
+            )
+        pending = [leftover for leftover in pending if leftover not in others]
+    killed = [leftover for leftover in pending if leftover.state != leftovers.State.RUNNING]
+    clusters = sorted({leftover.where for leftover in killed})
+    if len(clusters) > 1 and not cluster_named:
+        exit_with_error(f"changes are left in {', '.join(clusters)}: name one with --context or --cluster=lab")
+    deadline = time.monotonic() + timeout_s
+    for leftover in pending:
+        if leftover in killed:
+            print_stderr(f"{leftover.run} in {leftover.where}: undoing {len(leftover.changes)} change(s)")
+        outcomes.append(leftovers.roll_back(leftover, max(0.0, deadline - time.monotonic()), take_over=take_over))
     if output == "json":
         print_json(outcomes)
     else:
@@ -239,22 +282,24 @@ def heal(
                 typer.echo(f"undone: {change}")
             for problem in [*(f"NOT undone: {change}" for change in outcome.failed), outcome.advice]:
                 if problem:
-                    say(problem)
+                    print_stderr(problem)
         if not outcomes:
             typer.echo("nothing to undo")
     if any(outcome.failed for outcome in outcomes):
-        _explain_dismissal({id_: text for one in dead for id_, text in leftovers.entry_ids(one).items()})
-        raise typer.Exit(FAILED)
+        _explain_dismissal(
+            {id_: manifests for leftover in killed for id_, manifests in leftovers.entry_ids(leftover).items()}
+        )
+        raise typer.Exit(EXIT_FAILED)
 
 
 def _explain_dismissal(rollbacks: dict[str, str]) -> None:
-    say("If a change can't be undone, check it by hand, then dismiss its entry")
-    say("(with the Helm chart: add the id to the value chaos.dismiss).")
-    for id_, text in rollbacks.items():
-        say(f"  {text}:")
-        say(f"    evenkeel chaos heal --dismiss {id_}")
+    print_stderr("If a change can't be undone, check it by hand, then dismiss its entry")
+    print_stderr("(with the Helm chart: add the id to the value chaos.dismiss).")
+    for id_, manifests in rollbacks.items():
+        print_stderr(f"  {manifests}:")
+        print_stderr(f"    evenkeel chaos heal --dismiss {id_}")
 
 
-def _fitted(text: str) -> str:
+def _wrap_if_terminal(manifests: str) -> str:
     """Wrap `text` on a terminal. In a log, whole lines can be searched."""
-    return wrapped(text, hanging=4) if sys.stdout.isatty() else text
+    return wrap_to_terminal(manifests, hanging=4) if sys.stdout.isatty() else manifests

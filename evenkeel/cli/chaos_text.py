@@ -1,46 +1,46 @@
-"""Results and plans as text for the terminal."""
+"""Formats experiment results, dry-run plans and the fault reference."""
 
 from __future__ import annotations
 
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.result import Result, outage_text
 from evenkeel.chaos.runner import Plan
-from evenkeel.result.probed import bare_reason, probed
+from evenkeel.result.probe_summary import bare_reason, describe_probes
 from evenkeel.wording import printable
 
 
 def result_text(result: Result) -> str:
-    """One experiment in a dozen lines."""
-    victim = f": {result.target}" if result.target != result.variant else ""
-    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}{victim}", f"  {bare_reason(result)}"]
-    if sentences := probed(result):
+    """Return the result of one experiment as about a dozen lines of text."""
+    target_suffix = f": {result.target}" if result.target != result.variant else ""
+    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}{target_suffix}", f"  {bare_reason(result)}"]
+    if sentences := describe_probes(result):
         lines.append(f"  {sentences}")
     lines += [f"  accepted outage: {service}" for service in result.blast_radius]
     if result.proof.what:
         lines.append(f"  {'proven' if result.proof.proven else 'NOT proven'}:")
         lines += [
-            f"    {what}: {value} -> {(result.proof.after or {}).get(what, 'not read')}"
-            for what, value in (result.proof.before or {}).items()
+            f"    {name}: {value} -> {(result.proof.after or {}).get(name, 'not read')}"
+            for name, value in (result.proof.before or {}).items()
         ]
     for target in result.targets:
-        budget = "watched" if target.budget_s is None else f"budget {target.budget_s:g} s"
+        limit = "observed" if target.budget_s is None else f"limit {target.budget_s:g} s"
         during = target.latency.during
         slowest = "" if during.max_s is None else f", p99 {during.p99_s or 0:.3f} s, max {during.max_s:.3f} s"
         lines.append(
             f"  {target.verdict:8} {target.name:16} out {outage_text(target)}"
-            f" ({budget}), {target.failed}/{target.requests} failed{slowest}"
+            f" ({limit}), {target.failed}/{target.requests} failed{slowest}"
         )
         if target.kind == "app" and target.probe:
             lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.judged]
-    lines += [f"  {'not judged':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.judged]
+    lines += [f"  {'not evaluated':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.judged]
     lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.statements]
     lines += [f"  {p.since_injection_s:+8.2f} s {p.kind}: {p.what}" for p in result.phases]
     return printable("\n".join(lines))
 
 
 def plan_text(plan: Plan) -> str:
-    """What would be changed, and what prevents it."""
+    """Describe what an experiment would change, and why it would be refused."""
     lines = [f"{plan.fault} {plan.name}: would {plan.would}" if plan.would else f"{plan.fault} {plan.name}: can't run"]
     if plan.undo:
         lines.append(f"  undo: {plan.undo}")
@@ -52,15 +52,25 @@ def plan_text(plan: Plan) -> str:
 
 
 def faults_markdown() -> str:
-    """docs/faults.md: every fault, as its class describes it."""
+    """Return the Markdown reference of all faults, generated from their definitions."""
     lines = [
         "# Faults",
         "",
         "What `evenkeel chaos run ID` breaks, measures and undoes. The first target is the default; `--target` names",
-        "another. Generated from the classes: `evenkeel chaos list --markdown > docs/faults.md`.",
+        "another. Generated from the classes: `evenkeel chaos list --markdown > docs/reference/faults.md`.",
     ]
-    for fault in catalogue.every().values():
-        needs = f" Needs {', '.join(sorted(fault.needs))}." if fault.needs else " Needs nothing but the cluster's API."
-        lines += ["", f"## {fault.id} {fault.path.stem}", "", f"{fault.description}{needs}", ""]
-        lines += [f"- `--target {target}`: {what}" for target, what in fault.targets.items()]
+    for fault in catalogue.all_faults().values():
+        needs = (
+            f" Needs {', '.join(sorted(fault.requirements.capabilities))}."
+            if fault.requirements.capabilities
+            else " Needs nothing but the cluster's API."
+        )
+        lines += [
+            "",
+            f"## {fault.id} {experiment_file.relative_path(fault).stem}",
+            "",
+            f"{experiment_file.description(fault)}{needs}",
+            "",
+        ]
+        lines += [f"- `--target {target}`: {description}" for target, description in fault.targets.items()]
     return "\n".join([*lines, ""])

@@ -1,4 +1,7 @@
-"""`evenkeel evidence`: a signed file for auditors. Exit code 1 when it is not what was signed, 4 for bad input."""
+"""The command `evenkeel evidence`, which creates and verifies signed bundles for auditors.
+
+Exit codes: 1 verification failed, 4 invalid input.
+"""
 
 from __future__ import annotations
 
@@ -7,51 +10,53 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.answers import FAILED, refuse, refusing
+from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error
 from evenkeel.wording import printable
 
-app = typer.Typer(name="evidence", no_args_is_help=True, help="Hand runs to auditors, in one signed file.")
+app = typer.Typer(name="evidence", no_args_is_help=True, help="Create and verify signed bundles of runs for auditors.")
 
 
 @app.command()
 def make(
     runs: Annotated[list[Path], typer.Argument(metavar="RUN…", help="Directories of runs, or their run.json files.")],
-    key: Annotated[
-        Path, typer.Option(metavar="FILE", help="SSH key that signs; its public half if the key is in an agent.")
-    ],
+    key: Annotated[Path, typer.Option(metavar="FILE", help="SSH signing key, or its public key if it is in an agent.")],
     out: Annotated[Path, typer.Option(metavar="FILE", help="The file to write.")] = Path("evidence.zip"),
-    by: Annotated[str, typer.Option(metavar="NAME", help="Who hands it over, as it is to stand on the page.")] = "",
+    by: Annotated[str, typer.Option(metavar="NAME", help="Name of the submitter, shown on the summary page.")] = "",
 ) -> None:
-    """Put runs of one cluster into a signed ZIP: a page for people who don't know Kubernetes, each failure with the
-    later test that passed, waivers, raw measurements and hashes."""
+    """Package runs of one cluster as a signed ZIP file.
+
+    It contains a summary for readers who do not know Kubernetes, the raw measurements and checksums.
+
+    The summary lists the waivers, and each failure with the later test that passed.
+    """
     from evenkeel.evidence import bundle
-    from evenkeel.report.runs import NoRunError, find_run_file, write_whole
+    from evenkeel.report.runs import NoRunError, find_run_file, write_atomically
     from evenkeel.result.model import timestamp
 
-    with refusing(bundle.EvidenceError, NoRunError, OSError, about=f"--out {out}"):
-        made = bundle.make([find_run_file(run) for run in runs], key, by=by, now=timestamp())
-        typer.echo(write_whole(out, made))
+    with exit_on_error(bundle.EvidenceError, NoRunError, OSError, about=f"--out {out}"):
+        archive = bundle.create([find_run_file(run) for run in runs], key, by=by, now=timestamp())
+        typer.echo(write_atomically(out, archive))
 
 
 @app.command()
 def verify(
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="What `evenkeel evidence make` wrote.")],
+    file: Annotated[Path, typer.Argument(metavar="FILE", help="A bundle from `evenkeel evidence make`.")],
     signers: Annotated[
         Path | None,
-        typer.Option(metavar="FILE", help="Allowed signers, as ssh-keygen reads them: a name and a public key a line."),
+        typer.Option(metavar="FILE", help="Allowed signers file for ssh-keygen: one name and public key per line."),
     ] = None,
 ) -> None:
-    """Check that a file is as it was signed, and by whom. Needs no network."""
+    """Verify a bundle offline, and show who signed it."""
     from evenkeel.evidence import bundle
 
-    for needed in filter(None, (file, signers)):
-        if not needed.is_file():
-            refuse(f"{needed}: no such file")
+    for path in filter(None, (file, signers)):
+        if not path.is_file():
+            exit_with_error(f"{path}: no such file")
     try:
-        checked = bundle.verify(file, signers)
+        verified = bundle.verify(file, signers)
     except bundle.EvidenceError as error:
-        refuse(f"NOT VERIFIED: {error}", FAILED)
-    typer.echo(printable(f"Unchanged: {checked.files} files, runs {', '.join(checked.runs)}."))
-    typer.echo(printable(f"Signed by {checked.signer}."))
+        exit_with_error(f"NOT VERIFIED: {error}", EXIT_FAILED)
+    typer.echo(printable(f"Unchanged: {verified.files} files, runs {', '.join(verified.runs)}."))
+    typer.echo(printable(f"Signed by {verified.signer}."))
     if signers is None:
-        typer.echo("Compare this fingerprint with the one that you were given in another way, or use --signers.")
+        typer.echo("Compare this fingerprint with the one you received through another channel, or use --signers.")

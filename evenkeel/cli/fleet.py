@@ -1,4 +1,4 @@
-"""`evenkeel fleet`: audits many clusters side by side, and shows them in one matrix."""
+"""The command `evenkeel fleet`, which audits many clusters in parallel and shows them in one matrix."""
 
 from __future__ import annotations
 
@@ -8,10 +8,19 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.answers import BAD_INPUT, FAILED, INTERRUPTED, NOTHING_JUDGED, answer, refuse, refusing, say
+from evenkeel.cli.output import (
+    EXIT_BAD_INPUT,
+    EXIT_FAILED,
+    EXIT_INTERRUPTED,
+    EXIT_NOTHING_EVALUATED,
+    exit_on_error,
+    exit_with_error,
+    print_result,
+    print_stderr,
+)
 
 if TYPE_CHECKING:
-    from evenkeel.cli.fleet_audits import Audited, Member
+    from evenkeel.cli.fleet_audits import ClusterResult, Member
 
 app = typer.Typer()
 
@@ -25,29 +34,32 @@ def fleet(
     kubeconfig: options.Kubeconfig = None,
     kubeconfigs: Annotated[
         Path | None,
-        typer.Option(metavar="DIR", help="A directory of kubeconfigs, one a cluster, each with its current context."),
+        typer.Option(metavar="DIR", help="A directory of kubeconfigs, one per cluster; each current context is used."),
     ] = None,
     latest: Annotated[
-        bool, typer.Option("--latest", help="Audit nothing: show what the latest run of each cluster said.")
+        bool, typer.Option("--latest", help="Show the latest run of each cluster instead of auditing.")
     ] = False,
     part: Annotated[
-        str, typer.Option(metavar="K/N", help="Audit only the part K, from 0, of N: for one of N machines.")
+        str, typer.Option(metavar="K/N", help="Audit only shard K of N, counted from 0, to use N machines.")
     ] = "0/1",
     at_once: Annotated[
         int | None,
-        typer.Option(metavar="N", min=1, help="Audits at a time; default: by processors and free memory."),
+        typer.Option(metavar="N", min=1, help="Number of parallel audits; default: based on CPUs and free memory."),
     ] = None,
-    runs: options.Runs = None,
+    runs: options.RunsDir = None,
     profile: options.Profile = "",
     waivers: options.Waivers = None,
     controls: options.Controls = "",
     strict: options.Strict = False,
     output: options.Output = "text",
 ) -> None:
-    """Audit many clusters, and show in one matrix how many services each loss takes down. Changes nothing.
+    """Audit many clusters and show the results in one matrix (read-only).
 
-    Each cluster is audited in a process of its own and has a run of its own. Exit code 0: nothing failed; 1: a control
-    failed; 4: a cluster could not be audited, or bad input. The other clusters are audited all the same.
+    The matrix counts the services that each scenario takes down.
+
+    Each cluster has its own process and run, so an error in one does not affect the others.
+
+    Exit codes: 0 nothing failed, 1 a control failed, 4 invalid input or a cluster could not be audited.
     """
     from evenkeel.cli import fleet_audits, fleet_text
     from evenkeel.report.runs import base_directory
@@ -55,33 +67,37 @@ def fleet(
     base = (runs or base_directory()).absolute()
     missing = 0
     if latest:
-        found = [fleet_audits.read(name, directory) for name, directory in fleet_audits.folders(base)]
-        if not found:
-            refuse(f"{base}: there is no run of a fleet; --latest shows clusters that `evenkeel fleet` has audited")
+        results = [
+            fleet_audits.read_result(name, directory) for name, directory in fleet_audits.latest_run_directories(base)
+        ]
+        if not results:
+            exit_with_error(
+                f"{base}: there is no run of a fleet; --latest shows clusters that `evenkeel fleet` has audited"
+            )
     else:
-        members = _share(_members(contexts or [], kubeconfig, kubeconfigs), part)
-        given = options.given(profile=profile, waivers=waivers, controls=controls, strict=strict)
-        found = fleet_audits.audits(members, given, base, at_once or fleet_audits.at_once())
-        missing = len(members) - len(found)
-    answer(found, fleet_text.render(found), json=output == "json")
+        members = _select_shard(_members(contexts or [], kubeconfig, kubeconfigs), part)
+        audit_args = options.to_arguments(profile=profile, waivers=waivers, controls=controls, strict=strict)
+        results = fleet_audits.audit_all(members, audit_args, base, at_once or fleet_audits.default_parallelism())
+        missing = len(members) - len(results)
+    print_result(results, fleet_text.render(results), json=output == "json")
     if missing:
-        say(f"interrupted: {missing} of {missing + len(found)} clusters were not audited")
-        raise typer.Exit(INTERRUPTED)
-    raise typer.Exit(_exit_code(found))
+        print_stderr(f"interrupted: {missing} of {missing + len(results)} clusters were not audited")
+        raise typer.Exit(EXIT_INTERRUPTED)
+    raise typer.Exit(_exit_code(results))
 
 
 def _members(contexts: list[str], kubeconfig: Path | None, kubeconfigs: Path | None) -> list[Member]:
     from evenkeel.cli.fleet_audits import Member
 
-    named = [name.strip() for given in contexts for name in given.split(",") if name.strip()]
-    if bool(named) == bool(kubeconfigs):
-        refuse("name the clusters by --contexts A,B or by --kubeconfigs DIR")
+    names = [name.strip() for option in contexts for name in option.split(",") if name.strip()]
+    if bool(names) == bool(kubeconfigs):
+        exit_with_error("name the clusters by --contexts A,B or by --kubeconfigs DIR")
     if kubeconfigs is None:
-        return [Member(name, kubeconfig, name) for name in dict.fromkeys(named)]
-    with refusing(OSError, about=f"--kubeconfigs {kubeconfigs}"):
+        return [Member(name, kubeconfig, name) for name in dict.fromkeys(names)]
+    with exit_on_error(OSError, about=f"--kubeconfigs {kubeconfigs}"):
         files = sorted(file for file in kubeconfigs.iterdir() if file.is_file() and not file.name.startswith("."))
     if not files:
-        refuse(f"--kubeconfigs {kubeconfigs}: there is no file in it")
+        exit_with_error(f"--kubeconfigs {kubeconfigs}: the directory has no files; add one kubeconfig per cluster")
     return [Member(_name(file), file) for file in files]
 
 
@@ -89,17 +105,17 @@ def _name(file: Path) -> str:
     return file.stem if file.suffix in (".yaml", ".yml", ".kubeconfig", ".conf") else file.name
 
 
-def _share(members: list[Member], part: str) -> list[Member]:
-    """Every Nth cluster, so that what is alphabetically close does not lie on one machine."""
+def _select_shard(members: list[Member], part: str) -> list[Member]:
+    """Return every Nth cluster, so that clusters with similar names are spread across machines."""
     number, _, parts = part.partition("/")
     if not (number.isdigit() and parts.isdigit() and int(number) < int(parts)):
-        refuse(f"--part {part}: K/N, where K is one of 0 to N - 1")
+        exit_with_error(f"--part {part}: expected K/N, with K from 0 to N - 1")
     return members[int(number) :: int(parts)]
 
 
-def _exit_code(found: list[Audited]) -> int:
-    """Of what could not be audited before what failed: nobody knows what is there."""
-    if any(one.trouble for one in found):
-        return BAD_INPUT
-    codes = {one.exit_code for one in found}
-    return FAILED if FAILED in codes else NOTHING_JUDGED if codes == {NOTHING_JUDGED} else 0
+def _exit_code(results: list[ClusterResult]) -> int:
+    """Return the exit code. A cluster that could not be audited outranks a failure, because its state is unknown."""
+    if any(result.trouble for result in results):
+        return EXIT_BAD_INPUT
+    codes = {result.exit_code for result in results}
+    return EXIT_FAILED if EXIT_FAILED in codes else EXIT_NOTHING_EVALUATED if codes == {EXIT_NOTHING_EVALUATED} else 0

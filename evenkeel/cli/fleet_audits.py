@@ -1,6 +1,6 @@
-"""Audits of many clusters, each in a process of its own: what happens to one can't happen to another.
+"""Audits many clusters, each in its own process, so that a problem with one cannot affect another.
 
-Each cluster has a folder for its runs, so that its history, and its `latest`, are apart from those of the others.
+Each cluster has its own directory of runs, and therefore its own history and `latest` link.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ import msgspec
 import psutil
 
 from evenkeel.chaos import interrupt
-from evenkeel.cli.answers import say
-from evenkeel.cli.options import given
+from evenkeel.cli.options import to_arguments
+from evenkeel.cli.output import print_stderr
 from evenkeel.confidentiality import redact
 from evenkeel.inputs.limits import AUDIT_S, MIB
 from evenkeel.report import runs
@@ -30,29 +30,32 @@ from evenkeel.result.matrix import Effect, Matrix, Scenario
 from evenkeel.result.model import State, Verdict
 from evenkeel.wording import one_line
 
-FOLDER = "fleet"
-LOOK_S = 0.05
-MEMORY = 256 * MIB
-"""That one audit may want: 100 MiB hold a cluster of 1,000 pods, 380 one of 12,500."""
+FLEET_FOLDER = "fleet"
+POLL_INTERVAL_S = 0.05
+MEMORY_PER_AUDIT = 256 * MIB
+"""The bytes reserved for one audit. A cluster of 1,000 pods needs 100 MiB, and one of 12,500 pods 380 MiB."""
 
 
 @dataclass(frozen=True)
 class Member:
-    """One cluster of the fleet. `name` is the context's, or that of its kubeconfig's file."""
+    """A cluster of the fleet. `name` is the name of its context or of its kubeconfig file."""
 
     name: str
     kubeconfig: Path | None = None
     context: str | None = None
 
     def folder(self, base: Path) -> Path:
-        """Of its runs. Any name is one that a folder can have, and can be read from it."""
-        written = quote(self.name, safe=":@ ")
-        return base / FOLDER / (f"%2E{written[1:]}" if written.startswith(".") else written)
+        """Return the directory of the cluster's runs. The name is percent-encoded, so any name is valid and
+        recoverable.
+        """
+        encoded = quote(self.name, safe=":@ ")
+        return base / FLEET_FOLDER / (f"%2E{encoded[1:]}" if encoded.startswith(".") else encoded)
 
 
-class Services(msgspec.Struct):
-    """How many services one loss takes down for longer than the profile allows: for certain, if pods lie badly, and how
-    many it does nobody knows what to.
+class ServiceCounts(msgspec.Struct):
+    """The number of services that one scenario takes down for longer than the profile allows.
+
+    `possible` counts outages that depend on pod placement, and `unknown` the services whose impact is unknown.
     """
 
     certain: int = 0
@@ -60,8 +63,8 @@ class Services(msgspec.Struct):
     unknown: int = 0
 
 
-class Audited(msgspec.Struct, kw_only=True):
-    """What came of one cluster. `trouble` says why there is no result; the exit code is that of its audit."""
+class ClusterResult(msgspec.Struct, kw_only=True):
+    """The result for one cluster. `trouble` is the reason if there is none; `exit_code` is that of its audit."""
 
     cluster: str
     exit_code: int | None = None
@@ -71,38 +74,44 @@ class Audited(msgspec.Struct, kw_only=True):
     verdict: Verdict = Verdict.UNKNOWN
     services: int = 0
     down_now: int = 0
-    losses: dict[Scenario, Services] = {}
+    losses: dict[Scenario, ServiceCounts] = {}
 
 
-def folders(base: Path) -> list[tuple[str, Path]]:
-    """The clusters of a fleet, and where the latest run of each is."""
-    found = base / FOLDER
-    return [(unquote(each.name), each / runs.LATEST) for each in sorted(found.iterdir())] if found.is_dir() else []
+def latest_run_directories(base: Path) -> list[tuple[str, Path]]:
+    """Return the name and the latest run directory of each cluster in the fleet."""
+    fleet_directory = base / FLEET_FOLDER
+    return (
+        [(unquote(folder.name), folder / runs.LATEST) for folder in sorted(fleet_directory.iterdir())]
+        if fleet_directory.is_dir()
+        else []
+    )
 
 
-def read(cluster: str, directory: Path) -> Audited:
-    """What a run says of its cluster."""
-    found = Audited(cluster=cluster, run=str(directory.resolve()))
+def read_result(cluster: str, directory: Path) -> ClusterResult:
+    """Return the result of the run in `directory`."""
+    result = ClusterResult(cluster=cluster, run=str(directory.resolve()))
     try:
-        run = runs.read_head(directory / runs.RUN_FILE)
+        run = runs.read_header(directory / runs.RUN_FILE)
     except runs.NoRunError as error:
-        found.trouble = f"its run can't be read: {error}"
-        return found
-    found.started, found.verdict, found.exit_code = run.started, run.summary.verdict, run.summary.exit_code
+        result.trouble = f"its run can't be read: {error}"
+        return result
+    result.started = run.started
+    result.verdict = run.summary.verdict
+    result.exit_code = run.summary.exit_code
     if run.state is not State.FINISHED:
-        found.trouble = "the audit was ended before it was complete"
+        result.trouble = "the audit was ended before it was complete"
     elif run.matrix is None or not run.matrix.rows:
-        found.trouble = f"nothing is known of its services: {run.matrix.reason if run.matrix else 'none was read'}"
+        result.trouble = f"nothing is known of its services: {run.matrix.reason if run.matrix else 'none was read'}"
     else:
-        _count(found, run.matrix)
-    return found
+        _count_services(result, run.matrix)
+    return result
 
 
-def _count(found: Audited, matrix: Matrix) -> None:
-    found.services = len(matrix.rows)
-    found.down_now = sum(bool(row.down) for row in matrix.rows)
+def _count_services(result: ClusterResult, matrix: Matrix) -> None:
+    result.services = len(matrix.rows)
+    result.down_now = sum(bool(row.down) for row in matrix.rows)
     for cell in (cell for row in matrix.rows for cell in row.cells):
-        services = found.losses.setdefault(cell.loss, Services())
+        services = result.losses.setdefault(cell.loss, ServiceCounts())
         if cell.effect is Effect.UNKNOWN:
             services.unknown += 1
         elif cell.effect in (Effect.OUT, Effect.STUCK) and cell.over:
@@ -110,45 +119,57 @@ def _count(found: Audited, matrix: Matrix) -> None:
             services.certain += not cell.possible
 
 
-def at_once() -> int:
-    """How many audits may run side by side: two for each processor, since they wait for answers half of the time, as
-    long as there is memory for them.
-    """
+def default_parallelism() -> int:
+    """Return the number of parallel audits: two per CPU, because audits wait half of the time, limited by memory."""
     free = psutil.virtual_memory().available
-    with suppress(OSError, ValueError):  # a container has less than its machine
+    with suppress(OSError, ValueError):  # a container's limit may be lower than the host's memory
         free = min(free, int(Path("/sys/fs/cgroup/memory.max").read_text()))
-    return max(1, min(2 * len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else 2, free // MEMORY))
+    return max(
+        1, min(2 * len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else 2, free // MEMORY_PER_AUDIT)
+    )
 
 
-def audits(members: Sequence[Member], options: Sequence[str], base: Path, most: int) -> list[Audited]:
-    """Audit them, `most` at a time, with a line about each as soon as it has ended. Ctrl-C and SIGTERM end it early,
-    with those that are running: then some are missing.
+def audit_all(members: Sequence[Member], options: Sequence[str], base: Path, parallelism: int) -> list[ClusterResult]:
+    """Audit the clusters, `parallelism` at a time, and print a line as each one finishes.
+
+    Ctrl-C or SIGTERM kills the running audits; the result then lacks the unfinished clusters.
     """
-    found: list[Audited] = []
-    with interrupt.ending_in_order(), ThreadPoolExecutor(most) as pool:
-        running = [pool.submit(_audit, member, options, base) for member in members]
+    results: list[ClusterResult] = []
+    with interrupt.graceful_shutdown(), ThreadPoolExecutor(parallelism) as pool:
+        running = [pool.submit(_audit_member, member, options, base) for member in members]
         try:
-            for done in as_completed(running):
-                one = done.result()
-                found.append(one)
-                say(f"{len(found)} of {len(members)}  {one.cluster}: {one.trouble or one.verdict.value}")
+            for future in as_completed(running):
+                result = future.result()
+                results.append(result)
+                print_stderr(
+                    f"{len(results)} of {len(members)}  {result.cluster}: {result.trouble or result.verdict.value}"
+                )
         except interrupt.Interrupted:
             pool.shutdown(wait=False, cancel_futures=True)
             while not all(audit.done() for audit in running):  # one may just be starting
                 for process in psutil.Process().children():
                     with suppress(psutil.Error):
                         process.kill()
-                time.sleep(LOOK_S)
-    return found
+                time.sleep(POLL_INTERVAL_S)
+    return results
 
 
-def _audit(member: Member, options: Sequence[str], base: Path) -> Audited:
-    which = given(kubeconfig=member.kubeconfig, context=member.context)
+def _audit_member(member: Member, options: Sequence[str], base: Path) -> ClusterResult:
+    cluster_args = to_arguments(kubeconfig=member.kubeconfig, context=member.context)
     try:
         directory = runs.new_run_directory(member.folder(base))
-        command = [sys.executable, "-m", "evenkeel", "audit", *which, *options, f"--run-dir={directory}", "-ojson"]
+        command = [
+            sys.executable,
+            "-m",
+            "evenkeel",
+            "audit",
+            *cluster_args,
+            *options,
+            f"--run-dir={directory}",
+            "-ojson",
+        ]
         try:
-            done = subprocess.run(
+            process = subprocess.run(
                 command,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
@@ -159,18 +180,19 @@ def _audit(member: Member, options: Sequence[str], base: Path) -> Audited:
             with suppress(OSError):
                 directory.rmdir()  # empty when the cluster could not be reached
     except OSError as error:
-        return Audited(cluster=member.name, trouble=f"{error.filename}: {error.strerror}")
+        return ClusterResult(cluster=member.name, trouble=f"{error.filename}: {error.strerror}")
     except subprocess.TimeoutExpired:
-        return Audited(cluster=member.name, trouble=str(AUDIT_S.passed("its audit took longer than")))
-    code, complaints = done.returncode, done.stderr.decode(errors="replace").strip().splitlines()
+        return ClusterResult(cluster=member.name, trouble=str(AUDIT_S.exceeded("its audit took longer than")))
+    code = process.returncode
+    error_lines = process.stderr.decode(errors="replace").strip().splitlines()
     if code < 0:
-        trouble = f"its audit was killed by {signal.Signals(-code).name}; too little memory for so many at once?"
+        trouble = f"its audit was killed by {signal.Signals(-code).name}; if memory ran out, lower --at-once"
     elif not (directory / runs.RUN_FILE).exists():
         trouble = (
-            redact.message(one_line(complaints[-1]).removeprefix("ERROR: ")) if complaints else f"exit code {code}"
+            redact.message(one_line(error_lines[-1]).removeprefix("ERROR: ")) if error_lines else f"exit code {code}"
         )
     else:
-        found = read(member.name, directory)
-        found.exit_code = code
-        return found
-    return Audited(cluster=member.name, exit_code=code, trouble=trouble)
+        result = read_result(member.name, directory)
+        result.exit_code = code
+        return result
+    return ClusterResult(cluster=member.name, exit_code=code, trouble=trouble)

@@ -1,50 +1,52 @@
-"""The clusters of a fleet in one matrix: how many services each loss takes down."""
+"""Formats a fleet as one matrix that counts the services that each scenario takes down."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.cli.fleet_audits import Audited, Services
+from evenkeel.cli.fleet_audits import ClusterResult, ServiceCounts
 from evenkeel.report import table
 from evenkeel.result.matrix import Scenario
 from evenkeel.wording import one_line
 
 
-def render(found: Sequence[Audited]) -> str:
-    """One row a cluster, those with most services at risk first; then those of which nothing is known, and why."""
-    known = sorted((one for one in found if not one.trouble), key=_worst_first)
-    unknown = sorted((one for one in found if one.trouble), key=lambda one: one.cluster)
-    losses = [loss for loss in Scenario if any(loss in one.losses for one in known)]
-    head = ["Loss of a", "services", "down now", *losses, "audited"]
+def render(results: Sequence[ClusterResult]) -> str:
+    """Return one row per cluster, most services at risk first, followed by the clusters without a result."""
+    audited = sorted((result for result in results if not result.trouble), key=_worst_first)
+    unknown = sorted((result for result in results if result.trouble), key=lambda result: result.cluster)
+    scenarios = [scenario for scenario in Scenario if any(scenario in result.losses for result in audited)]
+    header = ["cluster", "services", "down now", *scenarios, "audited"]
     rows = [
         [
-            one_line(one.cluster),
-            f"{one.services:,}",
-            f"{one.down_now:,}",
-            *(cell(one.losses.get(x)) for x in losses),
-            _when(one),
+            one_line(result.cluster),
+            f"{result.services:,}",
+            f"{result.down_now:,}",
+            *(format_counts(result.losses.get(column)) for column in scenarios),
+            _audit_time(result),
         ]
-        for one in known
+        for result in audited
     ]
-    lines = [headline(found), "", *(table.plain(head, rows, len(head)) if known else [])]
-    lines += [""] if known and unknown else []
-    lines += [f"{one_line(one.cluster)}: unknown: {one_line(one.trouble)}" for one in unknown]
+    lines = [headline(results), "", *(table.plain(header, rows, len(header)) if audited else [])]
+    lines += [""] if audited and unknown else []
+    lines += [f"{one_line(result.cluster)}: unknown: {one_line(result.trouble)}" for result in unknown]
     return "\n".join(lines)
 
 
-def headline(found: Sequence[Audited]) -> str:
-    """In how many clusters a loss takes services down, and of how many nothing is known."""
-    known = [one for one in found if not one.trouble]
-    if not known:
-        return "Nothing is known of any cluster."
-    falls = sum(any(services.certain for services in one.losses.values()) for one in known)
-    said = f"In {falls:,} of {len(known):,} clusters a single loss takes services down for longer than allowed."
-    missing = len(found) - len(known)
-    return said + (f" Of {missing:,} more nothing is known." if missing else "")
+def headline(results: Sequence[ClusterResult]) -> str:
+    """Summarize in how many clusters a failure takes services down, and how many have no result."""
+    audited = [result for result in results if not result.trouble]
+    if not audited:
+        return "No cluster has a result."
+    at_risk = sum(any(services.certain for services in result.losses.values()) for result in audited)
+    sentence = (
+        f"In {at_risk:,} of {len(audited):,} clusters a single failure takes services down for longer than allowed."
+    )
+    missing = len(results) - len(audited)
+    return sentence + (f" No result for {missing:,} more." if missing else "")
 
 
-def cell(services: Services | None) -> str:
-    """12, 12 + 3?, 3?, ok, ?, and a dash where it can't happen."""
+def format_counts(services: ServiceCounts | None) -> str:
+    """Format a cell as "12", "12 + 3?", "3?", "ok" or "?", or as a dash if the scenario does not apply."""
     if services is None:
         return "–"
     counts = [f"{services.certain:,}"] if services.certain else []
@@ -52,9 +54,9 @@ def cell(services: Services | None) -> str:
     return " + ".join(counts) or ("?" if services.unknown else "ok")
 
 
-def _when(one: Audited) -> str:
-    return one.started[:16].replace("T", " ")
+def _audit_time(result: ClusterResult) -> str:
+    return result.started[:16].replace("T", " ")
 
 
-def _worst_first(one: Audited) -> tuple[int, int, str]:
-    return (-one.down_now, -sum(services.certain for services in one.losses.values()), one.cluster)
+def _worst_first(result: ClusterResult) -> tuple[int, int, str]:
+    return (-result.down_now, -sum(services.certain for services in result.losses.values()), result.cluster)

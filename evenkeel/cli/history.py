@@ -1,4 +1,4 @@
-"""`evenkeel history`: what changed from run to run. Exit code 1 when `--fail-on` says so, 4 for bad input."""
+"""The command `evenkeel history`. Exit codes: 1 the `--fail-on` condition is met, 4 invalid input."""
 
 from __future__ import annotations
 
@@ -8,65 +8,71 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.answers import FAILED, refuse, refusing, say
 from evenkeel.cli.options import one_of
-from evenkeel.wording import few
+from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_stderr
+from evenkeel.wording import join_truncated
 
 app = typer.Typer()
 
 
 @app.command()
 def history(
-    place: Annotated[
+    location: Annotated[
         str,
         typer.Argument(
-            metavar="DIR|s3://BUCKET/PREFIX", help="Where the run.json files are; default: where runs are kept."
+            metavar="DIR|s3://BUCKET/PREFIX", help="Location of the run.json files; default: the directory of runs."
         ),
     ] = "",
     cluster: Annotated[str, typer.Option(metavar="NAME", help="Cluster; default: that of the latest run.")] = "",
-    since: Annotated[str, typer.Option(metavar="DATE", help="Leave out what was before, such as 2026-12-01.")] = "",
-    runs: Annotated[int, typer.Option(min=1, help="How many of the latest runs are looked at.")] = 90,
+    since: Annotated[str, typer.Option(metavar="DATE", help="Ignore runs before this date, such as 2026-12-01.")] = "",
+    runs: Annotated[int, typer.Option(min=1, help="Number of latest runs to include.")] = 90,
     daily: Annotated[
-        bool, typer.Option("--daily", help="Take all runs of a day as one, with the mean of each recovery's times.")
+        bool, typer.Option("--daily", help="Merge the runs of each day, averaging the recovery times.")
     ] = False,
     soon: Annotated[
         int, typer.Option(metavar="DAYS", min=0, help="Show waivers that expire within this many days.")
     ] = 30,
     html: Annotated[Path | None, typer.Option(metavar="FILE", help="Also write a page with plots.")] = None,
-    everything: Annotated[bool, typer.Option("--all", help="Also show what was good in every run.")] = False,
+    everything: Annotated[bool, typer.Option("--all", help="Also show what passed in every run.")] = False,
     fail_on: Annotated[
         str,
         typer.Option(
             metavar="regression|new|any",
-            help="End with 1 when the last run has something wrong that was good in an earlier run, or a recovery has "
-            "become slower (regression); that the run before did not have (new); at all (any).",
+            help="Exit with code 1 if the last run has a failure that once passed, or a slower recovery "
+            "(regression); a failure that the previous run did not have (new); or any failure (any).",
             callback=one_of("regression", "new", "any"),
         ),
     ] = "",
 ) -> None:
-    """Show what changed over the runs of a cluster: each loss, fault, recovery and control, what is new, fixed and
-    still there, and which recoveries have become slower."""
+    """Show how a cluster's results changed across runs.
+
+    Lists new, fixed and remaining problems, and recoveries that became slower.
+    """
     from rich.console import Console
 
     from evenkeel.history import index, page, stores, text, trends, wording
-    from evenkeel.report.runs import NoRunError, base_directory, write_whole
+    from evenkeel.report.runs import NoRunError, base_directory, write_atomically
 
     try:
         date.fromisoformat(since or "2026-01-01")
     except ValueError:
-        refuse(f"--since {since}: give a date, such as 2026-12-01")
-    with refusing(NoRunError), index.opened(stores.store(place or str(base_directory()))) as found:
-        told = trends.read(found, cluster=cluster, since=since, most=runs, soon_days=soon, daily=daily)
-        if told is None:
-            known = ", ".join(sorted({entry.cluster for entry in found.runs()}))
-            asked = (f" of {cluster}" if cluster else "") + (f" since {since}" if since else "")
-            there = f"there are runs of {known}" if known else "`evenkeel run` makes one"
-            refuse(f"{found.store.name}: no run{asked}; {there}")
+        exit_with_error(f"--since {since}: give a date, such as 2026-12-01")
+    with exit_on_error(NoRunError), index.open_index(stores.open_store(location or str(base_directory()))) as run_index:
+        cluster_history = trends.read(
+            run_index, cluster=cluster, since=since, max_runs=runs, soon_days=soon, daily=daily
+        )
+        if cluster_history is None:
+            cluster_names = ", ".join(sorted({entry.cluster for entry in run_index.runs()}))
+            criteria = (f" of {cluster}" if cluster else "") + (f" since {since}" if since else "")
+            hint = f"there are runs of {cluster_names}" if cluster_names else "`evenkeel run` makes one"
+            exit_with_error(f"{run_index.store.name}: no run{criteria}; {hint}")
     console = Console()
-    typer.echo(text.render(told, width=min(console.width, 140), color=console.is_terminal, everything=everything))
+    typer.echo(
+        text.render(cluster_history, width=min(console.width, 140), color=console.is_terminal, everything=everything)
+    )
     if html is not None:
-        with refusing(OSError, about=f"--html {html}"):
-            typer.echo(write_whole(html, page.render(told).encode()))
-    if fail_on and (stopping := wording.stopping(told, fail_on)):
-        say(f"\n--fail-on {fail_on}: {few(list(map(wording.name, stopping)), between='; ')}")
-        raise typer.Exit(FAILED)
+        with exit_on_error(OSError, about=f"--html {html}"):
+            typer.echo(write_atomically(html, page.render(cluster_history).encode()))
+    if fail_on and (failures := wording.gate_failures(cluster_history, fail_on)):
+        print_stderr(f"\n--fail-on {fail_on}: {join_truncated(list(map(wording.trend_name, failures)), between='; ')}")
+        raise typer.Exit(EXIT_FAILED)

@@ -1,4 +1,4 @@
-"""`evenkeel load list | run`."""
+"""The commands `evenkeel load list` and `run`."""
 
 from __future__ import annotations
 
@@ -7,21 +7,23 @@ from typing import Annotated
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.answers import print_json, refusing
-from evenkeel.cli.breaking import Settings, exit_by, with_settings
+from evenkeel.cli.disruption import Settings, exit_for_verdicts, with_settings
+from evenkeel.cli.output import exit_on_error, print_json
 
 app = typer.Typer(
     name="load",
-    help="Load a service with locust and judge how it scales, rolls out and handles overload.",
+    help="Test scaling, rollouts and overload of a service with Locust.",
     no_args_is_help=True,
 )
 
 
-OWN_SERVICE: options.Group = {
-    "app": options.option(str, options.REFERENCE, "Your own service, with --host.", metavar="NAMESPACE/DEPLOYMENT"),
-    "app_url": options.option(str, "", "Your own service, to send the load to.", "--host", metavar="URL"),
-    "load_peak": options.option(float, 100.0, "Requests a second at the peak, with --host.", "--peak"),
-    "load_base": options.option(float, 20.0, "Requests a second before and after the peak.", "--base"),
+CUSTOM_SERVICE_OPTIONS: options.OptionGroup = {
+    "app": options.option(
+        str, options.REFERENCE_APP, "Deployment of your own service, with --host.", metavar="NAMESPACE/DEPLOYMENT"
+    ),
+    "app_url": options.option(str, "", "URL of your own service, which receives the load.", "--host", metavar="URL"),
+    "load_peak": options.option(float, 100.0, "Requests per second at the peak, with --host.", "--peak"),
+    "load_base": options.option(float, 20.0, "Requests per second before and after the peak.", "--base"),
     "load_path": options.option(str, "/", "Path to request, with --host.", "--path"),
 }
 
@@ -30,31 +32,34 @@ OWN_SERVICE: options.Group = {
 def list_(output: options.Output = "text") -> None:
     """List every load test with its controls, variants and duration."""
     from evenkeel.load import catalogue
-    from evenkeel.load.play import OWN
+    from evenkeel.load.scenario import OWN_SERVICE_VARIANT
 
     rows = []
-    for play in catalogue.every().values():
+    for scenario in catalogue.all_scenarios().values():
         rows.append(
             {
-                "name": play.name,
-                "controls": play.controls,
-                "title": play.title,
-                "variants": dict(play.variants),
-                "takes_s": play.takes_s,
-                "own_service": OWN in play.variants,
+                "name": scenario.name,
+                "controls": scenario.controls,
+                "title": scenario.title,
+                "variants": dict(scenario.variants),
+                "takes_s": scenario.takes_s,
+                "own_service": OWN_SERVICE_VARIANT in scenario.variants,
             }
         )
         if output == "text":
-            own = "; can load your own service with --host" if OWN in play.variants else ""
-            typer.echo(f"{' '.join(play.controls):14} {play.name:18} {play.title} (about {play.takes_s} s{own})")
-            for variant, what in play.variants.items():
-                typer.echo(f"{'':15}--variant {variant:14} {what}")
+            hint = "; can load your own service with --host" if OWN_SERVICE_VARIANT in scenario.variants else ""
+            typer.echo(
+                f"{' '.join(scenario.controls):14} {scenario.name:18} {scenario.title} "
+                f"(about {scenario.takes_s} s{hint})"
+            )
+            for variant, description in scenario.variants.items():
+                typer.echo(f"{'':15}--variant {variant:14} {description}")
     if output == "json":
         print_json(rows)
 
 
 @app.command()
-@with_settings(OWN_SERVICE | options.group("accept_outage"))
+@with_settings(CUSTOM_SERVICE_OPTIONS | options.suite_options("accept_outage"))
 def run(
     ids: Annotated[list[str], typer.Argument(metavar="ID...", help="Load tests: control ids (ELA-05) or names.")],
     variant: Annotated[str, typer.Option(help="Variant of the test, as in `evenkeel load list`.")] = "",
@@ -62,30 +67,38 @@ def run(
     *,
     settings: Settings,
 ) -> None:
-    """Run load tests one after the other. Exit code 1: one failed; 5: none could be judged.
+    """Run load tests in sequence.
 
-    Each test creates what it needs in its own namespace and removes it afterwards. locust sends the requests; if locust
-    itself was the bottleneck, the verdict is unknown.
+    Each test creates its objects in its own namespace and removes them afterwards.
 
-    To load your own service: --host https://shop.example --app shop/cart --context NAME, with a --peak high enough that
-    its autoscaler must add pods. Nothing but its load is changed.
+    If Locust itself was the bottleneck, the verdict is unknown.
+
+    To load your own service, pass --host https://shop.example --app shop/cart --context NAME.
+
+    Choose a --peak at which its autoscaler must add pods. Only its load is changed.
+
+    Exit codes: 1 a test failed, 5 none was evaluated.
     """
-    from evenkeel.chaos.runner import leave
+    from evenkeel.chaos.runner import clean_up
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.load import catalogue, runner
-    from evenkeel.load.judging import result_text
-    from evenkeel.load.play import OWN
+    from evenkeel.load.evaluation import result_text
+    from evenkeel.load.scenario import OWN_SERVICE_VARIANT
 
     results = []
     try:
-        with refusing(catalogue.UsageError, ClusterError, ValueError):
-            for one in dict.fromkeys(catalogue.play(one).name for one in ids):  # two controls may be of one play
-                results.append(runner.run(one, settings, variant or (OWN if settings.app_url else "")))
+        with exit_on_error(catalogue.UsageError, ClusterError, ValueError):
+            for test_id in dict.fromkeys(
+                catalogue.find_scenario(test_id).name for test_id in ids
+            ):  # controls may share a test
+                results.append(
+                    runner.run(test_id, settings, variant or (OWN_SERVICE_VARIANT if settings.app_url else ""))
+                )
                 if output == "text":
                     typer.echo(result_text(results[-1]))
     finally:
         if results:
-            leave(settings)
+            clean_up(settings)
     if output == "json":
         print_json(results)
-    exit_by({r.verdict for r in results})
+    exit_for_verdicts({r.verdict for r in results})

@@ -1,45 +1,56 @@
-"""The command line: puts the commands of the other modules of this package together."""
+"""The entry point of the command line, which combines the commands of the other modules in this package."""
 
 from __future__ import annotations
 
 import os
 import sys
 from importlib import import_module
+from importlib.metadata import entry_points
 from typing import Annotated
 
 import typer
 
-from evenkeel.cli.answers import BAD_INPUT, INTERRUPTED
+from evenkeel.cli.output import EXIT_BAD_INPUT, EXIT_INTERRUPTED
 from evenkeel.installation.version import own_version
 
-MODULES = (
+COMMAND_MODULES = (
     *("run", "prove", "doctor", "history", "fleet", "metrics", "audit"),
-    *("chaos", "load", "lab", "report", "evidence", "data"),
+    *("chaos", "load", "report", "evidence", "data"),
 )
-"""Of this package, each with the command of its name, or with a group of commands."""
-OF_AUDIT = ("explain", "catalogue", "snapshot")
-"""Commands that are in the module of `audit`."""
+"""The modules of this package that provide the command, or group of commands, of the same name."""
+AUDIT_COMMANDS = ("explain", "catalogue", "snapshot")
+"""Additional commands that the module `audit` provides."""
+ENTRY_POINT_GROUP = "evenkeel.commands"
+"""Where a distribution registers a `typer.Typer` as a group of commands, as the lab does."""
 
-ABORTED = 130  # before or after anything was judged
+EXIT_ABORTED = 130  # interrupted before or after the evaluation
 
 
-def app_of(arguments: list[str]) -> typer.Typer:
-    """The app with only the command that the arguments name, to save the others' import time; else with all."""
+def build_app(arguments: list[str]) -> typer.Typer:
+    """Build the Typer app. If `arguments` name a command, only its module is imported, to start faster."""
     app = typer.Typer(
         no_args_is_help=True,
         add_completion=False,
         pretty_exceptions_enable=False,
     )
-    named = arguments[0] if arguments else ""
-    module = "audit" if named in OF_AUDIT else named
-    for name in (module,) if module in MODULES else MODULES:
-        app.add_typer(import_module(f"evenkeel.cli.{name}").app)
+    command = arguments[0] if arguments else ""
+    module = "audit" if command in AUDIT_COMMANDS else command
+    if module in COMMAND_MODULES:
+        app.add_typer(import_module(f"evenkeel.cli.{module}").app)
+    else:
+        plugins = {
+            entry.name: entry for entry in entry_points(group=ENTRY_POINT_GROUP) if entry.name not in COMMAND_MODULES
+        }
+        for name in () if module in plugins else COMMAND_MODULES:
+            app.add_typer(import_module(f"evenkeel.cli.{name}").app)
+        for name in (module,) if module in plugins else sorted(plugins):
+            app.add_typer(plugins[name].load(), name=name)
     app.callback()(_options)  # a lone command stays a sub-command
     return app
 
 
-def _show_version(asked: bool) -> None:
-    if asked:
+def _show_version(requested: bool) -> None:
+    if requested:
         typer.echo(f"evenkeel {own_version() or '(not installed)'}")
         raise typer.Exit
 
@@ -53,12 +64,12 @@ def _options(
 
 
 def main() -> None:
-    """Entry point of the console script. A mistake in the arguments is one line and exit code 4, like all bad input."""
+    """Run the command line. Invalid arguments give a one-line error and exit code 4, like all invalid input."""
     try:
-        ended = app_of(sys.argv[1:])(prog_name="evenkeel", standalone_mode=False)
+        exit_code = build_app(sys.argv[1:])(prog_name="evenkeel", standalone_mode=False)
     except typer.Abort:
         sys.stderr.write("interrupted\n")
-        raise SystemExit(ABORTED) from None
+        raise SystemExit(EXIT_ABORTED) from None
     except Exception as error:
         message = getattr(error, "format_message", None)  # what typer raises for arguments it doesn't understand
         if message is None:
@@ -66,31 +77,31 @@ def main() -> None:
         if type(error).__name__ == "NoArgsIsHelpError":
             error.show()  # type: ignore[attr-defined]
         else:
-            where = getattr(getattr(error, "ctx", None), "command_path", "evenkeel")
-            sys.stderr.write(f"ERROR: {' '.join(message().split())} (see {where} --help)\n")
-        raise SystemExit(BAD_INPUT) from None
-    raise SystemExit(_stored(int(ended or 0)))
+            command_path = getattr(getattr(error, "ctx", None), "command_path", "evenkeel")
+            sys.stderr.write(f"ERROR: {' '.join(message().split())} (see {command_path} --help)\n")
+        raise SystemExit(EXIT_BAD_INPUT) from None
+    raise SystemExit(_upload_runs(int(exit_code or 0)))
 
 
-def _stored(code: int) -> int:
-    """Copies the runs to the store that `$EVENKEEL_STORE` names, if it does. Returns the exit code."""
-    place = os.environ.get("EVENKEEL_STORE", "")
-    if not place or sys.argv[1:2] not in (["run"], ["fleet"]):
+def _upload_runs(code: int) -> int:
+    """Upload the runs to `$EVENKEEL_STORE`, if it is set, and return the resulting exit code."""
+    store_url = os.environ.get("EVENKEEL_STORE", "")
+    if not store_url or sys.argv[1:2] not in (["run"], ["fleet"]):
         return code
     from evenkeel.chaos import interrupt
-    from evenkeel.cli import storing
+    from evenkeel.cli import upload
     from evenkeel.history.stores import StoreError
     from evenkeel.report.runs import base_directory
 
     base = base_directory()
     try:
-        with interrupt.ending_in_order():
-            storing.store(place, base)
+        with interrupt.graceful_shutdown():
+            upload.upload_runs(store_url, base)
     except (StoreError, interrupt.Interrupted) as error:
         sys.stderr.write(
-            f"ERROR: not every run was copied: {interrupt.why(error)}; they stay in {base} until the next night\n"
+            f"ERROR: not every run was copied: {interrupt.describe(error)}; they stay in {base} until the next run\n"
         )
-        return code or (BAD_INPUT if isinstance(error, StoreError) else INTERRUPTED)
+        return code or (EXIT_BAD_INPUT if isinstance(error, StoreError) else EXIT_INTERRUPTED)
     return code
 
 

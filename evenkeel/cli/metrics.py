@@ -1,4 +1,4 @@
-"""`evenkeel metrics`: serves what the latest run of each cluster said, as Prometheus reads it."""
+"""The command `evenkeel metrics`, which serves the latest run of each cluster as Prometheus metrics."""
 
 from __future__ import annotations
 
@@ -15,46 +15,51 @@ from evenkeel.report.exchange import openmetrics
 from evenkeel.report.runs import LATEST, RUN_FILE, NoRunError, base_directory, read_run
 from evenkeel.result.model import Run
 
-SLOW_S = 10.0  # a client that takes longer is not waited for
+CLIENT_TIMEOUT_S = 10.0
 
 app = typer.Typer()
 
 
 @app.command()
 def metrics(
-    port: Annotated[int, typer.Option(min=0, max=65535, help="TCP port, of every address of this machine.")] = 9464,
-    runs: options.Runs = None,
+    port: Annotated[int, typer.Option(min=0, max=65535, help="TCP port to listen on, on all addresses.")] = 9464,
+    runs: options.RunsDir = None,
 ) -> None:
-    """Serve at /metrics what `report render --format openmetrics` writes, for the latest run of each cluster."""
+    """Serve the latest run of each cluster as Prometheus metrics.
+
+    /metrics has the content of `evenkeel report render --format openmetrics`.
+    """
+    from prometheus_client import CONTENT_TYPE_PLAIN_0_0_4
+
     base = (runs or base_directory()).absolute()
 
     class Handler(BaseHTTPRequestHandler):
-        timeout = SLOW_S
+        timeout = CLIENT_TIMEOUT_S
 
         def do_GET(self) -> None:
-            known = self.path in ("/metrics", "/ready")
-            body = openmetrics.render(*latest(base)).encode() if self.path == "/metrics" else b""
-            self.send_response(200 if known else 404)
-            self.send_header("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+            is_known_path = self.path in ("/metrics", "/ready")
+            body = openmetrics.render(*latest_runs(base)).encode() if self.path == "/metrics" else b""
+            self.send_response(200 if is_known_path else 404)
+            self.send_header("Content-Type", CONTENT_TYPE_PLAIN_0_0_4)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
 
         def log_message(self, *_: Any) -> None:
-            """Every scrape would be a line."""
+            """Do not log every scrape."""
 
     with ThreadingHTTPServer(("", port), Handler) as server:
         typer.echo(f"serving {base} at http://localhost:{server.server_port}/metrics")
         server.serve_forever()
 
 
-def latest(base: Path) -> Iterator[Run]:
-    """Of the cluster that `evenkeel run` judges and of those of a fleet. What can't be read is missing."""
-    for name, directory in [("", base / LATEST), *fleet_audits.folders(base)]:
+def latest_runs(base: Path) -> Iterator[Run]:
+    """Yield the latest run of `evenkeel run` and of each fleet cluster. Unreadable runs are skipped."""
+    for name, directory in [("", base / LATEST), *fleet_audits.latest_run_directories(base)]:
         try:
             run = read_run(directory / RUN_FILE)
         except NoRunError:
             continue
-        if name:  # many kubeconfigs call their cluster the same
+        if name:  # cluster names in kubeconfigs are often not unique
             run.cluster = msgspec.structs.replace(run.cluster, name=name)
         yield run

@@ -1,4 +1,4 @@
-"""The options that several commands have: alone, or in groups that are passed on as a whole."""
+"""Options that several commands share, individually or in groups that are passed on together."""
 
 from __future__ import annotations
 
@@ -12,118 +12,128 @@ import typer
 
 from evenkeel import clusters
 from evenkeel.audit.options import OPTIONS
-from evenkeel.cli.answers import refuse
+from evenkeel.cli.output import exit_with_error
 
 Command = Callable[..., None]
-Group = dict[str, tuple[Any, Any]]
-"""Options by name: what they are, and their defaults."""
+OptionGroup = dict[str, tuple[Any, Any]]
+"""A set of options, as (annotated type, default) by parameter name."""
 
 
-def one_of(*words: str) -> Callable[[typer.CallbackParam, str], str]:
-    """The callback of an option that takes only these words."""
+def one_of(*choices: str) -> Callable[[typer.CallbackParam, str], str]:
+    """Return an option callback that accepts only the given values."""
 
-    def checked(option: typer.CallbackParam, word: str) -> str:
-        if word and word not in words:
-            refuse(f"{option.opts[0]} {word}: choose {', '.join(words[:-1])} or {words[-1]}")
-        return word
+    def validate(option: typer.CallbackParam, value: str) -> str:
+        if value and value not in choices:
+            exit_with_error(f"{option.opts[0]} {value}: choose {', '.join(choices[:-1])} or {choices[-1]}")
+        return value
 
-    return checked
+    return validate
 
 
-def given(**options: object) -> list[str]:
-    """Those of these options that were given, as the suites and other commands take them."""
+def to_arguments(**options: object) -> list[str]:
+    """Convert keyword options to command-line arguments. Empty and false values are omitted."""
     arguments = []
     for name, value in options.items():
         option = f"--{name.replace('_', '-')}"
         if value is True:
             arguments.append(option)
         elif value:
-            arguments += [f"{option}={each}" for each in (value if isinstance(value, list) else [value])]
+            arguments += [f"{option}={item}" for item in (value if isinstance(value, list) else [value])]
     return arguments
 
 
-def having(group: Group, name: str, made: Callable[..., Any] = given) -> Callable[[Command], Command]:
-    """For a command that has these options beside its own. It gets what is `made` of them, by this name."""
+def with_options(
+    group: OptionGroup, name: str, convert: Callable[..., Any] = to_arguments
+) -> Callable[[Command], Command]:
+    """Return a decorator that adds the options of `group` to a command.
 
-    def decorated(command: Command) -> Command:
+    The command receives `convert(**values)` of these options in its parameter `name`.
+    """
+
+    def decorate(command: Command) -> Command:
         @wraps(command)
-        def called(**values: Any) -> None:
-            command(**{name: made(**{option: values.pop(option) for option in group})}, **values)
+        def wrapper(**values: Any) -> None:
+            command(**{name: convert(**{option: values.pop(option) for option in group})}, **values)
 
-        own = [each for each in signature(command, eval_str=True).parameters.values() if each.name != name]
-        every = [each.replace(kind=Parameter.KEYWORD_ONLY) for each in own]
-        every += [
+        own_parameters = [
+            parameter for parameter in signature(command, eval_str=True).parameters.values() if parameter.name != name
+        ]
+        parameters = [parameter.replace(kind=Parameter.KEYWORD_ONLY) for parameter in own_parameters]
+        parameters += [
             Parameter(option, Parameter.KEYWORD_ONLY, default=default, annotation=kind)
             for option, (kind, default) in group.items()
         ]
-        called.__signature__ = Signature(every)  # type: ignore[attr-defined]
-        return called
+        wrapper.__signature__ = Signature(parameters)  # type: ignore[attr-defined]
+        return wrapper
 
-    return decorated
-
-
-def described(name: str, *names: str, **more: Any) -> Any:
-    """An option of the suites, as a command has it."""
-    about = OPTIONS[name]
-    how: dict[str, Any] = {"help": about.help, "metavar": about.metavar}
-    if about.choices:
-        how |= {"metavar": "|".join(about.choices), "callback": one_of(*about.choices)}
-    if about.default is False and not names:
-        names = (f"--{name.replace('_', '-')}",)  # else there would be a --no-… too
-    return typer.Option(*names, **how | more)
+    return decorate
 
 
-def group(*names: str, **more: Any) -> Group:
-    """Options of the suites that are passed on as they were given."""
+def suite_option(name: str, *names: str, **overrides: Any) -> Any:
+    """Return the Typer option for the suite option `name`. `names` and `overrides` are passed to Typer."""
+    definition = OPTIONS[name]
+    settings: dict[str, Any] = {"help": definition.help, "metavar": definition.metavar}
+    if definition.choices:
+        settings |= {"metavar": "|".join(definition.choices), "callback": one_of(*definition.choices)}
+    if definition.default is False and not names:
+        names = (f"--{name.replace('_', '-')}",)  # prevents Typer from adding --no-…
+    return typer.Option(*names, **settings | overrides)
+
+
+def suite_options(*names: str, **overrides: Any) -> OptionGroup:
+    """Return a group of suite options that are passed on unchanged."""
     kinds: dict[str, Any] = {name: type(OPTIONS[name].default) for name in names}
     kinds = {name: list[str] if kind is list else kind for name, kind in kinds.items()}
-    return {name: (Annotated[kind, described(name, **more)], OPTIONS[name].default) for name, kind in kinds.items()}
+    return {
+        name: (Annotated[kind, suite_option(name, **overrides)], OPTIONS[name].default) for name, kind in kinds.items()
+    }
 
 
-Cluster = Annotated[str, described("cluster", metavar="NAME", callback=one_of(*clusters.names()))]
-Kubeconfig = Annotated[Path | None, described("kubeconfig")]
-Context = Annotated[str, described("context")]
-Namespace = Annotated[str, described("namespace", "--namespace", "-n")]
-Profile = Annotated[str, described("profile")]
-Waivers = Annotated[Path | None, described("waivers")]
-Controls = Annotated[str, described("controls")]
-Strict = Annotated[bool, described("strict_verdicts", "--strict")]
-AllowDisruption = Annotated[bool, described("allow_disruption")]
-App = Annotated[str, described("app")]
-REFERENCE = str(OPTIONS["app"].default)
-RunDir = Annotated[Path | None, described("run_dir")]
+Cluster = Annotated[str, suite_option("cluster", metavar="NAME", callback=one_of(*clusters.names()))]
+Kubeconfig = Annotated[Path | None, suite_option("kubeconfig")]
+Context = Annotated[str, suite_option("context")]
+Namespace = Annotated[str, suite_option("namespace", "--namespace", "-n")]
+Profile = Annotated[str, suite_option("profile")]
+Waivers = Annotated[Path | None, suite_option("waivers")]
+Controls = Annotated[str, suite_option("controls")]
+Strict = Annotated[bool, suite_option("strict_verdicts", "--strict")]
+AllowDisruption = Annotated[bool, suite_option("allow_disruption")]
+App = Annotated[str, suite_option("app")]
+REFERENCE_APP = str(OPTIONS["app"].default)
+RunDir = Annotated[Path | None, suite_option("run_dir")]
 Output = Annotated[str, typer.Option("--output", "-o", help="text or json.", callback=one_of("text", "json"))]
-Recordings = Annotated[Path | None, typer.Option(metavar="DIR", help="Directory for the recorded measurements.")]
+SamplesDir = Annotated[Path | None, typer.Option(metavar="DIR", help="Directory for the recorded measurements.")]
 Suites = Annotated[
     list[Path] | None,
-    typer.Option(metavar="DIR", exists=True, help="A directory with controls of your own; may be repeated."),
+    typer.Option(metavar="DIR", exists=True, help="Directory with custom controls; may be repeated."),
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON.")]
-Runs = Annotated[
+RunsDir = Annotated[
     Path | None, typer.Option(metavar="DIR", help="Directory of the runs; default: $EVENKEEL_RUNS or reports/runs.")
 ]
 
 
-def option(kind: Any, default: object, help: str, *names: str, **more: Any) -> tuple[Any, Any]:  # noqa: A002 - as Typer has it
-    return Annotated[kind, typer.Option(*names, help=help, **more)], default
+def option(kind: Any, default: object, help: str, *names: str, **overrides: Any) -> tuple[Any, Any]:  # noqa: A002 - Typer's name
+    """Return the entry for one option in an `OptionGroup`."""
+    return Annotated[kind, typer.Option(*names, help=help, **overrides)], default
 
 
-APP = group("app")
-JUDGING: Group = {
-    **group("profile", "waivers", "controls"),
+APP = suite_options("app")
+EVALUATION_OPTIONS: OptionGroup = {
+    **suite_options("profile", "waivers", "controls"),
     "strict_verdicts": (Strict, False),
-    **group("since", "approved_by"),
+    **suite_options("since", "approved_by"),
 }
-"""By what the suites judge, and what the report says of that."""
-WATCHING: Group = {
-    **group("app_url"),
-    "app_header": (Annotated[list[str], described("app_header")], []),
-    **group("app_ca", "app_expect"),
-    **group("app_rate", min=2, max=100),
-    **group("prometheus_url", "grafana_url"),
-    **group("data", envvar="EVENKEEL_DATA"),
-    **group("allow_disruption", "accept_outage"),
-    **group("stop_after_outage", min=0),
-    **group("stop_on_query", "stop_on_alert"),
+"""The options that configure the evaluation and the report's provenance."""
+OBSERVATION_OPTIONS: OptionGroup = {
+    **suite_options("app_url"),
+    "app_header": (Annotated[list[str], suite_option("app_header")], []),
+    **suite_options("app_ca", "app_expect"),
+    **suite_options("app_rate", min=2, max=100),
+    **suite_options("prometheus_url", "grafana_url"),
+    **suite_options("data", envvar="EVENKEEL_DATA"),
+    **suite_options("allow_disruption", "accept_outage"),
+    **suite_options("stop_after_outage", min=0),
+    **suite_options("stop_on_query", "stop_on_alert"),
 }
-"""Whether something may be broken, and what is watched meanwhile."""
+"""The options that permit disruption and configure what is observed during a fault."""

@@ -6,32 +6,40 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.answers import refuse
-from evenkeel.cli.breaking import WATCHED, Settings, breaking, with_settings
+from evenkeel.cli.disruption import EXPERIMENT_OPTIONS, Settings, experiment_session, with_settings
+from evenkeel.cli.output import exit_with_error
 
 app = typer.Typer()
 
 
 @app.command()
-@with_settings(WATCHED)
+@with_settings(EXPERIMENT_OPTIONS)
 def prove(
     service: Annotated[str, typer.Argument(metavar="NAMESPACE/SERVICE", help="A service of the failure matrix.")],
-    loss: Annotated[str, typer.Option(help="Cause only these losses, such as pod,node; default: all.")] = "",
+    scenario_names: Annotated[
+        str, typer.Option("--loss", help="Test only these scenarios, such as pod,node; default: all.")
+    ] = "",
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only show the faults and their blast radius.")] = False,
     *,
     settings: Settings,
 ) -> None:
-    """Test what the failure matrix estimates for a service: cause each loss, measure it, and write a report.
+    """Test the failure matrix's estimates for a service with real faults.
 
-    Exit code 1: a fault failed, or an estimate was refuted; 2: interrupted; 5: an estimate could not be tested.
+    Causes each scenario, measures its impact, and writes a report.
+
+    Exit codes: 1 a fault failed or an estimate was refuted, 2 interrupted, 5 an estimate could not be tested.
     """
-    from evenkeel.cli import proving
+    from evenkeel.cli import prove_runner
 
     if not dry_run and not settings.allow_disruption:
-        refuse("prove disrupts the cluster: see how with --dry-run, and permit it with --allow-disruption")
-    losses = [word.strip() for word in loss.split(",") if word.strip()]
-    with breaking(settings, allowed=not dry_run):
+        exit_with_error("prove disrupts the cluster: see how with --dry-run, and permit it with --allow-disruption")
+    scenarios = [name.strip() for name in scenario_names.split(",") if name.strip()]
+    with experiment_session(settings, allowed=not dry_run):
         if settings.namespace and "/" not in service:
             service = f"{settings.namespace}/{service}"
-        code = proving.plan(service, losses, settings) if dry_run else proving.prove(service, losses, settings)
+        code = (
+            prove_runner.plan(service, scenarios, settings)
+            if dry_run
+            else prove_runner.prove(service, scenarios, settings)
+        )
     raise typer.Exit(code)

@@ -1,4 +1,4 @@
-"""`evenkeel report`: find a run and render its reports. Exit code 4 for bad input."""
+"""The command `evenkeel report`, which finds runs and renders their reports. Exit code 4: invalid input."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.answers import refuse, refusing, say
 from evenkeel.cli.options import one_of
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
 from evenkeel.report import runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Render and find the reports of runs.")
 
-ELSEWHERE = "; name another place with --out"
+OUT_HINT = "; name another place with --out"
 RunArgument = Annotated[
     Path | None,
     typer.Argument(
@@ -39,30 +39,34 @@ def render(
         Path | None,
         typer.Option(
             metavar="DIR",
-            help="Directory to write to, with your umask's permissions; default: beside run.json, for you only.",
+            help="Directory to write to, with your umask's permissions; default: next to run.json, owner-only.",
         ),
     ] = None,
 ) -> None:
-    """Write the reports of a run from its run.json, even if the run was killed. Prints the names of the files."""
-    from evenkeel.report.formats import EXCHANGED, FORMATS
+    """Write the reports of a run, and print their paths.
 
-    known = FORMATS | EXCHANGED
-    wanted = [name.strip() for name in formats.split(",") if name.strip()]
-    for name in wanted:
-        if name not in known:
-            refuse(f"--format {name}: unknown format; choose from {', '.join(known)}")
-    if not wanted:
-        refuse(f"--format: name at least one of {', '.join(known)}")
-    with refusing(runs.NoRunError, OSError, hint=ELSEWHERE):
+    Only run.json is needed, so this also works for a run that was killed.
+    """
+    from evenkeel.report.formats import EXPORT_FORMATS, FORMATS
+
+    writers = FORMATS | EXPORT_FORMATS
+    selected = [name.strip() for name in formats.split(",") if name.strip()]
+    for name in selected:
+        if name not in writers:
+            exit_with_error(f"--format {name}: unknown format; choose from {', '.join(writers)}")
+    if not selected:
+        exit_with_error(f"--format: name at least one of {', '.join(writers)}")
+    with exit_on_error(runs.NoRunError, OSError, hint=OUT_HINT):
         file = runs.find_run_file(run)
-        content, digest = runs.read_run(file), runs.digest(file)
+        content = runs.read_run(file)
+        digest = runs.digest(file)
         directory = out or file.parent
         directory.mkdir(parents=True, exist_ok=True)
-        for name in wanted:
-            made = known[name](content, directory, digest)
+        for name in selected:
+            report_path = writers[name](content, directory, digest)
             if out is not None:
-                runs.share(made)
-            typer.echo(made)
+                runs.apply_umask(report_path)
+            typer.echo(report_path)
 
 
 @app.command()
@@ -73,17 +77,17 @@ def show(run: RunArgument = None) -> None:
     from evenkeel.report import text
 
     console = Console()
-    with refusing(runs.NoRunError):
-        found = runs.read_run(runs.find_run_file(run))
-    typer.echo(text.render(found, width=min(console.width, 120), color=console.is_terminal))
+    with exit_on_error(runs.NoRunError):
+        content = runs.read_run(runs.find_run_file(run))
+    typer.echo(text.render(content, width=min(console.width, 120), color=console.is_terminal))
 
 
 @app.command()
 def compare(
-    one: Annotated[
+    first: Annotated[
         Path | None, typer.Argument(metavar="RUN", help="A run's directory or its run.json; default: the latest run.")
     ] = None,
-    other: Annotated[
+    second: Annotated[
         Path | None,
         typer.Argument(metavar="RUN", help="A later run. Without it, RUN is compared with the run before it."),
     ] = None,
@@ -92,24 +96,25 @@ def compare(
         typer.Option("--output", "-o", help="text, markdown or json.", callback=one_of("text", "markdown", "json")),
     ] = "text",
 ) -> None:
-    """Compare two runs, or one with the run of the same cluster before it: which controls are worse, better, new and
-    gone in the second one, which findings came and went, and fault by fault outages, takeovers, and where the time
-    went."""
-    from evenkeel.report.compared import FORMATS
-    from evenkeel.report.comparison import compare
+    """Compare two runs, or a run with the previous one of its cluster.
 
-    with refusing(runs.NoRunError):
-        file = runs.find_run_file(one)
+    Shows changed controls and findings, and the outages, leader takeovers and recovery steps of each fault.
+    """
+    from evenkeel.report.comparison import compare
+    from evenkeel.report.comparison_text import FORMATS
+
+    with exit_on_error(runs.NoRunError):
+        file = runs.find_run_file(first)
         before = after = runs.read_run(file)
-        if other is not None:
-            after = runs.read_run(runs.find_run_file(other))
-        elif (found := runs.earlier(file, after)) is not None:
-            before = found
+        if second is not None:
+            after = runs.read_run(runs.find_run_file(second))
+        elif (previous := runs.find_previous_run(file, after)) is not None:
+            before = previous
         else:
-            refuse(f"{file}: no run of the same cluster with the same timings before it; name two runs")
+            exit_with_error(f"{file}: no run of the same cluster with the same timings before it; name two runs")
     comparison = compare(before, after)
     if not comparison.faults and not any(comparison.judged_controls):
-        refuse(f"{before.id}, {after.id}: neither run has controls or faults to compare")
+        exit_with_error(f"{before.id}, {after.id}: neither run has controls or faults to compare")
     typer.echo(FORMATS[output](comparison), nl=False)
 
 
@@ -121,19 +126,23 @@ def join(
         typer.Option(metavar="DIR", help="Directory for the joined run; default: a new one."),
     ] = None,
 ) -> None:
-    """Join runs of the same cluster into one with one report. Of a control that was judged several times the worst
-    verdict counts. Exit code: the worst of theirs; 1 if one did not end."""
-    from evenkeel.report import joined, text
+    """Merge runs of the same cluster into one run with one report.
+
+    A control that was evaluated several times gets its worst verdict.
+
+    The exit code is the worst of the runs, or 1 if one did not end.
+    """
+    from evenkeel.report import merge, text
     from evenkeel.report.formats import FORMATS
 
-    with refusing(runs.NoRunError, joined.JoinError, OSError, hint=ELSEWHERE):
+    with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUT_HINT):
         files = [runs.find_run_file(part) for part in parts]
-        found = [runs.read_run(file) for file in files]
+        source_runs = [runs.read_run(file) for file in files]
         directory = out or runs.new_run_directory()
-        run = joined.join(found, runs.id_of(directory))
-        directory.mkdir(mode=runs.DIRECTORY, parents=True, exist_ok=True)
-        for file, part in zip(files, found, strict=True):
-            for name in runs.samples(part, file.parent):
+        run = merge.join(source_runs, runs.id_for_directory(directory))
+        directory.mkdir(mode=runs.DIRECTORY_MODE, parents=True, exist_ok=True)
+        for file, part in zip(files, source_runs, strict=True):
+            for name in runs.sample_files(part, file.parent):
                 shutil.copy(file.parent / name, directory)
         digest = runs.digest(runs.write_run(run, directory))
         pages = {name: write(run, directory, digest) for name, write in FORMATS.items()}
@@ -144,23 +153,23 @@ def join(
 @app.command()
 def path(run: RunArgument = None) -> None:
     """Print the path of a run's HTML report."""
-    typer.echo(_page(run))
+    typer.echo(_html_report_path(run))
 
 
 @app.command(name="open")
 def open_(run: RunArgument = None) -> None:
     """Open a run's HTML report in the browser."""
-    page = _page(run)
+    page = _html_report_path(run)
     typer.echo(page)
     if not webbrowser.open(page.as_uri()):
-        say("No browser found on this machine: open the file yourself.")
+        print_stderr("No browser found on this machine: open the file yourself.")
 
 
-def _page(run: Path | None) -> Path:
-    with refusing(runs.NoRunError):
+def _html_report_path(run: Path | None) -> Path:
+    with exit_on_error(runs.NoRunError):
         page = runs.find_run_file(run).with_name("report.html")
     if not page.is_file():
-        refuse(f"{page} does not exist; create it with: evenkeel report render {page.parent}")
+        exit_with_error(f"{page} does not exist; create it with: evenkeel report render {page.parent}")
     return page
 
 

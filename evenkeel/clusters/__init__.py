@@ -1,34 +1,69 @@
-"""The clusters that Evenkeel can test: `open_cluster` by provider, `reopen` from another process."""
+"""Finds cluster providers and opens their clusters: `open_cluster` by provider name, `reopen` from another process."""
 
 from __future__ import annotations
 
-import importlib
 import pkgutil
 from collections.abc import Mapping
 from functools import cache
+from importlib.metadata import EntryPoint, entry_points
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from evenkeel.clusters import providers
 from evenkeel.clusters.cluster import Cluster, ClusterError, ClusterGoneError
-from evenkeel.clusters.provider import Provider
+from evenkeel.clusters.provider import Addon, Provider
 
+if TYPE_CHECKING:
+    from evenkeel.clusters.systems import LeaderBasedSystem
+
+ENTRY_POINT_GROUP = "evenkeel.providers"
 BY_KUBECONFIG = "kubeconfig"
-"""The provider of whoever names a kubeconfig or a context and no provider."""
+"""The provider that is used when a kubeconfig or a context is given without `--cluster`."""
 
 
 @cache
+def _registered() -> dict[str, EntryPoint]:
+    """Return where each provider is defined. Built-in ones need no package metadata, and cannot be replaced."""
+    built_in = [
+        EntryPoint(module.name, f"{providers.__name__}.{module.name}:PROVIDER", ENTRY_POINT_GROUP)
+        for module in pkgutil.iter_modules(providers.__path__)
+    ]
+    return {entry.name: entry for entry in (*entry_points(group=ENTRY_POINT_GROUP), *built_in)}
+
+
 def names() -> tuple[str, ...]:
-    """The names of all providers, without importing them."""
-    return tuple(sorted(module.name for module in pkgutil.iter_modules(providers.__path__)))
+    """Return the sorted names of all providers, without importing them."""
+    return tuple(sorted(_registered()))
 
 
 def provider(name: str) -> Provider:
-    """Raises ValueError, naming those there are, for an unknown one."""
+    """Import and return the provider with this name.
+
+    Raises:
+        ValueError: The provider is unknown, or its entry point does not refer to a `Provider`.
+    """
     if name not in names():
         raise ValueError(f"unknown cluster provider {name!r}; choose from {', '.join(names())}")
-    found = importlib.import_module(f"{providers.__name__}.{name}").PROVIDER
-    assert isinstance(found, Provider)
-    return found
+    entry = _registered()[name]
+    loaded = entry.load()
+    if not isinstance(loaded, Provider):
+        raise ValueError(f"cluster provider {name!r}: {entry.value} is not a Provider; fix or uninstall its package")
+    return loaded
+
+
+def addon(name: str) -> Addon | None:
+    """Return the add-on with this name from the first provider that has it ready to install, or None."""
+    for provider_name in names():
+        find_addon = provider(provider_name).addon
+        if find_addon is not None and (available := find_addon(name)) is not None:
+            return available
+    return None
+
+
+@cache
+def leader_based_systems() -> dict[str, LeaderBasedSystem]:
+    """Return the systems with an elected leader that the installed providers can deploy, by name."""
+    return {name: system for source in names() for name, system in provider(source).systems().items()}
 
 
 def select(name: str, kubeconfig: object, context: object, *, fallback: str = BY_KUBECONFIG) -> str:
@@ -50,31 +85,39 @@ def select(name: str, kubeconfig: object, context: object, *, fallback: str = BY
 
 
 def open_cluster(name: str, kubeconfig: Path | str | None = None, context: str | None = None) -> Cluster:
-    """A cluster that exists already; an empty kubeconfig or context is the default one. Raises ClusterError when it
-    can't be found, ValueError for an unknown provider.
+    """Return an existing cluster. An empty kubeconfig or context means the default one.
+
+    Raises:
+        ClusterError: The cluster cannot be found.
+        ValueError: The provider is unknown.
     """
     return provider(name).open(Path(kubeconfig) if kubeconfig else None, context or None)
 
 
 def reopen(reference: Mapping[str, str]) -> Cluster:
-    """The same cluster in another process, from `Cluster.reference()`. Raises what `open_cluster` does, `ClusterError`
-    when the way there leads to another cluster by now, and `ClusterGoneError` when the lab was taken down."""
+    """Return the cluster that `Cluster.reference()` described, usually in another process.
+
+    Raises:
+        ClusterGoneError: The cluster was disposable and has been deleted or recreated.
+        ClusterError: The cluster cannot be found, or the context now has another cluster or impersonation.
+        ValueError: The provider is unknown.
+    """
     cluster = open_cluster(reference["provider"], reference.get("kubeconfig"), reference.get("context"))
-    if reference.get("as", cluster.acts_as) != cluster.acts_as:
+    if reference.get("as", cluster.impersonated_user) != cluster.impersonated_user:
         raise ClusterError(
             f"the change was made with the impersonation {reference['as']}, which context {cluster.name!r} no longer "
             "has: restore it in the kubeconfig"
         )
     cluster.confined_to = reference.get("namespace", "")
-    cluster.remember(reference)
-    known = reference.get("identity")  # journals of earlier versions have none
-    if not known or not cluster.identity or known == cluster.identity:
+    cluster.restore_reference(reference)
+    recorded_identity = reference.get("identity")
+    if not recorded_identity or not cluster.identity or recorded_identity == cluster.identity:
         return cluster
     if cluster.disposable:
         raise ClusterGoneError(
             f"the running {cluster.name} was started after the change: there is nothing to undo in it"
         )
     raise ClusterError(
-        f"{cluster.name!r} leads to another cluster than the one that was changed: its certificate authority, or its "
-        "address, is not the same. Nothing was done to it"
+        f"{cluster.name!r} leads to another cluster than the one that was changed: its certificate authority or its "
+        "address differs. Nothing was done to it; restore the original context in the kubeconfig"
     )

@@ -1,10 +1,7 @@
-"""The interface of all cluster providers.
+"""The interface that all cluster providers implement.
 
-Suites, faults and reports never ask *which* provider they were given; they ask for a capability:
-
-    if Capability.NODE_POWER in cluster.capabilities: ...
-
-A verb without its capability raises `Unsupported`, naming the provider and the reason.
+Suites, faults and reports never check which provider they have. They check for a capability, as in
+`Capability.NODE_POWER in cluster.capabilities`. An operation whose capability is missing raises `Unsupported`.
 """
 
 from __future__ import annotations
@@ -28,31 +25,31 @@ CONTROL_PLANE = "control-plane"
 
 
 class Capability(StrEnum):
-    """Something that a provider can break or read in its clusters, beyond the Kubernetes API."""
+    """A group of operations that a provider supports in addition to the Kubernetes API."""
 
-    NODE_POWER = "node-power"  # cut a node's power and switch it on again
+    NODE_POWER = "node-power"  # power a node off and on
     NODE_SERVICES = "node-services"  # stop and start a node's kubelet and container runtime
-    NODE_EXEC = "node-exec"  # run a command in a node, signal its processes
+    NODE_EXEC = "node-exec"  # run a command on a node, and signal its processes
     NODE_CONSOLE = "node-console"  # the same while the node's kubelet or the cluster's API is down
-    NODE_LINK = "node-link"  # unplug a node's network cable
-    PARTITION = "partition"  # make packets between some nodes and all other machines vanish
-    CLOCK = "clock"  # show one process another time of day
+    NODE_LINK = "node-link"  # take a node's network link down
+    PARTITION = "partition"  # drop the packets between some nodes and all other machines
+    CLOCK = "clock"  # skew the wall clock of one process
     NETEM = "netem"  # delay, lose, corrupt or shape a node's packets
-    MONITORING = "monitoring"  # stop and start the Prometheus that watches from beside the cluster
+    MONITORING = "monitoring"  # stop and start the Prometheus that runs outside the cluster
     NODE_DISKS = "node-disks"  # replace a node by a new machine
-    LOAD_BALANCER = "load-balancer"  # the balancers in front of the API servers can be looked at and killed
+    LOAD_BALANCER = "load-balancer"  # inspect and stop the load balancers in front of the API servers
 
 
 class Unsupported(Exception):
-    """The provider can't do this; the text says why and what can."""
+    """The provider does not support an operation. The message gives the reason and an alternative."""
 
 
 class ClusterGoneError(ClusterError):
-    """The cluster does not exist any more, so that nothing in it is left to undo."""
+    """The cluster no longer exists, so there is nothing to roll back in it."""
 
 
 class Node(msgspec.Struct, frozen=True, kw_only=True):
-    """One machine of the cluster, as its provider sees it; not the Kubernetes Node."""
+    """A machine of the cluster as its provider sees it, as opposed to the Kubernetes Node object."""
 
     name: str
     role: str  # "control-plane" or "worker"
@@ -60,19 +57,19 @@ class Node(msgspec.Struct, frozen=True, kw_only=True):
     zone: str = ""
     power: str = "on"  # "on" or "off"
     processes: int = 0  # processes alive on the node, 0 when it is off
-    provider_id: str = ""  # as its Node has it, where a cloud made it: "aws:///eu-west-1a/i-0abc"
+    provider_id: str = ""  # the Node's spec.providerID, such as "aws:///eu-west-1a/i-0abc"
 
 
 class Balancer(msgspec.Struct, frozen=True, kw_only=True):
-    """One machine in front of the API servers."""
+    """A load balancer machine in front of the API servers."""
 
     name: str
-    address: str  # its own, not the balanced one
+    address: str  # its own address, not the virtual IP
     power: str = "on"  # "on" or "off"
     serves: bool = True  # whether its proxy runs
 
 
-class Completed(msgspec.Struct, frozen=True, kw_only=True):
+class CommandResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a command run on a node."""
 
     returncode: int
@@ -98,48 +95,52 @@ class Netem(msgspec.Struct, frozen=True, kw_only=True):
     rate_kbit: int = 0  # 0: unlimited
 
 
-class Entrances(msgspec.Struct, frozen=True, kw_only=True):
-    """The addresses for clients outside the cluster, as far as its provider knows any. The user may send load to all of
-    them."""
+class ExternalUrls(msgspec.Struct, frozen=True, kw_only=True):
+    """The URLs that a provider offers to clients outside the cluster. Load may be sent to all of them."""
 
     app: str | None = None  # http://host:port of the reference application
     prometheus: str | None = None
-    control: str | None = None  # a target that no fault touches: its outages are the measuring machine's own
+    control: str | None = None  # a target that no fault affects: its outages are caused by this machine
 
 
 class Cluster(ABC):
-    """A cluster that exists. Verbs are idempotent: switching off what is off is no error."""
+    """A handle to an existing cluster.
+
+    Operations are idempotent: powering off a node that is off is not an error. Each operation's docstring names its
+    capability in parentheses. It raises `Unsupported` without that capability, and `ClusterError` if it fails.
+    """
 
     provider: str  # "lab", "kind", "kubeconfig"
     name: str
     kubeconfig: Path  # one file, or several joined as in $KUBECONFIG
-    acts_as: str = ""  # whom the context impersonates
+    impersonated_user: str = ""  # whom the context impersonates
     context: str | None = None
-    identity: str = ""  # tells it from a later cluster of the same name; empty: not known
-    disposable: bool = False  # may be broken without the context being named by hand: made for it
-    curve: str = ""  # for probes of its API, see `Tls`
+    identity: str = ""  # distinguishes it from a later cluster of the same name; empty if unknown
+    disposable: bool = False  # created for testing, so it may be disrupted without naming its context
+    tls_curve: str = ""  # the elliptic curve for TLS handshakes of API probes; empty for the default
     confined_to: str = ""  # the only namespace that this run reads and changes; empty: the whole cluster
-    dry: bool = False  # a dry run: verbs that would change anything to look at something are refused
+    dry_run: bool = False  # if set, operations that must change something in order to read are refused
 
     @property
     def capabilities(self) -> frozenset[Capability]:
-        return frozenset(capability for capability in Capability if not self.why_not(capability))
+        """The capabilities that this cluster has."""
+        return frozenset(capability for capability in Capability if not self.unsupported_reason(capability))
 
     @abstractmethod
-    def why_not(self, capability: Capability) -> str:
-        """Why this cluster lacks the capability, in one sentence; empty when it has it."""
+    def unsupported_reason(self, capability: Capability) -> str:
+        """Return one sentence on why this cluster lacks the capability, or an empty string if it has it."""
 
     @abstractmethod
     def nodes(self) -> list[Node]:
-        """The provider's nodes; empty where the provider only knows the API."""
+        """Return the cluster's machines, or an empty list if the provider knows only the API."""
 
     def control_planes(self) -> list[str]:
-        """The names of the nodes with a control plane, on or off."""
+        """Return the sorted names of the control-plane nodes, including those that are powered off."""
         return sorted(node.name for node in self.nodes() if node.role == CONTROL_PLANE)
 
     def is_off(self, node: str) -> bool:
-        """Whether this node has no power or is gone, as far as the provider knows."""
-        return any(one.name == node and one.power == "off" for one in self.nodes())
+        """Return whether the provider reports the node as powered off or gone."""
+        return any(machine.name == node and machine.power == "off" for machine in self.nodes())
 
     def is_terminated(self, node: str) -> bool:
         """Return whether the provider reports the node's machine as destroyed; False if it reports nothing."""
@@ -149,22 +150,28 @@ class Cluster(ABC):
         """Return whether the node's machine has left the cluster for good, so that a rollback can skip it."""
         return False
 
-    def entrances(self) -> Entrances:
-        return Entrances()
+    def external_urls(self) -> ExternalUrls:
+        """Return the URLs that clients outside the cluster can use."""
+        return ExternalUrls()
 
-    def door(self, node_port: int) -> str | None:
-        """The URL, without a path, at which a client outside reaches a Service's node port; None where no such way is
-        known. Only addresses that load may be sent to."""
+    def node_port_url(self, node_port: int) -> str | None:
+        """Return the base URL at which a client outside the cluster reaches a node port, or None if none is known.
+
+        Only addresses that may receive load are returned.
+        """
         return None
 
-    def provide(self, images: Sequence[str]) -> None:  # noqa: B027 the right thing where a registry is near
-        """See to it that nodes can start these images; nothing to do where they are pulled. Raises ClusterError."""
+    def load_images(self, images: Sequence[str]) -> None:  # noqa: B027 optional hook
+        """Make these images available to the nodes. Nothing happens where nodes pull from a registry."""
 
-    def scrape(self, namespace: str, addresses: Sequence[str]) -> None:  # noqa: B027 elsewhere it finds pods by itself
-        """See to it that Prometheus scrapes /metrics at these addresses (host:port) of a namespace; none: no more."""
+    def set_scrape_targets(self, namespace: str, addresses: Sequence[str]) -> None:  # noqa: B027 optional hook
+        """Make the provider's Prometheus scrape /metrics at these `host:port` addresses of a namespace.
 
-    def prometheus_for_pods(self) -> str | None:
-        """Where pods ask the provider's own Prometheus; None where it has none."""
+        An empty list removes the namespace's targets.
+        """
+
+    def in_cluster_prometheus_url(self) -> str | None:
+        """Return the URL at which pods reach the provider's Prometheus, or None if it has none."""
         return None
 
     def cpu_usage(self) -> CpuUsage | None:
@@ -172,53 +179,54 @@ class Cluster(ABC):
         return None
 
     @property
-    def by_pods(self) -> bool:
-        """Whether its nodes are reached by pods, which must be allowed."""
+    def uses_node_pods(self) -> bool:
+        """Whether commands run on nodes through privileged pods, which needs additional permissions."""
         return False
 
     def reference(self) -> Mapping[str, str]:
-        """How to rebuild this handle in another process: see `evenkeel.clusters.reopen`. JSON-able, no secrets."""
+        """Return the strings from which `evenkeel.clusters.reopen` rebuilds this handle. They contain no secrets."""
         return {
             "provider": self.provider,
             "kubeconfig": str(self.kubeconfig),
             "context": self.context or "",
             "identity": self.identity,
-            **({"as": self.acts_as} if self.acts_as else {}),
+            **({"as": self.impersonated_user} if self.impersonated_user else {}),
             **({"namespace": self.confined_to} if self.confined_to else {}),
         }
 
-    def open_nodes(self, nodes: Sequence[str]) -> None:  # noqa: B027 most ways into nodes are always open
-        """Get ready for verbs on these nodes, so that none has to wait for it later. Raises ClusterError."""
+    def connect_nodes(self, nodes: Sequence[str]) -> None:  # noqa: B027 optional hook
+        """Connect to these nodes in advance, so that later operations on them start without delay."""
 
-    def leave(self) -> None:  # noqa: B027 most leave nothing behind
-        """Take away what this process or another put into the cluster to reach its nodes. Raises ClusterError."""
+    def disconnect_nodes(self) -> None:  # noqa: B027 optional hook
+        """Delete whatever any process created in the cluster to access its nodes."""
 
-    def ways_into_nodes(self) -> tuple[str, str]:
-        """By what its nodes are reached, and by what they are switched, in words; empty where they are not."""
+    def describe_node_access(self) -> tuple[str, str]:
+        """Return descriptions of how commands run on nodes and how nodes are powered; each is empty if unsupported."""
         return "its provider", "its provider"
 
-    def reach_nodes_by(self, given: Nodes) -> None:  # noqa: B027 a provider that has its nodes knows how
-        """What the profile says about the way into its nodes, and about their power."""
+    def configure_node_access(self, settings: Nodes) -> None:  # noqa: B027 optional hook
+        """Apply the profile's `nodes` settings, which configure node shells and power commands."""
 
-    def remember(self, reference: Mapping[str, str]) -> None:  # noqa: B027 most know nothing more
-        """What `reference` said beside the way to the cluster."""
+    def restore_reference(self, reference: Mapping[str, str]) -> None:  # noqa: B027 optional hook
+        """Restore the provider-specific state that `reference` saved."""
 
-    # Verbs. Each belongs to one capability.
+    # Operations. Each belongs to one capability.
 
     def power_off(self, node: str) -> None:
         """Cut the node's power: all its processes are killed at once (NODE_POWER)."""
         raise self._unsupported(Capability.NODE_POWER)
 
     def power_on(self, node: str) -> None:
-        """Boot the node from its disks. Returns when its init runs, not when it is Ready (NODE_POWER)."""
+        """Boot the node from its disks, and return when its init process runs, before it is Ready (NODE_POWER)."""
         raise self._unsupported(Capability.NODE_POWER)
 
     def reboot(self, node: str) -> None:
+        """Cut the node's power and boot it again (NODE_POWER)."""
         self.power_off(node)
         self.power_on(node)
 
     def boot_id(self, node: str) -> str:
-        """Differs after every boot; empty while the node is off (NODE_POWER)."""
+        """Return an id that changes with every boot, or an empty string while the node is off (NODE_POWER)."""
         raise self._unsupported(Capability.NODE_POWER)
 
     def stop_service(self, node: str, service: str) -> None:
@@ -226,104 +234,119 @@ class Cluster(ABC):
         raise self._unsupported(Capability.NODE_SERVICES)
 
     def start_service(self, node: str, service: str) -> None:
-        """Does nothing to a node that is off: it starts its services when it is switched on."""
+        """Start `kubelet` or `containerd`. A node that is off is skipped: it starts them at boot (NODE_SERVICES)."""
         raise self._unsupported(Capability.NODE_SERVICES)
 
-    def exec(self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None) -> Completed:
+    def exec(
+        self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None
+    ) -> CommandResult:
         """Run a command in the node's namespaces, with `stdin` as its standard input (NODE_EXEC)."""
         raise self._unsupported(Capability.NODE_EXEC)
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
-        """Signal the node's processes of exactly this name; returns their pids as the node sees them (NODE_EXEC)."""
+        """Signal the node's processes with exactly this name, and return their PIDs on the node (NODE_EXEC)."""
         raise self._unsupported(Capability.NODE_EXEC)
 
     def skew_clock(self, node: str, process: str, seconds: int) -> None:
-        """Let the node's processes of exactly this name see a time of day that is off by so many seconds; 0 mends it.
-        What is started later sees the right one (CLOCK)."""
+        """Offset the wall clock of the node's processes with exactly this name by `seconds`; 0 restores it (CLOCK).
+
+        Processes that start later see the correct time.
+        """
         raise self._unsupported(Capability.CLOCK)
 
     def clock_skew(self, node: str, process: str) -> dict[int, int]:
-        """By how many seconds it is off, by pid as the node sees it (CLOCK)."""
+        """Return the wall clock offset in seconds of each process with this name, by its PID on the node (CLOCK)."""
         raise self._unsupported(Capability.CLOCK)
 
     def wipe(self, node: str) -> None:
-        """The node is lost for good: off, and everything on its disks gone (NODE_DISKS)."""
+        """Power the node off and erase its disks (NODE_DISKS)."""
         raise self._unsupported(Capability.NODE_DISKS)
 
     def rebuild(self, node: str) -> None:
-        """A new machine of the same name and address, joined as the provider joins nodes. Whatever was on it is gone.
-        Of a control-plane node the cluster's etcd must have been told before: the old member removed, a new one added.
-        Returns when its kubelet runs, not when it is Ready (NODE_DISKS)."""
+        """Replace the node with a new machine of the same name and address, and join it to the cluster (NODE_DISKS).
+
+        For a control-plane node, first remove its old etcd member and add a new one. This returns when the kubelet
+        runs, before the node is Ready.
+        """
         raise self._unsupported(Capability.NODE_DISKS)
 
-    def enrol(self, node: str) -> None:
-        """Give a rebuilt node its role as soon as it has registered; given already is fine. A control-plane node
-        registers with the API server of its own, so its member of etcd must vote by then (NODE_DISKS)."""
+    def assign_role(self, node: str) -> None:
+        """Give a rebuilt node its role as soon as it has registered (NODE_DISKS).
+
+        A control-plane node registers with its own API server, so its etcd member must be a voting member by then.
+        """
         raise self._unsupported(Capability.NODE_DISKS)
 
     def link_down(self, node: str) -> None:
+        """Disconnect the node from the network (NODE_LINK)."""
         raise self._unsupported(Capability.NODE_LINK)
 
     def link_up(self, node: str) -> None:
+        """Reconnect the node to the network (NODE_LINK)."""
         raise self._unsupported(Capability.NODE_LINK)
 
     def link_is_up(self, node: str) -> bool:
-        """Whether the node's cable is plugged in and the node is on (NODE_LINK)."""
+        """Return whether the node is powered on and its network link is up (NODE_LINK)."""
         raise self._unsupported(Capability.NODE_LINK)
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
-        """Cut these nodes off from every other machine: packets vanish, nothing is refused. Among themselves they go
-        on talking. Replaces an earlier isolation (PARTITION)."""
+        """Silently drop packets between these nodes and all other machines, replacing any earlier isolation
+        (PARTITION).
+
+        The isolated nodes can still reach each other.
+        """
         raise self._unsupported(Capability.PARTITION)
 
     def rejoin(self) -> None:
-        """End the isolation; none there: nothing happens (PARTITION)."""
+        """End the network isolation, if there is one (PARTITION)."""
         raise self._unsupported(Capability.PARTITION)
 
-    def vanished(self) -> int:
-        """Packets that the isolation in place has swallowed so far; 0 when there is none (PARTITION)."""
+    def dropped_packets(self) -> int:
+        """Return the number of packets that the current isolation has dropped, or 0 without one (PARTITION)."""
         raise self._unsupported(Capability.PARTITION)
 
     def balancers(self) -> list[Balancer]:
-        """Every balancer, whether it is on or not (LOAD_BALANCER)."""
+        """Return all load balancers, including those that are powered off (LOAD_BALANCER)."""
         raise self._unsupported(Capability.LOAD_BALANCER)
 
-    def balanced_by(self) -> list[str]:
-        """Which balancers have the balanced address now: one, but for a moment while it moves (LOAD_BALANCER)."""
+    def active_balancers(self) -> list[str]:
+        """Return the names of the load balancers that hold the virtual IP: one, except during a failover
+        (LOAD_BALANCER).
+        """
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def stop_balancer(self, balancer: str, *, whole: bool) -> None:
-        """Kill a balancer's proxy, so that it stays dead, or the whole machine (LOAD_BALANCER)."""
+        """Kill a load balancer's proxy and keep it stopped, or with `whole` power off its machine (LOAD_BALANCER)."""
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def start_balancer(self, balancer: str) -> None:
-        """Switch it on and start all that it runs (LOAD_BALANCER)."""
+        """Power a load balancer on and start its services (LOAD_BALANCER)."""
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def impair(self, node: str, netem: Netem) -> None:
-        """Impair the node's link (NETEM); replaces an earlier impairment."""
+        """Impair the node's network link, replacing any earlier impairment (NETEM)."""
         raise self._unsupported(Capability.NETEM)
 
     def unimpair(self, node: str) -> None:
-        """Mend the link; not impaired: nothing happens (NETEM)."""
+        """Remove the impairment of the node's network link, if there is one (NETEM)."""
         raise self._unsupported(Capability.NETEM)
 
-    def impaired(self, node: str) -> Mapping[str, int]:
-        """Packets that met the impairment so far, by what became of them; empty when there is none (NETEM)."""
+    def impairment_counters(self, node: str) -> Mapping[str, int]:
+        """Return the impairment's packet counts by outcome, or an empty mapping without an impairment (NETEM)."""
         raise self._unsupported(Capability.NETEM)
 
-    def impaired_by(self, netem: Netem) -> str:
-        """By what such an impairment is made, in words: some ways are simulations (NETEM)."""
+    def describe_impairment(self, netem: Netem) -> str:
+        """Return a description of the mechanism that implements this impairment, which may be a simulation (NETEM)."""
         raise self._unsupported(Capability.NETEM)
 
     def stop_monitoring(self) -> None:
-        """End the Prometheus beside the cluster at once (MONITORING)."""
+        """Kill the Prometheus that runs outside the cluster (MONITORING)."""
         raise self._unsupported(Capability.MONITORING)
 
     def start_monitoring(self) -> None:
-        """Start it again, with what it had stored; returns when its process runs (MONITORING)."""
+        """Restart that Prometheus with its stored data, and return when its process runs (MONITORING)."""
         raise self._unsupported(Capability.MONITORING)
 
     def _unsupported(self, capability: Capability) -> Unsupported:
-        reason = self.why_not(capability) or f"not supported by {self.provider}"
+        reason = self.unsupported_reason(capability) or f"not supported by {self.provider}"
         return Unsupported(f"{capability} on cluster {self.name!r}: {reason}")

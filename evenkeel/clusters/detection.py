@@ -14,8 +14,8 @@ _BY_DISTRIBUTION = {"kind": "kind", **dict.fromkeys(("EKS", "GKE", "AKS", "TKE",
 def select_profile(requested: str, facts: Mapping[str, Any]) -> Profile:
     """Return the profile that `--profile` requests, or the one that suits the cluster if `requested` is empty.
 
-    `facts` come from `reach.facts` or a saved snapshot, and are empty for manifests. A profile file without `extends`
-    extends the profile that suits the cluster.
+    `facts` come from `discovery.read_facts` or a saved snapshot, and are empty for manifests.
+    A profile file without `extends` extends the profile that suits the cluster.
 
     Raises:
         ProfileError: The requested profile does not exist or is invalid.
@@ -24,5 +24,5 @@ def select_profile(requested: str, facts: Mapping[str, Any]) -> Profile:
     if provider in clusters.names() and provider != clusters.BY_KUBECONFIG:
         detected = clusters.provider(str(provider)).profile
     else:
-        detected = _BY_DISTRIBUTION.get(str(facts.get("distribution")), profile.DEFAULT)
+        detected = _BY_DISTRIBUTION.get(str(facts.get("distribution")), profile.DEFAULT_PROFILE)
     return profile.load(requested or detected, base=detected).for_namespace(str(facts.get("namespace") or ""))

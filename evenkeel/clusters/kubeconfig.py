@@ -10,30 +10,32 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Self
 
-from evenkeel.clusters.nodes.verbs import NodeVerbs
+from evenkeel.clusters.nodes.operations import NodeOperations
 from evenkeel.kube import kubeconfig as file
 
 
-class KubeconfigCluster(NodeVerbs):
-    """A cluster known by one context of a kubeconfig."""
+class KubeconfigCluster(NodeOperations):
+    """A cluster that is defined by one context of a kubeconfig."""
 
     provider = "kubeconfig"
 
     def __init__(self, kubeconfig: Path, context: str, server: Mapping[str, Any]) -> None:
         super().__init__()
-        self.kubeconfig = file.absolute(kubeconfig)  # others, in other directories, must find it too
+        self.kubeconfig = file.absolute(kubeconfig)  # processes with another working directory must find it too
         self.context = self.name = context
         self.identity = _identity(server)
 
     @classmethod
     def open(cls, kubeconfig: Path | None, context: str | None) -> Self:
-        """Read the file and pick the context (its current one by default); nothing is contacted. Raises ClusterError
-        naming the file and what is wrong with it.
+        """Return the cluster of a context, by default the current one, without contacting it.
+
+        Raises:
+            ClusterError: The kubeconfig cannot be read or is invalid.
         """
         kubeconfig = kubeconfig or file.default_file()
         name, server, user = file.entries(kubeconfig, context)
         cluster = cls(kubeconfig, name, server)
-        cluster.acts_as = impersonation(user)
+        cluster.impersonated_user = impersonation(user)
         return cluster
 
 
@@ -48,10 +50,10 @@ def _identity(server: Mapping[str, Any]) -> str:
 
     Neither suffices: a recreated cluster keeps its address, and clusters behind one gateway share an authority.
     """
-    known = f"{str(server['server']).rstrip('/')} {server.get('tls-server-name', '')} ".encode()
-    with suppress(OSError, ValueError):  # who connects will say so
+    fingerprinted = f"{str(server['server']).rstrip('/')} {server.get('tls-server-name', '')} ".encode()
+    with suppress(OSError, ValueError):  # the first connection reports this error
         if data := server.get("certificate-authority-data"):
-            known += b64decode(data)
+            fingerprinted += b64decode(data)
         elif authority := server.get("certificate-authority"):
-            known += Path(authority).read_bytes()
-    return hashlib.sha256(known).hexdigest()[:16]
+            fingerprinted += Path(authority).read_bytes()
+    return hashlib.sha256(fingerprinted).hexdigest()[:16]

@@ -6,9 +6,10 @@ import re
 
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.kubeconfig import default_namespace
-from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.kube.rest import Rest, RestError, resource_path
 
-FORBIDDEN, NOT_FOUND = 403, 404
+FORBIDDEN = 403
+NOT_FOUND = 404
 
 
 def check_name(namespace: str) -> None:
@@ -26,10 +27,10 @@ def select_namespace(cluster: Cluster, requested: str) -> str:
     Raises:
         ClusterError: The requested namespace does not exist, or the account may not list its pods.
     """
-    rest = Rest.of(cluster)
+    rest = Rest.for_cluster(cluster)
     if requested:
         check_name(requested)
-        if _status(rest, resource("pods", requested)) == FORBIDDEN:
+        if _status(rest, resource_path("pods", requested)) == FORBIDDEN:
             raise ClusterError(
                 f"this account may not list pods in namespace {requested}: check the name, or ask for the role "
                 "`view` (audits) or `edit` (pod faults) there"
@@ -38,10 +39,10 @@ def select_namespace(cluster: Cluster, requested: str) -> str:
             raise ClusterError(f"cluster {cluster.name!r} has no namespace {requested}: check --namespace")
         return requested
     # The cluster-wide roles of `evenkeel chaos role` may list only kube-system's pods, and must not be narrowed.
-    if any(_status(rest, path) != FORBIDDEN for path in (resource("pods", "kube-system"), "/api/v1/pods")):
+    if any(_status(rest, path) != FORBIDDEN for path in (resource_path("pods", "kube-system"), "/api/v1/pods")):
         return ""
     default = default_namespace(cluster.kubeconfig, cluster.context) or "default"
-    return "" if _status(rest, resource("pods", default)) == FORBIDDEN else default
+    return "" if _status(rest, resource_path("pods", default)) == FORBIDDEN else default
 
 
 def _status(rest: Rest, path: str) -> int:

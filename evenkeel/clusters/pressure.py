@@ -10,26 +10,26 @@ from pathlib import Path
 
 import msgspec
 
-CPU = Path("/proc/pressure/cpu")
-STAT = Path("/proc/stat")
+CPU_PRESSURE_FILE = Path("/proc/pressure/cpu")
+STAT_FILE = Path("/proc/stat")
 TICKS_PER_S = 100  # USER_HZ, the unit of /proc/stat
 KERNEL_OVERHEAD = 0.05  # interrupts and kernel threads; the most that an idle machine with the lab showed
 ENGINE_OVERHEAD = 0.15  # the same with a container engine and its port proxies
-_SOME = re.compile(r"^some .*\btotal=(\d+)$", re.MULTILINE)  # microseconds since boot
+_SOME_TOTAL = re.compile(r"^some .*\btotal=(\d+)$", re.MULTILINE)  # microseconds since boot
 
 
-def waited_s(file: Path = CPU) -> float | None:
-    """Seconds since boot in which at least one task waited for a processor; None where the kernel does not count it."""
+def waited_s(file: Path = CPU_PRESSURE_FILE) -> float | None:
+    """Return the seconds since boot in which at least one task waited for a CPU, or None if the kernel lacks PSI."""
     try:
-        return read(file.read_text())
-    except OSError:  # not built in, or switched off
+        return parse_pressure(file.read_text())
+    except OSError:  # PSI is not compiled in, or is disabled
         return None
 
 
-def read(said: str) -> float | None:
-    """The same from what such a file says."""
-    found = _SOME.search(said)
-    return int(found[1]) / 1e6 if found else None
+def parse_pressure(text: str) -> float | None:
+    """Return the seconds of CPU pressure in the text of /proc/pressure/cpu, or None if the text has no such counter."""
+    match = _SOME_TOTAL.search(text)
+    return int(match[1]) / 1e6 if match else None
 
 
 class CpuUsage(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,13 +44,13 @@ class CpuUsage(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float = ENGINE_OVERHEAD) -> CpuUsage | None:
-    """Return a reading from the text of `STAT` and `CPU`, or None if the kernel does not count pressure.
+    """Return a reading from the text of /proc/stat and /proc/pressure/cpu, or None if the kernel lacks PSI.
 
     `cluster_s` is the CPU time of the cluster's parts; that of this process and its children is added.
 
     Source: proc_stat(5), and the kernel's documentation, "PSI - Pressure Stall Information".
     """
-    waited = read(counters)
+    waited = parse_pressure(counters)
     total = re.search(r"^cpu +(.*)$", counters, re.MULTILINE)
     if waited is None or total is None:
         return None
@@ -61,12 +61,12 @@ def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float =
         cpus=cpus,
         waited_s=waited + steal / cpus,
         busy_s=user + nice + system + irq + softirq + steal,
-        own_s={**cluster_s, "": _runner_s()},
+        own_s={**cluster_s, "": _runner_cpu_s()},
         overhead_share=overhead_share,
     )
 
 
-def _runner_s() -> float:
+def _runner_cpu_s() -> float:
     """Return the CPU time of this process and its children: prober, watchdog, load generators and commands."""
     import psutil  # audits never need it
 

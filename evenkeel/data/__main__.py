@@ -1,8 +1,9 @@
-"""The writer's own process: `python -m evenkeel.data`, so that no other work of the run disturbs its rate.
+"""The entry point of the writer process: `python -m evenkeel.data`. It is separate so that its rate stays steady.
 
-The first line of standard input is the configuration, which may hold credentials and so is no argument; the last one is
-`stop`. When every client is about to write it prints `writing`. If standard input ends without `stop`, whoever started
-it is gone: then it stops and removes what it wrote. Exit code 4: it could not begin, and standard error says why.
+The first line of standard input is the configuration, which is not an argument because it may contain credentials. The
+last line is `stop`. The process prints `writing` once all clients have started. If standard input closes without
+`stop`, the parent has died, and the process stops and removes its data. Exit code 4 means that it could not start; the
+reason is on standard error.
 """
 
 from __future__ import annotations
@@ -18,20 +19,21 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.data.catalogue import find
-from evenkeel.data.client import Client, Registers, Writing
-from evenkeel.data.history import End, Header, Outcome, Recorder, Said, Wrote
-from evenkeel.data.system import DataError, System, address, plain, within
-from evenkeel.data.writer import BEGIN_S, CANNOT_BEGIN, STOP, Config
+from evenkeel.data.client import Client, RegisterClient, SequenceClient
+from evenkeel.data.history import ErrorRecord, Header, Outcome, Recorder, WriteRecord, WriterEnd
+from evenkeel.data.system import DataError, System, describe_error, display_url, interrupt_after
+from evenkeel.data.writer import EXIT_START_FAILED, FIRST_WRITE_TIMEOUT_S, STOP, Config
 
-TICK_S = 0.2  # between two looks at overdue answers; a killed writer loses as much of its history
-REGISTER_CLIENTS, REGISTER_EVERY_S = 3, 0.1
+TICK_S = 0.2  # between checks for overdue responses; a killed writer loses this much of its history
+REGISTER_CLIENTS = 3
+REGISTER_INTERVAL_S = 0.1
 
 
-def begin(config: Config, system: System) -> Header:
-    """Make the place for the writes, and write once. Raises whatever prevents it."""
+def initialize(config: Config, system: System) -> Header:
+    """Create the run's storage, make a first write, and return the history's header. Client errors are propagated."""
     connection = system.connect()
     try:
-        with within(BEGIN_S, connection):
+        with interrupt_after(FIRST_WRITE_TIMEOUT_S, connection):
             connection.prepare()
             identity = connection.identity()
             connection.write(0, 0)
@@ -43,7 +45,7 @@ def begin(config: Config, system: System) -> Header:
         connection.close()
     return Header(
         system=type(system).__name__,
-        address=address(config.url),
+        address=display_url(config.url),
         run=config.run,
         clients=config.clients,
         identity=identity,
@@ -52,53 +54,56 @@ def begin(config: Config, system: System) -> Header:
     )
 
 
-def write(config: Config, system: System, header: Header) -> bool:
-    """Write until told to stop. Returns whether somebody did; else whoever started this is gone."""
+def run_clients(config: Config, system: System, header: Header) -> bool:
+    """Write until standard input has data or closes. Return True after `stop`, and False if the parent has died."""
     recorder = Recorder(Path(config.path), header)
-    recorder.add(Wrote(0, 0, Outcome.ACKNOWLEDGED, 0, 0))
+    recorder.add(WriteRecord(0, 0, Outcome.ACKNOWLEDGED, 0, 0))
     every_s = config.clients / config.rate
-    clients: list[Client] = [Writing(system, 1 + each, every_s, header, recorder.add) for each in range(config.clients)]
+    clients: list[Client] = [
+        SequenceClient(system, 1 + number, every_s, header, recorder.add) for number in range(config.clients)
+    ]
     if system.registers:
         numbers = range(1 + config.clients, 1 + config.clients + REGISTER_CLIENTS)
-        clients += [Registers(system, each, REGISTER_EVERY_S, header, recorder.add) for each in numbers]
+        clients += [RegisterClient(system, number, REGISTER_INTERVAL_S, header, recorder.add) for number in numbers]
     for client in clients:
         client.start()
     sys.stdout.write("writing\n")
     sys.stdout.flush()
     while not select.select([0], [], [], TICK_S)[0]:
         _tick(clients, recorder)
-    told = os.read(0, len(STOP)) == STOP
+    stopped = os.read(0, len(STOP)) == STOP
     for client in clients:
-        client.ending.set()
+        client.stopping.set()
     while any(client.is_alive() for client in clients):
         _tick(clients, recorder)
         time.sleep(TICK_S / 10)
     for error in dict.fromkeys(error for client in clients for error in client.errors):
-        recorder.add(Said(error))
-    if told:
-        recorder.add(End(header.since(time.monotonic())))
+        recorder.add(ErrorRecord(error))
+    if stopped:
+        recorder.add(WriterEnd(header.elapsed_us(time.monotonic())))
     recorder.close()
-    return told
+    return stopped
 
 
 def _tick(clients: Sequence[Client], recorder: Recorder) -> None:
     for client in clients:
-        client.hurry()
+        client.interrupt_if_overdue()
     recorder.flush()
 
 
 def main() -> int:
+    """Run the writer and return its exit code."""
     config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
     try:
         system = find(config.url, config.run, config.clients)
-        header = begin(config, system)
+        header = initialize(config, system)
     except DataError as error:
         sys.stderr.write(f"{error}\n")
-        return CANNOT_BEGIN
+        return EXIT_START_FAILED
     except Exception as error:
-        sys.stderr.write(f"{address(config.url)} does not take a write: {plain(error)}\n")
-        return CANNOT_BEGIN
-    if not write(config, system, header):
+        sys.stderr.write(f"{display_url(config.url)} does not accept writes: {describe_error(error)}\n")
+        return EXIT_START_FAILED
+    if not run_clients(config, system, header):
         with suppress(Exception):
             system.clear()
     return 0

@@ -1,4 +1,4 @@
-"""Every system that can be checked, by its URL: whatever the modules of `systems/` define. Nothing is registered."""
+"""Discovers the supported databases and queues in `systems/`, and selects one by URL scheme."""
 
 from __future__ import annotations
 
@@ -7,34 +7,43 @@ import pkgutil
 from functools import cache
 
 from evenkeel.data import systems
-from evenkeel.data.system import TIMEOUT_S, DataError, System, address, plain
+from evenkeel.data.system import TIMEOUT_S, DataError, System, describe_error, display_url
 from evenkeel.installation.version import install_hint
-from evenkeel.wording import near
+from evenkeel.wording import did_you_mean
 
 
 @cache
-def every() -> dict[str, type[System]]:
-    """The systems by the schemes of their URLs."""
-    found: dict[str, type[System]] = {}
+def systems_by_scheme() -> dict[str, type[System]]:
+    """Return the supported system classes by URL scheme."""
+    by_scheme: dict[str, type[System]] = {}
     for module in pkgutil.iter_modules(systems.__path__, f"{systems.__name__}."):
-        for kind in vars(importlib.import_module(module.name)).values():
-            if isinstance(kind, type) and issubclass(kind, System) and kind.__module__ == module.name:
-                found |= dict.fromkeys(kind.schemes, kind)
-    return found
+        for system_class in vars(importlib.import_module(module.name)).values():
+            if (
+                isinstance(system_class, type)
+                and issubclass(system_class, System)
+                and system_class.__module__ == module.name
+            ):
+                by_scheme |= dict.fromkeys(system_class.schemes, system_class)
+    return by_scheme
 
 
 def find(url: str, run: str = "", clients: int = 0, timeout_s: float = TIMEOUT_S) -> System:
-    """The system that a URL leads to. Raises `DataError`."""
+    """Return the system for a URL. The arguments are those of `System`.
+
+    Raises:
+        DataError: The scheme is unknown, the client library is missing, or the URL is invalid.
+    """
     scheme = url.partition("://")[0] if "://" in url else ""
-    if scheme not in every():
-        raise DataError(f"{address(url)!r} is not the URL of a system that can be checked{near(scheme, every())}")
-    kind = every()[scheme]
+    if scheme not in systems_by_scheme():
+        hint = did_you_mean(scheme, systems_by_scheme())
+        raise DataError(f"{display_url(url)!r} is not the URL of a system that can be checked{hint}")
+    system_class = systems_by_scheme()[scheme]
     try:
-        return kind(url, run, clients, timeout_s)
+        return system_class(url, run, clients, timeout_s)
     except ImportError as error:
         raise DataError(
-            f"to check {address(url)}, install its client library: {install_hint(kind.extra)} ({error})"
+            f"to check {display_url(url)}, install its client library: {install_hint(system_class.extra)} ({error})"
         ) from error
-    except Exception as error:  # each client library has its own for a URL that it can't use
-        why = str(error) if isinstance(error, DataError) else plain(error)
-        raise DataError(f"{address(url)} can't be used: {why}") from error
+    except Exception as error:  # each client library has its own exception for an invalid URL
+        reason = str(error) if isinstance(error, DataError) else describe_error(error)
+        raise DataError(f"{display_url(url)} can't be used: {reason}") from error

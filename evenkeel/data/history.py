@@ -1,8 +1,8 @@
-"""The history of a check: every write with its outcome, then what was read back.
+"""Reads and writes the history of a data check: every write with its outcome, and then what was read back.
 
-It is gzipped text (`zcat FILE`): one header, then one JSON array a line. First come the writer's lines, up to `end` if
-the writer was told to stop. Behind them come the reader's, between `reading` and `read`. A write takes 6 to 11 bytes.
-Times are microseconds on the monotonic clock since the header was made; the wall clock is only there to be printed.
+The file is gzipped JSON Lines (`zcat FILE`): a header, then one array for each record. The writer's records come first,
+and finish with `end` if it was stopped regularly. The reader's follow, between `reading` and `read`. A write takes 6 to
+11 bytes. Times are microseconds on the monotonic clock since the header; the wall clock is only for display.
 """
 
 from __future__ import annotations
@@ -23,48 +23,48 @@ from evenkeel.confidentiality import private_files
 
 FORMAT = "evenkeel.data/v1"
 SUFFIX = ".data.gz"
-LONGEST_LINE = 2**16
+MAX_LINE_BYTES = 2**16
 
 
 class HistoryError(Exception):
-    """The file is no history, or not as it was written; the text says what was found."""
+    """The file is not a history, or was modified after it was written."""
 
 
 Count = Annotated[int, msgspec.Meta(ge=0)]
 
 
 class Outcome(StrEnum):
-    """What became of a write, as its client saw it."""
+    """The outcome of a write, as its client saw it."""
 
     ACKNOWLEDGED = "ok"
-    IN_DOUBT = "doubt"  # sent, but no answer came: it may be there or not
-    REFUSED = "no"  # the system said no, or could not be reached: it must not be there
+    IN_DOUBT = "doubt"  # sent without a response: it may or may not be stored
+    REFUSED = "no"  # rejected or never sent: it must not be stored
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
-    """The first line."""
+    """The first line of a history file."""
 
-    system: str  # the name of its module
+    system: str  # the name of its `System` class
     address: str  # without credentials
-    run: str  # part of every name that the check makes in the system
-    clients: Count  # that write; client 0 writes only before the first and after the last of them
+    run: str  # part of every name that the check creates in the system
+    clients: Count  # the number of writing clients; client 0 only writes before and after them
     identity: str = ""  # of the system, if it has one that survives a failover
     monotonic_ns: int
     wall_ns: int  # the same instant
     format: str = FORMAT
 
-    def since(self, monotonic_s: float) -> int:
-        """A reading of `time.monotonic()` on this machine as the records have it."""
+    def elapsed_us(self, monotonic_s: float) -> int:
+        """Convert a `time.monotonic()` value to history time: microseconds since this header."""
         return round(monotonic_s * 1e6) - self.monotonic_ns // 1000
 
-    def clock(self, at_us: int) -> str:
-        """A record's time as people read it, in UTC."""
+    def format_time(self, at_us: int) -> str:
+        """Format a history time as a UTC time of day, such as 09:30:00.123Z."""
         wall_us = self.wall_ns // 1000 + at_us
         return time.strftime("%H:%M:%S", time.gmtime(wall_us // 10**6)) + f".{wall_us // 1000 % 1000:03}Z"
 
 
-class Wrote(msgspec.Struct, frozen=True, array_like=True, tag="w"):
-    """One write. A client numbers its writes from 0 and sends one at a time."""
+class WriteRecord(msgspec.Struct, frozen=True, array_like=True, tag="w"):
+    """The record of one write. Each client numbers its writes from 0 and sends one at a time."""
 
     client: Count
     number: Count
@@ -73,81 +73,94 @@ class Wrote(msgspec.Struct, frozen=True, array_like=True, tag="w"):
     took_us: Count
 
 
-class Asked(msgspec.Struct, frozen=True, array_like=True, tag="r"):
-    """One operation on a register, a single value that several clients read and change."""
+class RegisterOperation(msgspec.Struct, frozen=True, array_like=True, tag="r"):
+    """The record of one operation on a register, which is a single value that several clients read and change."""
 
     register: Count
     client: Count
     kind: str  # read, write or swap
-    value: int | None  # what was read, or was to be written; None: there was none yet
+    value: int | None  # what was read, or was to be written; None: the register was empty
     expected: int | None  # the value that a swap replaces
-    done: bool | None  # whether the swap was made; None: no answer came
+    done: bool | None  # whether the operation succeeded; None: there was no response
     began_us: Count
     took_us: Count
 
 
-class Said(msgspec.Struct, frozen=True, array_like=True, tag="said"):
-    """An error that a client met, once each."""
+class ErrorRecord(msgspec.Struct, frozen=True, array_like=True, tag="said"):
+    """The record of an error message. Each distinct message of the clients is recorded once."""
 
     text: str
 
 
-class End(msgspec.Struct, frozen=True, array_like=True, tag="end"):
-    """The writer was told to stop, and everything before is complete."""
+class WriterEnd(msgspec.Struct, frozen=True, array_like=True, tag="end"):
+    """The record that the writer was stopped regularly, so that all its writes are in the history."""
 
     at_us: Count
 
 
-class Reading(msgspec.Struct, frozen=True, array_like=True, tag="reading"):
-    """An attempt to read everything back begins; what an earlier one found does not count."""
+class ReadBackStart(msgspec.Struct, frozen=True, array_like=True, tag="reading"):
+    """The record that an attempt to read the data back has started. It discards the results of earlier attempts."""
 
     at_us: Count
 
 
-class Found(msgspec.Struct, frozen=True, array_like=True, tag="f"):
-    """A client's writes from `first` to `last`, found one after the other in this order."""
+class StoredRange(msgspec.Struct, frozen=True, array_like=True, tag="f"):
+    """The record that a client's writes `first` to `last` were read back consecutively and in order."""
 
     client: Count
     first: Count
     last: Count
 
 
-class Read(msgspec.Struct, frozen=True, array_like=True, tag="read"):
-    """Everything was read."""
+class ReadBackEnd(msgspec.Struct, frozen=True, array_like=True, tag="read"):
+    """The record that all data was read back."""
 
     at_us: Count
 
 
-Record = Wrote | Asked | Said | End | Reading | Found | Read
+Record = WriteRecord | RegisterOperation | ErrorRecord | WriterEnd | ReadBackStart | StoredRange | ReadBackEnd
 _DECODER = msgspec.json.Decoder(Record)
 _ENCODER = msgspec.json.Encoder()
 
 
 class Recorder:
-    """Appends records to a history. Any thread may add; one writes. Memory does not grow with the history."""
+    """A buffered writer of a history file. Any thread may call `add`, but only one may call `flush`."""
 
     def __init__(self, path: Path, header: Header | None = None) -> None:
-        """With a header a new history begins, without one an existing history goes on. Raises OSError."""
+        """Create a new history if there is a `header`; otherwise append to an existing one.
+
+        Raises:
+            OSError: The file can't be opened or written.
+        """
         flags = os.O_WRONLY | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC
         flags |= os.O_CREAT | os.O_EXCL if header else 0
-        self._file = os.open(path, flags, private_files.FILE)
+        self._file = os.open(path, flags, private_files.FILE_MODE)
         self._pending = [_ENCODER.encode(header)] if header else []
         self.flush()
 
     def add(self, record: Record) -> None:
+        """Buffer a record until the next flush."""
         self._pending.append(_ENCODER.encode(record))
 
     def flush(self) -> None:
-        """Write what was added until now, so that it can be read whatever happens to this process. Raises OSError."""
+        """Write the buffered records as a complete gzip member, which stays readable if this process is killed.
+
+        Raises:
+            OSError: The file can't be written.
+        """
         pending = self._pending[:]
         del self._pending[: len(pending)]  # other threads go on adding to the same list
         if pending:
-            packed = gzip.compress(b"\n".join(pending) + b"\n", 1, mtime=0)
-            while packed:
-                packed = packed[os.write(self._file, packed) :]
+            compressed = gzip.compress(b"\n".join(pending) + b"\n", 1, mtime=0)
+            while compressed:
+                compressed = compressed[os.write(self._file, compressed) :]
 
     def close(self) -> None:
-        """Raises OSError when not all could be written."""
+        """Flush and close the file.
+
+        Raises:
+            OSError: Not all records could be written.
+        """
         try:
             self.flush()
         finally:
@@ -155,9 +168,11 @@ class Recorder:
 
 
 def read(path: Path) -> tuple[Header, Iterator[Record]]:
-    """The header, and the records one by one. A history that its writer could not finish ends without `End`.
+    """Return a history's header and an iterator over its records. If the writer died, there is no `WriterEnd`.
 
-    Raises `HistoryError`, also while the records are read, when the file is something else or was changed; OSError.
+    Raises:
+        HistoryError: The file is not a history or was modified. The iterator may raise this too.
+        OSError: The file can't be read.
     """
     lines = _lines(path)
     try:
@@ -178,13 +193,13 @@ def _records(path: Path, lines: Iterator[bytes]) -> Iterator[Record]:
 
 
 def _lines(path: Path) -> Iterator[bytes]:
-    """Whole lines. What a killed process left half-written at the end is left out."""
+    """Yield the complete lines of the file, ignoring a last one that a killed process left unfinished."""
     line = b""
     with gzip.open(path) as file, suppress(EOFError):
         try:
-            while (line := file.readline(LONGEST_LINE)).endswith(b"\n"):
+            while (line := file.readline(MAX_LINE_BYTES)).endswith(b"\n"):
                 yield line
         except (gzip.BadGzipFile, zlib.error) as error:
             raise HistoryError(f"{path} is no history, or was changed after it was written: {error}") from error
-    if len(line) == LONGEST_LINE:
-        raise HistoryError(f"{path} is no history: it has a line of more than {LONGEST_LINE} characters")
+    if len(line) == MAX_LINE_BYTES:
+        raise HistoryError(f"{path} is no history: it has a line of more than {MAX_LINE_BYTES} characters")

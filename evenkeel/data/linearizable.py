@@ -1,9 +1,9 @@
-"""Judges whether operations on one register can have happened one after the other.
+"""Checks whether the operations on one register are linearizable.
 
-Each operation takes effect at one instant between its beginning and its end. So nobody reads an older value than one
-that was already seen. The search is that of Wing and Gong (Testing and verifying concurrent objects, 1993): it takes
-the operations in every order that their times allow, and goes back when a result does not fit. With Lowe's addition
-(Testing for linearizability, 2017) it never tries the same operations and the same value twice.
+Each operation must take effect at one instant between its start and its end, so no read may return an older value than
+one already seen. The search is that of Wing and Gong (Testing and verifying concurrent objects, 1993): it tries every
+order that the times allow, and backtracks when a result does not match. With Lowe's addition (Testing for
+linearizability, 2017), it never visits the same set of operations with the same value twice.
 """
 
 from __future__ import annotations
@@ -11,65 +11,77 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
-from evenkeel.data.history import Asked
+from evenkeel.data.history import RegisterOperation
 
-MOST_STEPS = 2_000_000
-
-
-class TooManyError(Exception):
-    """So many operations went on at the same time that they can't be judged in a reasonable time."""
+MAX_STEPS = 2_000_000
 
 
-def misfit(operations: Sequence[Asked], most: int = MOST_STEPS) -> Asked | None:
-    """The operation that fits no order, as far as any order leads; None when one order explains them all. The register
-    begins without a value. Raises `TooManyError`.
+class SearchLimitError(Exception):
+    """The operations overlap so much that the search exceeds its step limit."""
 
-    After an outage, many writes are in doubt. Those whose value nobody saw may have had no effect, so the first search
-    does without them. Only if it fails are they needed.
+
+def find_violation(operations: Sequence[RegisterOperation], max_steps: int = MAX_STEPS) -> RegisterOperation | None:
+    """Return the operation at which the longest valid order ends, or None if the operations are linearizable.
+
+    The register starts empty. After an outage many writes are in doubt. Those whose value was never observed may have
+    had no effect, so the first search omits them; they are only included if it fails.
+
+    Raises:
+        SearchLimitError: The search needs more than `max_steps` steps.
     """
-    seen = {one.expected if one.kind == "swap" else one.value for one in operations if one.kind != "write" and one.done}
-    needed = [one for one in operations if one.done is not None or one.value in seen]
+    observed_values = {
+        operation.expected if operation.kind == "swap" else operation.value
+        for operation in operations
+        if operation.kind != "write" and operation.done
+    }
+    needed = [operation for operation in operations if operation.done is not None or operation.value in observed_values]
     if len(needed) < len(operations):
-        with suppress(TooManyError):
-            if _search(needed, most) is None:
+        with suppress(SearchLimitError):
+            if _search(needed, max_steps) is None:
                 return None
-    return _search(operations, most)
+    return _search(operations, max_steps)
 
 
-def _search(operations: Sequence[Asked], most: int) -> Asked | None:
-    began = sorted(range(len(operations)), key=lambda each: operations[each].began_us)
-    ended = {each: one.began_us + one.took_us for each, one in enumerate(operations) if one.done is not None}
-    by_end = sorted(ended, key=lambda each: ended[each])
-    whole = sum(1 << each for each in ended)  # what has no known end may have had no effect
-    seen: set[tuple[int, int | None]] = {(0, None)}
+def _search(operations: Sequence[RegisterOperation], max_steps: int) -> RegisterOperation | None:
+    by_start = sorted(range(len(operations)), key=lambda index: operations[index].began_us)
+    end_times = {
+        index: operation.began_us + operation.took_us
+        for index, operation in enumerate(operations)
+        if operation.done is not None
+    }
+    by_end = sorted(end_times, key=lambda index: end_times[index])
+    required_mask = sum(1 << index for index in end_times)  # an operation without a response may have had no effect
+    visited: set[tuple[int, int | None]] = {(0, None)}
     stack: list[tuple[int, int | None]] = [(0, None)]
-    furthest, stuck = -1, None
-    for _ in range(most):
+    furthest = -1
+    violation = None
+    for _ in range(max_steps):
         if not stack:
-            return stuck
-        taken, value = stack.pop()
-        if taken & whole == whole:
+            return violation
+        taken_mask, value = stack.pop()
+        if taken_mask & required_mask == required_mask:
             return None
-        next_end = next(each for each in by_end if not taken >> each & 1)
-        if (depth := (taken & whole).bit_count()) > furthest:
-            furthest, stuck = depth, operations[next_end]
+        next_end = next(index for index in by_end if not taken_mask >> index & 1)
+        if (depth := (taken_mask & required_mask).bit_count()) > furthest:
+            furthest = depth
+            violation = operations[next_end]
         states = []
-        for each in began:
-            if operations[each].began_us > ended[next_end]:
-                break  # it began only after one that is not taken had ended
-            if taken >> each & 1:
+        for index in by_start:
+            if operations[index].began_us > end_times[next_end]:
+                break  # it started after an operation that is not yet in the order had ended
+            if taken_mask >> index & 1:
                 continue
-            fits, after = _apply(operations[each], value)
-            state = (taken | 1 << each, after)
-            if fits and state not in seen:
-                seen.add(state)
+            consistent, new_value = _apply(operations[index], value)
+            state = (taken_mask | 1 << index, new_value)
+            if consistent and state not in visited:
+                visited.add(state)
                 states.append(state)
         stack += reversed(states)  # the earliest is tried first
-    raise TooManyError(f"{len(operations)} operations on one register have more orders than can be tried")
+    raise SearchLimitError(f"{len(operations)} operations on one register have more orders than can be tried")
 
 
-def _apply(operation: Asked, value: int | None) -> tuple[bool, int | None]:
-    """Whether its result fits a register that has this value, and the value afterwards."""
+def _apply(operation: RegisterOperation, value: int | None) -> tuple[bool, int | None]:
+    """Return whether the operation's result is consistent with the register's value, and the value afterwards."""
     if operation.kind == "read":
         return operation.value == value, value
     if operation.kind == "write":

@@ -1,4 +1,4 @@
-"""What a system offers to the check. A new one is one module in `systems/` with one subclass of `System`."""
+"""The interface to a database or queue. To support another, add a module with a `System` subclass to `systems/`."""
 
 from __future__ import annotations
 
@@ -14,90 +14,107 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 from evenkeel.confidentiality import redact
 
-P = TypeVar("P")
-C = TypeVar("C", bound="Connection")
+EndpointT = TypeVar("EndpointT")
+ConnectionT = TypeVar("ConnectionT", bound="Connection")
 TIMEOUT_S = 5.0
-"""So long an answer may take. What is answered later is in doubt."""
+"""The timeout of a request in seconds. A write without a response by then is in doubt."""
 
 
 class DataError(Exception):
-    """The check can't be made; the text says why and what to do."""
+    """The data check can't be run. The message says why and what to do."""
 
 
-class Refused(Exception):
-    """The system said no, and so the write was not made."""
+class RefusedWriteError(Exception):
+    """The system rejected the write, so it was definitely not stored."""
 
 
 class Connection(ABC):
-    """One connection. Each call returns when the system has answered, or raises."""
+    """One connection to a system. Each call blocks until the system responds, or raises an exception."""
 
-    def prepare(self) -> None:  # noqa: B027 - in some systems a place begins with what is written there
-        """Make the place for the run's writes."""
+    def prepare(self) -> None:  # noqa: B027 - some systems create it with the first write
+        """Create the storage for the run's writes, such as a table or a topic."""
 
     @abstractmethod
     def write(self, client: int, number: int) -> None:
-        """Returns when the system has acknowledged the write, which is sent only once. Raises `Refused` when it surely
-        was not made, and anything else when that is not known."""
+        """Send a write exactly once, and wait for its acknowledgement.
+
+        Any exception other than `RefusedWriteError` means that the write may or may not have been stored.
+
+        Raises:
+            RefusedWriteError: The write was definitely not stored.
+        """
 
     @abstractmethod
-    def found(self) -> Iterator[tuple[int, int]]:
-        """Client and number of every write that is there, in the order in which the system keeps each client's."""
+    def stored_writes(self) -> Iterator[tuple[int, int]]:
+        """Yield the client and number of every stored write, in the system's order for each client."""
 
     @abstractmethod
     def remove(self) -> None:
-        """Remove the place, and everything in it."""
+        """Delete the run's storage and all its writes."""
 
     def identity(self) -> str:
-        """A name of the system that survives a failover and that no other system has; empty if it has none."""
+        """Return a unique ID of the system that survives a failover, or an empty string if it has none."""
         return ""
 
     def read(self, register: int) -> int | None:
-        """A register's value, None before the first write. Only where `System.registers` is true."""
+        """Return a register's value, or None before its first write. Only needed if `System.registers` is true."""
         raise NotImplementedError
 
     def set(self, register: int, value: int) -> None:
+        """Write a register's value. Only needed if `System.registers` is true."""
         raise NotImplementedError
 
-    def swap(self, register: int, expected: int | None, value: int) -> bool:
-        """Write the value if the register has the expected one, in one step. Returns whether it was written."""
+    def compare_and_swap(self, register: int, expected: int | None, value: int) -> bool:
+        """Atomically write the value if the register has the expected one. Return whether it was written."""
         raise NotImplementedError
 
     @abstractmethod
-    def close(self) -> None: ...
+    def close(self) -> None:
+        """Close the connection."""
 
-    def cut(self) -> None:  # noqa: B027 - few need it
-        """Called from another thread when an answer is overdue: the call that waits for it must raise. Not needed where
-        the client library itself keeps to `System.timeout_s`."""
+    def interrupt(self) -> None:  # noqa: B027 - few systems need it
+        """Make a call that is waiting for an overdue response raise an exception. This is called from another thread.
+
+        It is not needed if the client library enforces `System.timeout_s` itself.
+        """
 
 
 class System(ABC):
-    """One system as its URL names it."""
+    """A database or queue, configured by its URL."""
 
     schemes: ClassVar[tuple[str, ...]]
     extra: ClassVar[str] = ""  # the extra in pyproject.toml that it needs, unless the standard library is enough
-    advice: ClassVar[str]  # how it is set up to keep what it acknowledges
-    registers: ClassVar[bool] = False  # whether it promises that a value is never read older than it was seen
+    advice: ClassVar[str]  # how to configure it so that acknowledged writes are durable
+    registers: ClassVar[bool] = False  # whether it promises linearizable reads and writes of a single value
 
     def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        """`run` becomes part of every name that is made in the system; clients are numbered from 0 to `clients`. Raises
-        ImportError without the client library, and anything else for a URL that can't be used."""
-        self.run, self.clients, self.timeout_s = run, clients, timeout_s
+        """Parse the URL. `run` is part of every name created in the system; clients are numbered 0 to `clients`.
+
+        Subclasses raise `ImportError` without their client library, and any other exception for an invalid URL.
+        """
+        self.run = run
+        self.clients = clients
+        self.timeout_s = timeout_s
         parts = urlsplit(url)
         login, _, hosts = parts.netloc.rpartition("@")
         user, _, password = login.partition(":")
-        self.scheme, self.path, self.query = parts.scheme, unquote(parts.path[1:]), dict(parse_qsl(parts.query))
-        self.user, self.password, self.hosts = unquote(user), unquote(password), hosts.split(",")
+        self.scheme = parts.scheme
+        self.path = unquote(parts.path[1:])
+        self.query = dict(parse_qsl(parts.query))
+        self.user = unquote(user)
+        self.password = unquote(password)
+        self.hosts = hosts.split(",")
 
-    def places(self, port: int) -> list[tuple[str, int]]:
-        """Each host's name and port; `port` where it names none."""
-        return [(name, int(own or port)) for name, _, own in (host.partition(":") for host in self.hosts)]
+    def endpoints(self, default_port: int) -> list[tuple[str, int]]:
+        """Return the host name and port of each host in the URL, with `default_port` where it has none."""
+        return [(name, int(port or default_port)) for name, _, port in (host.partition(":") for host in self.hosts)]
 
     @abstractmethod
     def connect(self) -> Connection:
-        """Raises whatever the client library does; nothing was sent then."""
+        """Open a connection. If this raises the client library's exception, no write was sent."""
 
     def clear(self) -> None:
-        """Remove everything that the run made."""
+        """Delete everything that the run created in the system."""
         connection = self.connect()
         try:
             connection.remove()
@@ -105,8 +122,8 @@ class System(ABC):
             connection.close()
 
 
-def address(url: str) -> str:
-    """A URL as it may be shown: without user, password and options. It may name several hosts."""
+def display_url(url: str) -> str:
+    """Return a URL without user, password and query, for display. It may name several hosts."""
     try:
         parts = urlsplit(url)
     except ValueError:
@@ -119,33 +136,33 @@ def address(url: str) -> str:
     return f"{parts.scheme}://{','.join(host.partition('://')[2] for host in hosts)}{parts.path}"
 
 
-def first(places: Sequence[P], connect: Callable[[P], C]) -> C:
-    """A connection to the first place that lets itself be connected to. Raises what the last one does."""
-    for place in places[:-1]:
+def connect_first(endpoints: Sequence[EndpointT], connect: Callable[[EndpointT], ConnectionT]) -> ConnectionT:
+    """Return a connection to the first endpoint that accepts one. If none does, raise the last endpoint's error."""
+    for endpoint in endpoints[:-1]:
         with suppress(Exception):
-            return connect(place)
-    return connect(places[-1])
+            return connect(endpoint)
+    return connect(endpoints[-1])
 
 
 @contextmanager
-def within(seconds: float, connection: Connection) -> Iterator[None]:
-    """Cut the connection if the block takes longer."""
-    overdue = threading.Timer(seconds, connection.cut)
-    overdue.daemon = True
-    overdue.start()
+def interrupt_after(seconds: float, connection: Connection) -> Iterator[None]:
+    """Interrupt the connection if the block takes longer than `seconds`."""
+    timer = threading.Timer(seconds, connection.interrupt)
+    timer.daemon = True
+    timer.start()
     try:
         yield
     finally:
-        overdue.cancel()
+        timer.cancel()
 
 
-def shut(file: int) -> None:
-    """End a connection by the number of its file: whoever waits there for an answer learns that none will come."""
-    with suppress(OSError), socket.socket(fileno=os.dup(file)) as same:
-        same.shutdown(socket.SHUT_RDWR)
+def shutdown_socket(descriptor: int) -> None:
+    """Shut down the socket with this file descriptor, which wakes a thread that is blocked on it."""
+    with suppress(OSError), socket.socket(fileno=os.dup(descriptor)) as duplicate:
+        duplicate.shutdown(socket.SHUT_RDWR)
 
 
-def plain(error: BaseException) -> str:
-    """What an error of a client library says, in one line and without credentials."""
-    said = re.sub(r"\s+", " ", str(error)).strip()
-    return redact.message(f"{type(error).__name__}: {said}" if said else type(error).__name__)
+def describe_error(error: BaseException) -> str:
+    """Return a client library's error as one line without credentials."""
+    message = re.sub(r"\s+", " ", str(error)).strip()
+    return redact.message(f"{type(error).__name__}: {message}" if message else type(error).__name__)

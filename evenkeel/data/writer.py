@@ -1,4 +1,4 @@
-"""Starts the process that writes, and stops it."""
+"""Starts and stops the writer process of a data check."""
 
 from __future__ import annotations
 
@@ -18,45 +18,52 @@ from evenkeel.data.history import SUFFIX
 from evenkeel.data.system import TIMEOUT_S, DataError
 
 STOP = b"stop\n"
-CANNOT_BEGIN = 4
-BEGIN_S = 20.0  # until the first write is acknowledged
-START_S = BEGIN_S + 60.0  # and until the process runs, on a busy machine
-END_S = 4 * TIMEOUT_S  # for the last answers
-RATE, CLIENTS = 100.0, 4
+EXIT_START_FAILED = 4
+FIRST_WRITE_TIMEOUT_S = 20.0  # until the first write is acknowledged
+START_TIMEOUT_S = FIRST_WRITE_TIMEOUT_S + 60.0  # and until the process runs, on a busy machine
+STOP_TIMEOUT_S = 4 * TIMEOUT_S  # for the last responses
+DEFAULT_RATE = 100.0
+DEFAULT_CLIENTS = 4
 
 
 class Config(msgspec.Struct, frozen=True, kw_only=True):
-    """What the process is told."""
+    """The configuration of the writer process."""
 
     url: str
     path: str  # of the history
     run: str
-    rate: float = RATE  # writes a second, of all clients together
-    clients: int = CLIENTS
+    rate: float = DEFAULT_RATE  # writes a second, of all clients together
+    clients: int = DEFAULT_CLIENTS
 
 
 class Writer:
-    """One process that writes. It ends with this one, even when this one is killed."""
+    """A child process that writes to a system at a steady rate. It exits with this process, even if that is killed."""
 
-    def __init__(self, url: str, directory: Path, rate: float = RATE, clients: int = CLIENTS) -> None:
+    def __init__(self, url: str, directory: Path, rate: float = DEFAULT_RATE, clients: int = DEFAULT_CLIENTS) -> None:
         run = f"{time.strftime('%Y%m%d_%H%M%S', time.gmtime())}_{secrets.token_hex(3)}"
-        self.url, self.path = url, directory / f"{run}{SUFFIX}"
+        self.url = url
+        self.path = directory / f"{run}{SUFFIX}"
         self._config = Config(url=url, path=str(self.path.absolute()), run=run, rate=rate, clients=clients)
         self._process: subprocess.Popen[bytes] | None = None
 
     @property
     def pid(self) -> int | None:
+        """Return the process ID, or None before the start."""
         return None if self._process is None else self._process.pid
 
     def start(self) -> None:
-        """Returns when the first write was acknowledged and the others are about to follow. Raises `DataError`."""
-        self.path.parent.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
-        with tempfile.TemporaryFile() as said:
+        """Start the process, and wait until its first write is acknowledged and its clients are running.
+
+        Raises:
+            DataError: The process could not write, or did not start in time.
+        """
+        self.path.parent.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
+        with tempfile.TemporaryFile() as stderr:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "evenkeel.data"],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=said,
+                stderr=stderr,
                 cwd=Path(__file__).resolve().parents[2],
                 start_new_session=True,  # Ctrl-C is for the runner, which still wants the last writes
             )
@@ -64,17 +71,19 @@ class Writer:
             assert self._process.stdout is not None
             self._process.stdin.write(msgspec.json.encode(self._config) + b"\n")
             self._process.stdin.flush()
-            ready, _, _ = select.select([self._process.stdout], [], [], START_S)
+            ready, _, _ = select.select([self._process.stdout], [], [], START_TIMEOUT_S)
             if ready and self._process.stdout.readline() == b"writing\n":
                 return
             self._process.kill()
             self._process.communicate()
-            said.seek(0)
-            why = said.read().decode(errors="replace").strip().splitlines()
-            raise DataError(why[-1] if why else f"no write was acknowledged within {START_S:.0f} s")
+            stderr.seek(0)
+            error_lines = stderr.read().decode(errors="replace").strip().splitlines()
+            raise DataError(
+                error_lines[-1] if error_lines else f"no write was acknowledged within {START_TIMEOUT_S:.0f} s"
+            )
 
     def stop(self) -> str:
-        """Returns when the last write has its outcome. Says why the process had ended before, empty when it had not."""
+        """Stop the process once its last write has an outcome. Return how it failed, or an empty string."""
         if self._process is None:
             return "it was never started"
         self._end(STOP)
@@ -84,15 +93,15 @@ class Writer:
         return f"killed by {signal.Signals(-code).name}" if code < 0 else f"exit code {code}"
 
     def abandon(self) -> None:
-        """End a process that still writes, and let it remove what it wrote. Does nothing after `stop`."""
+        """Stop a running process and let it remove its data. Do nothing after `stop`."""
         if self._process is not None:
             self._end(b"")
 
-    def _end(self, said: bytes) -> None:
+    def _end(self, command: bytes) -> None:
         assert self._process is not None
         if self._process.poll() is None:
             try:
-                self._process.communicate(said, timeout=END_S)
+                self._process.communicate(command, timeout=STOP_TIMEOUT_S)
             except subprocess.TimeoutExpired:
                 self._process.kill()
                 self._process.communicate()

@@ -1,1 +1,1 @@
-"""What is handed to auditors: runs with all that they measured, in one signed file that explains itself."""
+"""Signed, self-describing archives of runs and their measurements, for auditors."""

@@ -1,4 +1,4 @@
-"""Each failure of some runs, with the later test that passed."""
+"""Pairs each failure in a series of runs with the later run that passed."""
 
 from __future__ import annotations
 
@@ -7,32 +7,32 @@ from collections.abc import Iterable
 from msgspec import Struct
 
 from evenkeel.report import points
-from evenkeel.report.points import Kind, Thing
+from evenkeel.report.points import Kind, Subject
 from evenkeel.result.model import Run, Verdict
 
 
 class Failure(Struct, kw_only=True):
-    """A fault or control that failed, in one run or several without a pass between them."""
+    """A fault or control that failed in one run, or in several runs without a pass between them."""
 
-    thing: Thing
+    subject: Subject
     title: str
     runs: list[Run] = []
     retest: Run | None = None  # the next run in which it passed
 
 
 def failures(runs: Iterable[Run]) -> list[Failure]:
-    """In the order in which they were found. Runs are taken by their start."""
-    found: list[Failure] = []
-    left: dict[Thing, Failure] = {}
+    """Return the failures of `runs` in chronological order."""
+    all_failures: list[Failure] = []
+    still_open: dict[Subject, Failure] = {}
     for run in sorted(runs, key=lambda run: run.started):
-        for point in points.of(run):
-            if point.thing.kind not in (Kind.FAULT, Kind.CONTROL):
+        for point in points.extract(run):
+            if point.subject.kind not in (Kind.FAULT, Kind.CONTROL):
                 continue
             if point.verdict is Verdict.FAIL:
-                if point.thing not in left:
-                    left[point.thing] = Failure(thing=point.thing, title=point.title)
-                    found.append(left[point.thing])
-                left[point.thing].runs.append(run)
-            elif point.verdict in (Verdict.PASS, Verdict.ADVICE) and point.thing in left:
-                left.pop(point.thing).retest = run
-    return found
+                if point.subject not in still_open:
+                    still_open[point.subject] = Failure(subject=point.subject, title=point.title)
+                    all_failures.append(still_open[point.subject])
+                still_open[point.subject].runs.append(run)
+            elif point.verdict in (Verdict.PASS, Verdict.ADVICE) and point.subject in still_open:
+                still_open.pop(point.subject).retest = run
+    return all_failures

@@ -1,6 +1,6 @@
-"""Signatures by OpenSSH: whoever has `ssh-keygen` can check them, on every system and without a network.
+"""Creates and verifies OpenSSH signatures, which anyone can check offline with `ssh-keygen`.
 
-A key may also be in an agent or on a security key: name its public half.
+To sign with a key in an agent or on a security key, pass its public key file.
 """
 
 from __future__ import annotations
@@ -13,38 +13,47 @@ from pathlib import Path
 
 from evenkeel.confidentiality import redact
 
-PURPOSE = "evenkeel-evidence"
-"""What the signature is for (OpenSSH's namespace): one made for something else does not count."""
-PATIENCE_S = 300  # for a passphrase, or a touch of a security key
+NAMESPACE = "evenkeel-evidence"
+"""The OpenSSH signature namespace. Signatures made for another namespace are rejected."""
+KEYGEN_TIMEOUT_S = 300  # allows time to enter a passphrase or touch a security key
 
 
 class EvidenceError(Exception):
-    """It can't be made, or is not what was signed; the text says why, in one line."""
+    """A bundle cannot be created or fails verification."""
 
 
 def sign(content: bytes, key: Path) -> bytes:
-    """Asks for a passphrase on the terminal, if the key has one. Raises `EvidenceError`."""
+    """Return the signature of `content`. Prompts on the terminal if the key has a passphrase.
+
+    Raises:
+        EvidenceError: ssh-keygen is missing, failed or timed out.
+    """
     with tempfile.TemporaryDirectory(prefix="evenkeel-") as folder:
         file = Path(folder, "content")
         file.write_bytes(content)
-        _keygen("sign", "-f", str(key), "-n", PURPOSE, str(file))
+        _keygen("sign", "-f", str(key), "-n", NAMESPACE, str(file))
         return file.with_name("content.sig").read_bytes()
 
 
 def signer(content: bytes, signature: bytes, signers: Path | None) -> str:
-    """Who signed. With a file of allowed signers (see `man ssh-keygen`) it is a name of that file; without one, the
-    fingerprint of a key that could be anybody's. Raises `EvidenceError`.
+    """Verify `signature` and return who made it.
+
+    With an allowed signers file (see `man ssh-keygen`), the result is a name from that file. Without one, it is the
+    fingerprint of a key whose owner is not verified.
+
+    Raises:
+        EvidenceError: The signature is not valid, or ssh-keygen could not be run.
     """
     with tempfile.TemporaryDirectory(prefix="evenkeel-") as folder:
         file = Path(folder, "signature")
         file.write_bytes(signature)
         if signers is None:
-            said = _keygen("check-novalidate", "-n", PURPOSE, "-s", str(file), content=content)
-            found = re.search(r"SHA256:\S+", said)
-            return f"key {found[0]}" if found else said.strip()
+            output = _keygen("check-novalidate", "-n", NAMESPACE, "-s", str(file), content=content)
+            fingerprint = re.search(r"SHA256:\S+", output)
+            return f"key {fingerprint[0]}" if fingerprint else output.strip()
         names = _keygen("find-principals", "-f", str(signers), "-s", str(file)).splitlines()
         name = names[0].strip()
-        _keygen("verify", "-f", str(signers), "-I", name, "-n", PURPOSE, "-s", str(file), content=content)
+        _keygen("verify", "-f", str(signers), "-I", name, "-n", NAMESPACE, "-s", str(file), content=content)
         return name
 
 
@@ -53,12 +62,12 @@ def _keygen(action: str, *options: str, content: bytes | None = None) -> str:
     if program is None:
         raise EvidenceError("ssh-keygen was not found: install OpenSSH's client")
     try:
-        ended = subprocess.run(
-            [program, "-Y", action, *options], input=content, capture_output=True, check=False, timeout=PATIENCE_S
+        process = subprocess.run(
+            [program, "-Y", action, *options], input=content, capture_output=True, check=False, timeout=KEYGEN_TIMEOUT_S
         )
     except subprocess.TimeoutExpired:
-        raise EvidenceError(f"ssh-keygen did not end within {PATIENCE_S} s") from None
-    said = (ended.stdout + ended.stderr).decode(errors="replace")
-    if ended.returncode:
-        raise EvidenceError(f"ssh-keygen: {' '.join(redact.message(said).split()) or ended.returncode}")
-    return ended.stdout.decode(errors="replace")
+        raise EvidenceError(f"ssh-keygen did not finish within {KEYGEN_TIMEOUT_S} s") from None
+    output = (process.stdout + process.stderr).decode(errors="replace")
+    if process.returncode:
+        raise EvidenceError(f"ssh-keygen: {' '.join(redact.message(output).split()) or process.returncode}")
+    return process.stdout.decode(errors="replace")

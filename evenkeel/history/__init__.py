@@ -1,1 +1,1 @@
-"""What became of a cluster from run to run: trends, regressions, what is new, fixed and still there."""
+"""Tracks a cluster across runs: trends, regressions, and which problems are new, fixed or still open."""

@@ -1,4 +1,4 @@
-"""The history of a cluster as one HTML page that needs no other file, no network and no script."""
+"""Renders a cluster's history as one self-contained HTML page without scripts."""
 
 from __future__ import annotations
 
@@ -9,30 +9,30 @@ from evenkeel.history import wording
 from evenkeel.history.trends import History, Trend
 from evenkeel.report import page
 
-MOST = 100  # lines of a list
+MAX_ROWS = 100  # per list
 
 
 def render(history: History) -> str:
-    """The page. Pure."""
-    services, losses = history.losses()
-    return page.page(
+    """Return the page. The output is deterministic."""
+    services, scenarios = history.matrix()
+    return page.render_page(
         "history.html.j2",
         ("colours.css", "history.css"),
         history=history,
         services=services,
-        losses=losses,
-        words=wording,
-        levels=levels,
-        most=MOST,
+        scenarios=scenarios,
+        wording=wording,
+        median_segments=median_segments,
+        max_rows=MAX_ROWS,
     )
 
 
-def levels(trend: Trend) -> list[tuple[int, int, float]]:
-    """What was usual, before a change and since: the first run, the last, and the median of their seconds."""
-    ends = [0, *([trend.shift.at] if trend.shift is not None else []), len(trend.seen)]
-    found = []
-    for first, beyond in pairwise(ends):
-        seconds = [point.seconds for point in trend.seen[first:beyond] if point and point.seconds is not None]
+def median_segments(trend: Trend) -> list[tuple[int, int, float]]:
+    """Return (first run, last run, median seconds) for the runs before and after the trend's shift."""
+    boundaries = [0, *([trend.shift.at] if trend.shift is not None else []), len(trend.history)]
+    segments = []
+    for first, end in pairwise(boundaries):
+        seconds = [point.seconds for point in trend.history[first:end] if point and point.seconds is not None]
         if seconds:
-            found.append((first, beyond - 1, median(seconds)))
-    return found
+            segments.append((first, end - 1, median(seconds)))
+    return segments

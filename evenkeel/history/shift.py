@@ -1,14 +1,13 @@
-"""Whether a recovery has become slower, judged by the distribution of earlier runs and not by a fixed percentage.
+"""Detects whether a recovery has become slower, from the distribution of earlier runs instead of a fixed percentage.
 
-Two rules, neither of which assumes how the times are distributed:
+There are two rules, and neither assumes a particular distribution:
 
-- **shift**: ordered by length, the runs from some night on hold ranks that chance gives them only once in a thousand
-  times (Wilcoxon's rank sum, the largest over all nights at which the change may have come). Finds small changes.
-- **jump**: each of the last runs took longer than every run before by more than all of those differ. Finds large
-  changes while there are still few runs.
+- **shift**: the runs from some point on have ranks that occur by chance only once in a thousand times (the Wilcoxon
+rank sum, maximized over all possible change points). This detects small changes.
+- **jump**: each of the latest runs exceeds every earlier run by more than the range of the earlier runs. This detects
+large changes while there are still few runs.
 
-How often they find a slower recovery, and how often one that is not slower, is simulated by
-`benchmarks/regressions.py`; docs/regressions.md has the result.
+`benchmarks/regressions.py` simulates the detection rate and the false positive rate.
 """
 
 from __future__ import annotations
@@ -21,13 +20,17 @@ from statistics import median, stdev, variance
 
 from msgspec import Struct
 
-LEAST_S, LEAST_SHARE = 0.2, 0.05  # a change that matters: 200 ms or 5 %, whichever is more
-BEFORE, AFTER = 5, 3  # runs on either side of a change
-VISIBLE = 2.0  # how many times their spread runs must be slower to be found within ten of them, 19 times out of 20
+MIN_CHANGE_S = 0.2  # a relevant change is at least 200 ms and at least 5 %
+MIN_CHANGE_SHARE = 0.05
+MIN_RUNS_BEFORE = 5
+MIN_RUNS_AFTER = 3
+DETECTABLE_STDEVS = 2.0  # a slowdown this large is detected within ten runs in 95 % of cases
 
 
 class Shift(Struct, frozen=True, kw_only=True):
-    """The runs from `at` on differ from those just before: medians in seconds."""
+    """A change in a recovery time that starts with the run at index `at`, with the medians before and after, in
+    seconds.
+    """
 
     at: int
     before_s: float
@@ -35,77 +38,84 @@ class Shift(Struct, frozen=True, kw_only=True):
 
     @property
     def slower(self) -> bool:
+        """Whether the recovery became slower."""
         return self.after_s > self.before_s
 
 
-def matters(seconds: float) -> float:
-    """The smallest change of a recovery of this length that anybody should act on."""
-    return max(LEAST_S, LEAST_SHARE * seconds)
+def min_relevant_change(seconds: float) -> float:
+    """Return the smallest change, in seconds, that is worth acting on for a recovery of this duration."""
+    return max(MIN_CHANGE_S, MIN_CHANGE_SHARE * seconds)
 
 
-def enough(values: Sequence[float]) -> bool:
-    """Whether there are enough runs to say anything."""
-    return len(values) >= BEFORE + AFTER
+def has_enough_runs(values: Sequence[float]) -> bool:
+    """Return whether there are enough runs to detect a change."""
+    return len(values) >= MIN_RUNS_BEFORE + MIN_RUNS_AFTER
 
 
-def visible(values: Sequence[float]) -> float:
-    """The smallest slowdown, in seconds, that would be found within ten runs, as far as these tell."""
-    return max(matters(median(values)), VISIBLE * stdev(values))
+def min_detectable_slowdown(values: Sequence[float]) -> float:
+    """Estimate the smallest slowdown, in seconds, that would be detected within ten runs."""
+    return max(min_relevant_change(median(values)), DETECTABLE_STDEVS * stdev(values))
 
 
-def _limit(runs: int) -> float:
-    """What the rank sum, in standard deviations, exceeds by chance in fewer than 1 of 100 quiet series within ten runs.
-    More runs are more nights on which something may seem to have changed. Found by simulation.
+def _z_threshold(runs: int) -> float:
+    """Return the z-score of the rank sum that fewer than 1 in 100 unchanged series exceed within ten runs.
+
+    It grows with `runs`, because more runs offer more candidate change points. The constants come from simulation.
     """
     return 2.3 + 0.28 * math.log(runs)
 
 
-def last(values: Sequence[float]) -> Shift | None:
-    """The latest change in the times of a recovery, oldest first; None when they are all alike, or too few."""
-    found, start = None, 0
-    while (at := _change(values[start:])) is not None:
-        before, after = values[start : start + at], values[start + at :]
-        found = Shift(at=start + at, before_s=median(before), after_s=median(after))
-        start += at
-    return found
+def latest_shift(values: Sequence[float]) -> Shift | None:
+    """Return the latest change in recovery times, given oldest first; None without a change or enough runs."""
+    latest = None
+    start = 0
+    while (split := _change_point(values[start:])) is not None:
+        before = values[start : start + split]
+        after = values[start + split :]
+        latest = Shift(at=start + split, before_s=median(before), after_s=median(after))
+        start += split
+    return latest
 
 
-def _change(values: Sequence[float]) -> int | None:
-    """Where the values most likely changed, if they did."""
-    if not enough(values):
+def _change_point(values: Sequence[float]) -> int | None:
+    """Return the index at which the values most likely changed, or None."""
+    if not has_enough_runs(values):
         return None
     ranks = _ranks(values)
     n = len(values)
-    best, at = _limit(n), None
-    above = sum(ranks[BEFORE:])
-    spread = variance(ranks) / n  # nothing where all values are equal
+    best_z = _z_threshold(n)
+    best_split = None
+    rank_sum = sum(ranks[MIN_RUNS_BEFORE:])
+    spread = variance(ranks) / n  # zero if all values are equal
     jumps = _jumps(values)
-    for split in range(BEFORE, n - AFTER + 1):
+    for split in range(MIN_RUNS_BEFORE, n - MIN_RUNS_AFTER + 1):
         after = n - split
-        z = (above - after * (n + 1) / 2) / math.sqrt(after * split * spread) if spread else 0.0
-        if (abs(z) > best or (at is None and jumps[split])) and _matter(values, split):
-            best, at = max(best, abs(z)), split
-        above -= ranks[split]
-    return at
+        z = (rank_sum - after * (n + 1) / 2) / math.sqrt(after * split * spread) if spread else 0.0
+        if (abs(z) > best_z or (best_split is None and jumps[split])) and _is_relevant(values, split):
+            best_z = max(best_z, abs(z))
+            best_split = split
+        rank_sum -= ranks[split]
+    return best_split
 
 
-def _matter(values: Sequence[float], split: int) -> bool:
-    """Half of what matters: the median of a few runs is seldom the exact one."""
+def _is_relevant(values: Sequence[float], split: int) -> bool:
+    """Return whether the medians differ by half of a relevant change, since the median of a few runs is imprecise."""
     before = median(values[:split])
-    return abs(median(values[split:]) - before) >= matters(before) / 2
+    return abs(median(values[split:]) - before) >= min_relevant_change(before) / 2
 
 
 def _jumps(values: Sequence[float]) -> list[bool]:
-    """For each run, whether it and all later ones took so much longer than all before. Not known of the first."""
-    lows, highs = accumulate(values, min), accumulate(values, max)
+    """Return for each run whether it and all later runs took far longer than all earlier ones. The first is False."""
+    lows = accumulate(values, min)
+    highs = accumulate(values, max)
     lowest_after = list(accumulate(reversed(values), min))[::-1]
     return [False] + [
-        after > high + max(high - low, matters(high))
+        after > high + max(high - low, min_relevant_change(high))
         for low, high, after in zip(lows, highs, lowest_after[1:], strict=False)
     ]
 
 
 def _ranks(values: Sequence[float]) -> list[float]:
-    """From 1; equal values share the mean of theirs."""
+    """Return the rank of each value, from 1. Ties get the mean of their ranks."""
     ordered = sorted(values)
     return [(bisect_left(ordered, value) + 1 + bisect_right(ordered, value)) / 2 for value in values]

@@ -1,4 +1,4 @@
-"""Where run.json files are kept: a folder, or a bucket that speaks S3."""
+"""Storage for run.json files: a local directory or an S3-compatible bucket."""
 
 from __future__ import annotations
 
@@ -11,62 +11,76 @@ from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import ANSWER_MIB, MIB
+from evenkeel.inputs.limits import MIB, RESPONSE_MIB
 from evenkeel.installation.version import install_hint
-from evenkeel.report.runs import RUN_FILE, NoRunError, content
+from evenkeel.report.runs import RUN_FILE, NoRunError, read_file
 
-INDEX = ".evenkeel-history.sqlite"
+INDEX_FILE = ".evenkeel-history.sqlite"
 
 
 class StoreError(NoRunError):
-    """The place can't be read or written; the text says why and what to do, in one line."""
+    """The store cannot be read or written."""
 
 
 class File(NamedTuple):
-    """One run.json. The stamp changes when its content does."""
+    """A run file in a store. `stamp` changes whenever its content does."""
 
     name: str
     stamp: str
 
 
-def store(place: str) -> Store:
-    """The place that a user named: a folder, or `s3://bucket/prefix`. Raises `StoreError`."""
-    return Bucket(place) if place.startswith("s3://") else Folder(Path(place))
+def open_store(location: str) -> Store:
+    """Return the store at `location`, which is a directory or `s3://bucket/prefix`.
+
+    Raises:
+        StoreError: The directory does not exist, the URL has no bucket, or boto3 is missing.
+    """
+    return Bucket(location) if location.startswith("s3://") else Folder(Path(location))
 
 
 class Folder:
-    """Every run.json in a folder and those below it, and every other JSON file in the folder itself. `index`: where an
-    index of them may be kept.
-    """
+    """A directory of runs: every run.json below it, and every JSON file directly in it. `index` is the index's path."""
 
     def __init__(self, path: Path) -> None:
         if not path.is_dir():
             raise StoreError(f"{path}: no such folder; name one with the run.json files of several runs")
-        self.path, self.name, self.index = path, str(path), path / INDEX
+        self.path = path
+        self.name = str(path)
+        self.index = path / INDEX_FILE
 
     def files(self) -> Iterator[File]:
-        for folder, below, names in os.walk(self.path):  # not through symlinks: `latest` is one of the others
-            below.sort()
+        """Yield the run files, in a stable order."""
+        for folder, subfolders, names in os.walk(self.path):  # skips symlinks such as `latest`
+            subfolders.sort()
             for name in sorted(names):
                 if name == RUN_FILE or (name.endswith(".json") and Path(folder) == self.path):
                     path = Path(folder, name)
                     try:
-                        about = path.stat()
+                        stat = path.stat()
                     except OSError:
-                        continue  # gone since
-                    yield File(str(path.relative_to(self.path)), f"{about.st_mtime_ns} {about.st_size}")
+                        continue  # deleted since the listing
+                    yield File(str(path.relative_to(self.path)), f"{stat.st_mtime_ns} {stat.st_size}")
 
     def read(self, name: str) -> bytes:
-        return content(self.path / name)
+        """Return the content of a file.
+
+        Raises:
+            NoRunError: The file cannot be read or is too large.
+        """
+        return read_file(self.path / name)
 
 
 class Bucket:
-    """The JSON files under a prefix. Endpoint, region and credentials are those that boto3 finds, as for the aws
-    command: `AWS_ENDPOINT_URL` names another store than Amazon's."""
+    """The runs under a prefix of an S3 bucket.
+
+    boto3 finds the endpoint, region and credentials as the aws command does. `AWS_ENDPOINT_URL` selects a provider
+    other than Amazon.
+    """
 
     def __init__(self, url: str) -> None:
         parts = urlsplit(url)
-        self.bucket, self.prefix = parts.netloc, parts.path.lstrip("/")
+        self.bucket = parts.netloc
+        self.prefix = parts.path.lstrip("/")
         self.name = redact.address(url)
         if not self.bucket:
             raise StoreError(f"{self.name}: name a bucket, as in s3://bucket/prefix")
@@ -77,39 +91,57 @@ class Bucket:
             from botocore.config import Config
         except ImportError:
             raise StoreError(f"{self.name}: buckets need boto3: {install_hint('s3')}") from None
-        patience = Config(connect_timeout=10, read_timeout=60, retries={"mode": "standard", "total_max_attempts": 4})
-        with self._asking():
-            self.client: Any = boto3.Session().client("s3", config=patience)
+        config = Config(connect_timeout=10, read_timeout=60, retries={"mode": "standard", "total_max_attempts": 4})
+        with self._translate_errors():
+            self.client: Any = boto3.Session().client("s3", config=config)
 
     def files(self) -> Iterator[File]:
-        with self._asking():
-            for page in self.client.get_paginator("list_objects_v2").paginate(Bucket=self.bucket, Prefix=self.prefix):
-                for each in page.get("Contents", ()):
-                    if each["Key"].endswith(f"/{RUN_FILE}") or each["Key"] == RUN_FILE or self._beside(each["Key"]):
-                        yield File(each["Key"], str(each["ETag"]))
+        """Yield the run files.
 
-    def _beside(self, key: str) -> bool:
+        Raises:
+            StoreError: The bucket cannot be listed.
+        """
+        with self._translate_errors():
+            for page in self.client.get_paginator("list_objects_v2").paginate(Bucket=self.bucket, Prefix=self.prefix):
+                for item in page.get("Contents", ()):
+                    if (
+                        item["Key"].endswith(f"/{RUN_FILE}")
+                        or item["Key"] == RUN_FILE
+                        or self._is_top_level_json(item["Key"])
+                    ):
+                        yield File(item["Key"], str(item["ETag"]))
+
+    def _is_top_level_json(self, key: str) -> bool:
         rest = key.removeprefix(self.prefix).lstrip("/")
         return rest.endswith(".json") and "/" not in rest
 
     def read(self, name: str) -> bytes:
-        most = ANSWER_MIB.value * MIB
-        with self._asking():
-            answer = self.client.get_object(Bucket=self.bucket, Key=name)
-            if answer["ContentLength"] > most:
-                raise StoreError(str(ANSWER_MIB.passed(f"{name} is larger than")))
-            found: bytes = answer["Body"].read()
-        return found
+        """Return the content of an object.
+
+        Raises:
+            StoreError: The object cannot be read or is too large.
+        """
+        max_bytes = RESPONSE_MIB.value * MIB
+        with self._translate_errors():
+            response = self.client.get_object(Bucket=self.bucket, Key=name)
+            if response["ContentLength"] > max_bytes:
+                raise StoreError(str(RESPONSE_MIB.exceeded(f"{name} is larger than")))
+            body: bytes = response["Body"].read()
+        return body
 
     def write(self, name: str, content: bytes) -> None:
-        """Put a file below the prefix. Raises `StoreError`."""
+        """Upload a file below the prefix.
+
+        Raises:
+            StoreError: The upload failed.
+        """
         key = "/".join(part for part in (self.prefix.rstrip("/"), name) if part)
-        with self._asking():
+        with self._translate_errors():
             self.client.put_object(Bucket=self.bucket, Key=key, Body=content)
 
     @contextmanager
-    def _asking(self) -> Iterator[None]:
-        """Raises `StoreError` for what the store says instead of an answer."""
+    def _translate_errors(self) -> Iterator[None]:
+        """Convert botocore's errors to `StoreError`."""
         from botocore.exceptions import BotoCoreError, ClientError
 
         try:

@@ -1,4 +1,4 @@
-"""The history of a cluster for the terminal."""
+"""Renders a cluster's history for the terminal."""
 
 from __future__ import annotations
 
@@ -9,66 +9,67 @@ from rich.text import Text
 from evenkeel.history import wording
 from evenkeel.history.trends import History, Status, Trend
 from evenkeel.report.points import Kind, Point
-from evenkeel.report.text import STYLES, Paper, table
+from evenkeel.report.text import STYLES, BufferedConsole, new_table
 from evenkeel.report.wording import count, duration, one_line
 from evenkeel.result.model import Verdict
 
-MOST = 20  # lines of a list
-SIGNS = {Verdict.FAIL: "●", Verdict.UNKNOWN: "?", Verdict.WAIVED: "w", None: " "}
+MAX_ROWS = 20  # per list
+SYMBOLS = {Verdict.FAIL: "●", Verdict.UNKNOWN: "?", Verdict.WAIVED: "w", None: " "}
 BARS = "▁▂▃▄▅▆▇█"
-RUNS, RUNS_OF_A_CELL = 30, 6  # the latest ones, a character each
+STRIP_RUNS = 30  # how many of the latest runs are shown, one character each
+CELL_STRIP_RUNS = 6
 
 
 def render(history: History, *, width: int = 100, color: bool = False, everything: bool = False) -> str:
-    """`everything`: also what was good all the time."""
-    paper = Paper(width, color=color)
+    """Return the history as text. `everything` also includes what passed in every run."""
+    console = BufferedConsole(width, color=color)
     timings = f"({history.timings} timings) " if history.timings else ""
-    when = f"{count(len(history.runs), 'run')}, {history.at(0)} to {history.at(-1)}"
+    period = f"{count(len(history.runs), 'run')}, {history.date_of(0)} to {history.date_of(-1)}"
     cluster = one_line(history.cluster or "a cluster without a name")
-    paper.print(Text.assemble((cluster, "bold"), f" {one_line(timings)} {when}"))
-    if history.others:
-        paper.print(f"Also here: {', '.join(history.others)}", style="dim")
+    console.print(Text.assemble((cluster, "bold"), f" {one_line(timings)} {period}"))
+    if history.other_clusters:
+        console.print(f"Other clusters in this store: {', '.join(history.other_clusters)}", style="dim")
     if history.problems:
-        paper.print(wording.unread(history), style="yellow")
-    paper.print()
-    paper.print(wording.headline(history), style="bold")
-    _changes(paper, "", wording.changes(history), history)
-    _changes(paper, "Still there", wording.still(history), history)
+        console.print(wording.describe_unreadable(history), style="yellow")
+    console.print()
+    console.print(wording.headline(history), style="bold")
+    _print_changes(console, "", wording.changes(history), history)
+    _print_changes(console, "Still failing", wording.still_failing(history), history)
     if history.expiring:
-        expiring = table("Ends", "Control", "Findings", "Owner", "Why")
-        for waiver in history.expiring[:MOST]:
-            found = str(waiver.findings)
-            expiring.add_row(waiver.expires, waiver.control, found, waiver.owner, waiver.justification)
-        paper.print("", "Waivers that end soon", expiring, sep="\n")
-    _losses(paper, history, everything=everything)
+        expiring = new_table("Expires", "Control", "Findings", "Owner", "Why")
+        for waiver in history.expiring[:MAX_ROWS]:
+            finding_count = str(waiver.findings)
+            expiring.add_row(waiver.expires, waiver.control, finding_count, waiver.owner, waiver.justification)
+        console.print("", "Waivers that expire soon", expiring, sep="\n")
+    _print_matrix(console, history, everything=everything)
     for title, kind in (("Faults", Kind.FAULT), ("Controls", Kind.CONTROL)):
-        if trends := history.of(kind):
+        if trends := history.trends_of_kind(kind):
             shown = [trend for trend in trends if everything or not wording.always_good(trend)]
-            strips = table("", "", "")
+            strips = new_table("", "", "")
             for trend in shown:
-                strips.add_row(trend.thing.name, _strip(trend, RUNS), trend.title)
-            paper.print("", title, *([strips] if shown else []), sep="\n")
-            _good(paper, len(trends) - len(shown), title.lower()[:-1])
-    _recoveries(paper, history.recoveries())
-    return paper.said
+                strips.add_row(trend.subject.name, _verdict_strip(trend, STRIP_RUNS), trend.title)
+            console.print("", title, *([strips] if shown else []), sep="\n")
+            _print_passing_count(console, len(trends) - len(shown), title.lower()[:-1])
+    _print_recoveries(console, history.recoveries())
+    return console.output
 
 
-def _changes(paper: Paper, title: str, trends: Sequence[Trend], history: History) -> None:
+def _print_changes(console: BufferedConsole, title: str, trends: Sequence[Trend], history: History) -> None:
     if not trends:
         return
-    lines = table("", "", "", "")
-    for trend in trends[:MOST]:
+    lines = new_table("", "", "", "")
+    for trend in trends[:MAX_ROWS]:
         style = STYLES[Verdict.PASS if trend.status is Status.FIXED else Verdict.FAIL]
-        word = "" if trend.status is Status.STILL else trend.status.value
-        lines.add_row(Text(word, style), wording.name(trend), wording.about(trend, history), trend.owner)
-    paper.print(*(["", title] if title else []), lines, sep="\n")
-    if (more := len(trends) - MOST) > 0:
-        paper.print(f"and {more:,} more", style="dim")
+        word = "" if trend.status is Status.STILL_FAILING else trend.status.value
+        lines.add_row(Text(word, style), wording.trend_name(trend), wording.describe_trend(trend, history), trend.owner)
+    console.print(*(["", title] if title else []), lines, sep="\n")
+    if (omitted := len(trends) - MAX_ROWS) > 0:
+        console.print(f"and {omitted:,} more", style="dim")
 
 
-def _losses(paper: Paper, history: History, *, everything: bool) -> None:
-    """The failure matrix, with the latest runs in each cell."""
-    services, losses = history.losses()
+def _print_matrix(console: BufferedConsole, history: History, *, everything: bool) -> None:
+    """Print the failure matrix, with the latest runs in each cell."""
+    services, scenarios = history.matrix()
     if not services:
         return
     shown = {
@@ -76,39 +77,43 @@ def _losses(paper: Paper, history: History, *, everything: bool) -> None:
         for name, cells in services.items()
         if everything or not all(map(wording.always_good, cells.values()))
     }
-    paper.print("", f"Loss of a … (a sign for each run, at most {RUNS_OF_A_CELL})", sep="\n")
+    console.print("", f"Failure matrix (one symbol per run, at most {CELL_STRIP_RUNS})", sep="\n")
     if shown:
-        cells = table("", *losses)
-        for name, row in list(shown.items())[:MOST]:
-            cells.add_row(name, *(_strip(row[loss], RUNS_OF_A_CELL) if loss in row else "" for loss in losses))
-        paper.print(cells)
-    _good(paper, len(services) - len(shown), "service")
+        cells = new_table("", *scenarios)
+        for name, row in list(shown.items())[:MAX_ROWS]:
+            cells.add_row(
+                name,
+                *(_verdict_strip(row[scenario], CELL_STRIP_RUNS) if scenario in row else "" for scenario in scenarios),
+            )
+        console.print(cells)
+    _print_passing_count(console, len(services) - len(shown), "service")
 
 
-def _good(paper: Paper, number: int, noun: str) -> None:
+def _print_passing_count(console: BufferedConsole, number: int, noun: str) -> None:
     if number:
-        paper.print(f"{count(number, noun)} without trouble in any run", style="dim")
+        console.print(f"{count(number, noun)} without a problem in any run", style="dim")
 
 
-def _recoveries(paper: Paper, trends: Sequence[Trend]) -> None:
+def _print_recoveries(console: BufferedConsole, trends: Sequence[Trend]) -> None:
     if not trends:
         return
-    lines = table("Recovery", "", "last", "", "found when slower by")
+    lines = new_table("Recovery", "", "last", "", "detectable slowdown")
     for trend in trends:
         style = STYLES[Verdict.FAIL] if trend.shift is not None and trend.shift.slower else ""
-        steady, found = Text(wording.steady(trend), style), Text(wording.found_from(trend), "dim")
-        lines.add_row(wording.name(trend), _bars(trend), duration(trend.seconds[-1]), steady, found)
-    paper.print("", lines, sep="\n")
+        stability = Text(wording.describe_stability(trend), style)
+        detectable = Text(wording.detectable_slowdown(trend), "dim")
+        lines.add_row(wording.trend_name(trend), _sparkline(trend), duration(trend.seconds[-1]), stability, detectable)
+    console.print("", lines, sep="\n")
 
 
-def _strip(trend: Trend, runs: int) -> Text:
-    """A character for each run: nothing for one that did not judge it."""
-    verdicts = [point.verdict if point else None for point in trend.seen[-runs:]]
-    return Text.assemble(*((SIGNS.get(verdict, "·"), STYLES[verdict] if verdict else "") for verdict in verdicts))
+def _verdict_strip(trend: Trend, runs: int) -> Text:
+    """Return one character per run; a space if the run did not evaluate the subject."""
+    verdicts = [point.verdict if point else None for point in trend.history[-runs:]]
+    return Text.assemble(*((SYMBOLS.get(verdict, "·"), STYLES[verdict] if verdict else "") for verdict in verdicts))
 
 
-def _bars(trend: Trend) -> str:
-    """From no time at all to the longest."""
+def _sparkline(trend: Trend) -> str:
+    """Return a sparkline of the recovery times, scaled from zero to the longest."""
     longest = max(trend.seconds)
 
     def bar(point: Point | None) -> str:
@@ -116,4 +121,4 @@ def _bars(trend: Trend) -> str:
             return " "
         return BARS[round(point.seconds / longest * (len(BARS) - 1))]
 
-    return "".join(map(bar, trend.seen[-RUNS:]))
+    return "".join(map(bar, trend.history[-STRIP_RUNS:]))

@@ -1,4 +1,4 @@
-"""What became of each loss, fault, recovery, control and finding over the runs of one cluster."""
+"""Computes the trend of each matrix cell, fault, recovery time, control and finding across the runs of a cluster."""
 
 from __future__ import annotations
 
@@ -12,188 +12,206 @@ from msgspec import Struct
 from evenkeel.history import shift
 from evenkeel.history.index import Entry, Index
 from evenkeel.report import points
-from evenkeel.report.points import NOW, Kind, Point, Thing, Waived
+from evenkeel.report.points import NOW, Kind, Point, Subject, WaiverSummary
 from evenkeel.result.matrix import Scenario
-from evenkeel.result.model import Run, Verdict, moment, timestamp
+from evenkeel.result.model import Run, Verdict, parse_timestamp, timestamp
 
 
 class Status(StrEnum):
-    """How a thing stands in the last run, beside those before."""
+    """The state of a subject in the last run, compared with the earlier runs."""
 
-    NEW = "new"  # wrong, and was not in the run before that could judge it
-    STILL = "still there"
+    NEW = "new"  # failing, but not in the previous run that evaluated it
+    STILL_FAILING = "still failing"
     FIXED = "fixed"
     GOOD = "good"
     UNKNOWN = "unknown"
-    ABSENT = "not judged"  # by the last run
+    ABSENT = "not evaluated"  # by the last run
 
 
 class Trend(Struct, kw_only=True):
-    """One thing over all runs, oldest first. `seen` has None for runs that did not judge it."""
+    """One subject across all runs, oldest first. `history` has None for runs that did not evaluate it."""
 
-    thing: Thing
-    owner: str = ""  # who answers for the object
-    seen: list[Point | None]
+    subject: Subject
+    owner: str = ""  # the owner of the object
+    history: list[Point | None]
     status: Status = Status.ABSENT
-    since: int | None = None  # the run from which on it is as it is
-    regressed: bool = False  # wrong now, and was good in an earlier run
-    shift: shift.Shift | None = None  # of a recovery; `at` is a run
+    since: int | None = None  # index of the run in which the current status began
+    regressed: bool = False  # failing now, but passed in an earlier run
+    shift: shift.Shift | None = None  # only for a recovery time; `at` is the index of a run
 
     @property
     def last(self) -> Point | None:
-        """What the latest run says that judged it."""
-        return next((point for point in reversed(self.seen) if point), None)
+        """The point from the latest run that evaluated the subject."""
+        return next((point for point in reversed(self.history) if point), None)
 
     @property
     def title(self) -> str:
-        return next((point.title for point in reversed(self.seen) if point and point.title), "")
+        """The most recent non-empty title."""
+        return next((point.title for point in reversed(self.history) if point and point.title), "")
 
     @property
     def seconds(self) -> list[float]:
-        """The times of a recovery."""
-        return [point.seconds for point in self.seen if point and point.seconds is not None]
+        """The measured durations in seconds, oldest first."""
+        return [point.seconds for point in self.history if point and point.seconds is not None]
 
 
 class History(Struct, kw_only=True):
-    """The runs of one cluster, oldest first, and the last of them as a whole."""
+    """The runs of one cluster, oldest first, with their trends and the complete last run."""
 
     cluster: str
     timings: str
     runs: list[Entry]
     last: Run
     trends: list[Trend]
-    expiring: list[Waived]  # waivers of the last run that end soon
-    others: list[str]  # clusters with runs in the same place
+    expiring: list[WaiverSummary]  # waivers of the last run that expire soon
+    other_clusters: list[str]  # that have runs in the same store
     problems: list[str]
 
-    def of(self, kind: Kind) -> list[Trend]:
-        return [trend for trend in self.trends if trend.thing.kind == kind]
+    def trends_of_kind(self, kind: Kind) -> list[Trend]:
+        """Return the trends of one kind of subject."""
+        return [trend for trend in self.trends if trend.subject.kind == kind]
 
-    def losses(self) -> tuple[dict[str, dict[str, Trend]], list[str]]:
-        """What each loss would cost, by service and loss; and the losses that there are."""
+    def matrix(self) -> tuple[dict[str, dict[str, Trend]], list[str]]:
+        """Return the trends of the matrix cells by service and scenario, and the scenarios that occur."""
         services: dict[str, dict[str, Trend]] = defaultdict(dict)
-        for trend in self.of(Kind.LOSS):
-            services[trend.thing.name][trend.thing.part] = trend
+        for trend in self.trends_of_kind(Kind.LOSS):
+            services[trend.subject.name][trend.subject.part] = trend
         return services, [part for part in (NOW, *Scenario) if any(part in row for row in services.values())]
 
     def recoveries(self) -> list[Trend]:
-        """Those that took any time."""
-        return [trend for trend in self.of(Kind.RECOVERY) if any(trend.seconds)]
+        """Return the trends of the recovery times that were above zero in any run."""
+        return [trend for trend in self.trends_of_kind(Kind.RECOVERY) if any(trend.seconds)]
 
-    def at(self, run: int | None) -> str:
-        """The day of a run."""
+    def date_of(self, run: int | None) -> str:
+        """Return the date of the run with the given index; empty for None."""
         return "" if run is None else self.runs[run].started[:10]
 
 
 def read(
-    index: Index, *, cluster: str = "", since: str = "", most: int = 90, soon_days: int = 30, daily: bool = False
+    index: Index, *, cluster: str = "", since: str = "", max_runs: int = 90, soon_days: int = 30, daily: bool = False
 ) -> History | None:
-    """The history of a cluster, by default that of the latest run; None when there is no run of it. `daily`: all runs
-    of a day count as one.
+    """Return the history of a cluster, by default that of the latest run; None if there is no matching run.
+
+    `max_runs` limits it to the latest runs. With `daily`, all runs of a day count as one.
     """
     tomorrow = timestamp(datetime.now(UTC) + timedelta(days=1))
-    every = index.runs()
-    entries = [entry for entry in every if entry.started < tomorrow]  # else one would be the latest for years
+    all_entries = index.runs()
+    entries = [entry for entry in all_entries if entry.started < tomorrow]  # a future run would stay the latest
     latest = next((entry for entry in reversed(entries) if entry.cluster == (cluster or entry.cluster)), None)
     if latest is None:
         return None
-    taken: dict[str, list[Entry]] = defaultdict(list)
+    grouped: dict[str, list[Entry]] = defaultdict(list)
     for entry in entries:
-        if _group(entry) == _group(latest) and entry.started >= since:
-            taken[entry.started[:10] if daily else entry.run].append(entry)
-    runs = list(taken.values())[-most:]
+        if _comparison_key(entry) == _comparison_key(latest) and entry.started >= since:
+            grouped[entry.started[:10] if daily else entry.run].append(entry)
+    runs = list(grouped.values())[-max_runs:]
     if not runs:
         return None
     last = index.read(latest.file)
-    trends = of([points.together(map(index.points, one)) for one in runs])
+    trends = compute_trends([points.merge(map(index.points, run_entries)) for run_entries in runs])
     owners = points.owners(last)
     for trend in trends:
-        trend.owner = owners.get(trend.thing, "")
+        trend.owner = owners.get(trend.subject, "")
     return History(
         cluster=latest.cluster,
         timings=latest.timings,
-        runs=[one[-1] for one in runs],
+        runs=[run_entries[-1] for run_entries in runs],
         last=last,
         trends=trends,
-        expiring=[each for each in points.waived(last) if _ends(each.expires, last, soon_days)],
-        others=sorted({" ".join(_group(entry)).strip() for entry in entries if _group(entry) != _group(latest)}),
+        expiring=[waiver for waiver in points.waivers(last) if _expires_soon(waiver.expires, last, soon_days)],
+        other_clusters=sorted(
+            {
+                " ".join(_comparison_key(entry)).strip()
+                for entry in entries
+                if _comparison_key(entry) != _comparison_key(latest)
+            }
+        ),
         problems=[
             *index.problems(),
-            *(f"{one.file}: left out: its clock was wrong, {one.started}" for one in every if one not in entries),
+            *(
+                f"{run_entries.file}: ignored: its start time {run_entries.started} is in the future"
+                for run_entries in all_entries
+                if run_entries not in entries
+            ),
         ],
     )
 
 
-def _group(entry: Entry) -> tuple[str, str, str]:
-    """What makes runs comparable: the same cluster, read in the same way, with the same timings."""
+def _comparison_key(entry: Entry) -> tuple[str, str, str]:
+    """Return what comparable runs have in common: cluster, provider and timings."""
     return entry.cluster, entry.provider, entry.timings
 
 
-def of(runs: Sequence[Iterable[Point]]) -> list[Trend]:
-    """The trends of these runs, oldest first. Pure."""
-    seen: dict[Thing, list[Point | None]] = defaultdict(lambda: [None] * len(runs))
-    for number, said in enumerate(runs):
-        for point in said:
-            seen[point.thing][number] = point
+def compute_trends(runs: Sequence[Iterable[Point]]) -> list[Trend]:
+    """Return the trends for the data points of `runs`, which are given oldest first."""
+    by_subject: dict[Subject, list[Point | None]] = defaultdict(lambda: [None] * len(runs))
+    for number, run_points in enumerate(runs):
+        for point in run_points:
+            by_subject[point.subject][number] = point
     trends = []
-    for thing, found in seen.items():
-        control = seen.get(Thing(Kind.CONTROL, thing.name)) if thing.kind is Kind.FINDING else None
+    for subject, series in by_subject.items():
+        control = by_subject.get(Subject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
         if control is not None:
-            found = [point or _mended(thing, judged) for point, judged in zip(found, control, strict=True)]
-        trends.append(trend := Trend(thing=thing, seen=found))
-        if thing.kind is Kind.RECOVERY:
-            _time(trend)
+            series = [
+                point or _passing_point(subject, control_point)
+                for point, control_point in zip(series, control, strict=True)
+            ]
+        trends.append(trend := Trend(subject=subject, history=series))
+        if subject.kind is Kind.RECOVERY:
+            _set_duration_status(trend)
         else:
-            _judge(trend)
+            _set_verdict_status(trend)
     return trends
 
 
-def _mended(thing: Thing, control: Point | None) -> Point | None:
-    """What a run says of a finding that its control looked for and did not have."""
-    judged = control is not None and control.verdict is not Verdict.UNKNOWN
-    return Point(thing=thing, verdict=Verdict.PASS) if judged else None
+def _passing_point(subject: Subject, control: Point | None) -> Point | None:
+    """Return a passing point for a finding if its control was evaluated and did not report it."""
+    evaluated = control is not None and control.verdict is not Verdict.UNKNOWN
+    return Point(subject=subject, verdict=Verdict.PASS) if evaluated else None
 
 
-def _judge(trend: Trend) -> None:
-    """New, fixed or still there. Runs that could not judge it don't interrupt what was before."""
-    last = trend.seen[-1]
+def _set_verdict_status(trend: Trend) -> None:
+    """Set the status from the verdicts. Runs that could not evaluate the subject do not interrupt a streak."""
+    last = trend.history[-1]
     if last is None:
         return
     if last.verdict is Verdict.UNKNOWN:
         trend.status = Status.UNKNOWN
         return
-    wrong = last.verdict is Verdict.FAIL
-    known = [(n, p.verdict is Verdict.FAIL) for n, p in enumerate(trend.seen) if p and p.verdict is not Verdict.UNKNOWN]
-    other = max((number for number, was in known if was is not wrong), default=None)
-    same = [number for number, _ in known if other is None or number > other]
-    trend.since = same[0]
-    trend.regressed = wrong and other is not None
-    changed = len(same) == 1 and len(trend.seen) > 1
-    if wrong:
-        trend.status = Status.NEW if changed else Status.STILL
+    failing = last.verdict is Verdict.FAIL
+    results = [
+        (n, p.verdict is Verdict.FAIL) for n, p in enumerate(trend.history) if p and p.verdict is not Verdict.UNKNOWN
+    ]
+    last_flip = max((number for number, failed in results if failed is not failing), default=None)
+    streak = [number for number, _ in results if last_flip is None or number > last_flip]
+    trend.since = streak[0]
+    trend.regressed = failing and last_flip is not None
+    changed = len(streak) == 1 and len(trend.history) > 1
+    if failing:
+        trend.status = Status.NEW if changed else Status.STILL_FAILING
     else:
-        trend.status = Status.FIXED if changed and other is not None else Status.GOOD
+        trend.status = Status.FIXED if changed and last_flip is not None else Status.GOOD
 
 
-def _time(trend: Trend) -> None:
-    """Whether a recovery became slower, since when, and whether only the last run told."""
-    numbers = [number for number, point in enumerate(trend.seen) if point and point.seconds is not None]
-    found = shift.last(trend.seconds)
-    if found is not None:
-        trend.shift = shift.Shift(at=numbers[found.at], before_s=found.before_s, after_s=found.after_s)
+def _set_duration_status(trend: Trend) -> None:
+    """Set whether a recovery became slower, since when, and whether the last run is the first to show it."""
+    run_indexes = [number for number, point in enumerate(trend.history) if point and point.seconds is not None]
+    latest = shift.latest_shift(trend.seconds)
+    if latest is not None:
+        trend.shift = shift.Shift(at=run_indexes[latest.at], before_s=latest.before_s, after_s=latest.after_s)
         trend.since = trend.shift.at
-    if trend.seen[-1] is None:
+    if trend.history[-1] is None:
         return
-    trend.status = Status.GOOD if shift.enough(trend.seconds) else Status.UNKNOWN
-    if found is not None and found.slower:
+    trend.status = Status.GOOD if shift.has_enough_runs(trend.seconds) else Status.UNKNOWN
+    if latest is not None and latest.slower:
         trend.regressed = True
-        known = shift.last(trend.seconds[:-1])
-        trend.status = Status.STILL if known is not None and known.slower else Status.NEW
+        previous = shift.latest_shift(trend.seconds[:-1])
+        trend.status = Status.STILL_FAILING if previous is not None and previous.slower else Status.NEW
 
 
-def _ends(expires: str, run: Run, soon_days: int) -> bool:
-    """Whether a day comes soon after a run."""
+def _expires_soon(expires: str, run: Run, soon_days: int) -> bool:
+    """Return whether the date `expires` is at most `soon_days` after the start of the run."""
     try:
-        return date.fromisoformat(expires) <= moment(run.started).date() + timedelta(days=soon_days)
+        return date.fromisoformat(expires) <= parse_timestamp(run.started).date() + timedelta(days=soon_days)
     except ValueError:
         return False

@@ -1,4 +1,4 @@
-"""A history in words, the same in the terminal and on the page."""
+"""The phrases about a history that the terminal and the HTML page share."""
 
 from __future__ import annotations
 
@@ -12,98 +12,104 @@ from evenkeel.report.wording import count, duration, one_line
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import State, Verdict
 
-ORDER = (Kind.LOSS, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
+KIND_ORDER = (Kind.LOSS, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
 
 
-def loss(part: str) -> str:
-    """Of a part of the failure matrix."""
+def scenario_title(part: str) -> str:
+    """Return the heading of a failure matrix column."""
     return "down now" if part == NOW else matrix.TITLES[Scenario(part)]
 
 
-def name(trend: Trend) -> str:
-    """`shop/cart, node dies`; `APP-01 Deployment shop/cart spec.replicas`"""
-    thing = trend.thing
-    if thing.kind is Kind.LOSS:
-        return one_line(f"{thing.name}, {loss(thing.part)}")
-    return one_line(f"{thing.name}, {thing.part}" if thing.kind is Kind.RECOVERY else f"{thing.name} {thing.part}")
-
-
-def headline(history: History) -> str:
-    """What changed since the run before, in a sentence."""
-    if len(history.runs) == 1:
-        return "There is one run: what is new is known after the next one."
-    if history.last.state is not State.FINISHED:
-        return "The last run did not finish: what it did not reach is not judged."
-    numbers = Counter(trend.status for trend in (*changes(history), *still(history)))
-    told = [
-        f"{numbers[status]} {status.value}" for status in (Status.NEW, Status.STILL, Status.FIXED) if numbers[status]
-    ]
-    return f"Since the run before: {', '.join(told)}." if told else "Nothing is wrong, and nothing was before."
-
-
-def stopping(history: History, gate: str) -> list[Trend]:
-    """What is wrong in the last run and stops a pipeline at the gate `regression`, `new` or `any`."""
-    wrong = [trend for trend in history.trends if trend.status in (Status.NEW, Status.STILL)]
-    counts = {"regression": lambda t: t.regressed, "new": lambda t: t.status is Status.NEW, "any": lambda t: True}
-    return sorted(filter(counts[gate], wrong), key=lambda trend: ORDER.index(trend.thing.kind))
-
-
-def changes(history: History) -> list[Trend]:
-    """What is new or fixed since the run before, worst first."""
-    return _listed(history, Status.NEW, Status.FIXED)
-
-
-def still(history: History) -> list[Trend]:
-    """What is wrong, and was before."""
-    return _listed(history, Status.STILL)
-
-
-def _listed(history: History, *statuses: Status) -> list[Trend]:
-    """A control says no more than its findings."""
-    found = [trend for trend in history.trends if trend.status in statuses]
-    told = [(Kind.CONTROL, trend.thing.name) for trend in found if trend.thing.kind is Kind.FINDING]
-    return sorted(
-        (trend for trend in found if (trend.thing.kind, trend.thing.name) not in told),
-        key=lambda t: (t.status is Status.FIXED, ORDER.index(t.thing.kind), t.since or 0, t.thing),
+def trend_name(trend: Trend) -> str:
+    """Return a trend's display name, such as `shop/cart, node dies` or `APP-01 Deployment shop/cart spec.replicas`."""
+    subject = trend.subject
+    if subject.kind is Kind.LOSS:
+        return one_line(f"{subject.name}, {scenario_title(subject.part)}")
+    return one_line(
+        f"{subject.name}, {subject.part}" if subject.kind is Kind.RECOVERY else f"{subject.name} {subject.part}"
     )
 
 
-def about(trend: Trend, history: History) -> str:
-    """What is wrong, and since when."""
-    since = history.at(trend.since)
+def headline(history: History) -> str:
+    """Summarize the changes since the previous run in one sentence."""
+    if len(history.runs) == 1:
+        return "There is one run: changes are shown from the second run on."
+    if history.last.state is not State.FINISHED:
+        return "The last run did not finish: what it did not reach is not evaluated."
+    counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
+    phrases = [
+        f"{counts[status]} {status.value}"
+        for status in (Status.NEW, Status.STILL_FAILING, Status.FIXED)
+        if counts[status]
+    ]
+    return f"Since the previous run: {', '.join(phrases)}." if phrases else "Nothing fails, and nothing failed before."
+
+
+def gate_failures(history: History, gate: str) -> list[Trend]:
+    """Return the problems of the last run that fail the `--fail-on` gate `regression`, `new` or `any`."""
+    failing = [trend for trend in history.trends if trend.status in (Status.NEW, Status.STILL_FAILING)]
+    predicates = {"regression": lambda t: t.regressed, "new": lambda t: t.status is Status.NEW, "any": lambda t: True}
+    return sorted(filter(predicates[gate], failing), key=lambda trend: KIND_ORDER.index(trend.subject.kind))
+
+
+def changes(history: History) -> list[Trend]:
+    """Return what is new or fixed since the previous run, worst first."""
+    return _with_status(history, Status.NEW, Status.FIXED)
+
+
+def still_failing(history: History) -> list[Trend]:
+    """Return what fails in the last run and also failed before."""
+    return _with_status(history, Status.STILL_FAILING)
+
+
+def _with_status(history: History, *statuses: Status) -> list[Trend]:
+    """Return the trends with these statuses, sorted. A control is omitted if its findings are listed."""
+    matching = [trend for trend in history.trends if trend.status in statuses]
+    redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
+    return sorted(
+        (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
+        key=lambda t: (t.status is Status.FIXED, KIND_ORDER.index(t.subject.kind), t.since or 0, t.subject),
+    )
+
+
+def describe_trend(trend: Trend, history: History) -> str:
+    """Describe the problem and when it began."""
+    since = history.date_of(trend.since)
     if trend.shift is not None:
         return f"{duration(trend.shift.before_s)} → {duration(trend.shift.after_s)} since {since}"
-    told = one_line(trend.title)
-    if trend.status is not Status.STILL:
-        return told
-    return f"{told} (since {since})" if told else f"since {since}"
+    title = one_line(trend.title)
+    if trend.status is not Status.STILL_FAILING:
+        return title
+    return f"{title} (since {since})" if title else f"since {since}"
 
 
-def steady(trend: Trend) -> str:
-    """What can be said about the times of a recovery."""
+def describe_stability(trend: Trend) -> str:
+    """Describe a recovery time as steady, slower or faster, or say that there are too few runs."""
     seconds = trend.seconds
-    if not shift.enough(seconds):
-        return f"too little history: {len(seconds)} of {shift.BEFORE + shift.AFTER} runs"
+    if not shift.has_enough_runs(seconds):
+        return f"too little history: {len(seconds)} of {shift.MIN_RUNS_BEFORE + shift.MIN_RUNS_AFTER} runs"
     if trend.shift is None:
         return "steady"
     return f"{'slower' if trend.shift.slower else 'faster'}, was {duration(trend.shift.before_s)}"
 
 
-def found_from(trend: Trend) -> str:
-    """How much slower a recovery must become to be found within ten runs."""
+def detectable_slowdown(trend: Trend) -> str:
+    """Format the smallest slowdown that would be detected within ten runs; empty if there are too few runs."""
     seconds = trend.seconds
-    if trend.shift is not None and shift.enough(since := seconds[-sum(map(bool, trend.seen[trend.shift.at :])) :]):
+    if trend.shift is not None and shift.has_enough_runs(
+        since := seconds[-sum(map(bool, trend.history[trend.shift.at :])) :]
+    ):
         seconds = since
-    return f"+{duration(shift.visible(seconds))}" if shift.enough(seconds) else ""
+    return f"+{duration(shift.min_detectable_slowdown(seconds))}" if shift.has_enough_runs(seconds) else ""
 
 
 def always_good(trend: Trend) -> bool:
-    """Whether there is nothing to see."""
-    return all(p is None or p.verdict not in (Verdict.FAIL, Verdict.UNKNOWN) for p in trend.seen)
+    """Return whether the subject never failed and was never unknown."""
+    return all(p is None or p.verdict not in (Verdict.FAIL, Verdict.UNKNOWN) for p in trend.history)
 
 
-def unread(history: History) -> str:
-    """How many files of the place are no runs; empty for none."""
+def describe_unreadable(history: History) -> str:
+    """Return a sentence about the files in the store that could not be read; empty if there are none."""
     if not history.problems:
         return ""
     return f"{count(len(history.problems), 'file')} could not be read, the first: {one_line(history.problems[0])}"

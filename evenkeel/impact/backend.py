@@ -1,32 +1,35 @@
-"""What serves behind a Service: pods, or on manifests those that will be made."""
+"""The pods behind a Service: the Ready pods of a cluster, or the pods that manifests would create."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from statistics import median
 
-from evenkeel.audit.application.shutdown import end_of
-from evenkeel.impact import asked
-from evenkeel.kube.loose import moment
-from evenkeel.kube.objects.access import Service
+from evenkeel.audit.application.shutdown import shutdown_config
+from evenkeel.impact import traffic
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod, PodSpec
-from evenkeel.snapshot.snapshot import Snapshot, remembered
+from evenkeel.kube.unstructured import parse_time
+from evenkeel.snapshot.snapshot import Snapshot, cached_per_snapshot
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 TIMESTAMP_RESOLUTION_S = 1.0  # a pod that was Ready in the second of its creation still took time to start
-HEARD_S = 1.0
-"""Until every node sends to a pod that has become Ready: kube-proxy writes its rules once a second."""
-STARTS_S = 5.0
-"""Assumed for a pod that nobody has seen start and whose probes wait for nothing."""
-LISTENS_S = 2.0
-"""Assumed for a process that nobody probes, from its start until it can serve."""
+ENDPOINT_PROPAGATION_S = 1.0
+"""The seconds until every node routes to a newly Ready pod. By default kube-proxy syncs at most once a second.
+
+Source: Kubernetes documentation, "Virtual IPs and Service Proxies".
+"""
+ASSUMED_STARTUP_S = 5.0
+"""The assumed startup time in seconds, before probe delays, of a pod whose start has not been observed."""
+ASSUMED_LISTEN_DELAY_S = 2.0
+"""The assumed seconds from the start of a container without probes until it can serve requests."""
 
 
-class Member:
-    """One pod that serves. `node` and `zone` are empty on manifests, where nobody knows them yet."""
+class BackendPod:
+    """A pod that serves requests. `node` and `zone` are empty for manifests, whose pods are not scheduled yet."""
 
     def __init__(
         self,
@@ -37,137 +40,173 @@ class Member:
         zone: str = "",
         pod: Pod | None = None,
     ) -> None:
-        self.name, self.spec, self.node, self.zone, self.pod = name, spec, node, zone, pod
-        self.workload = workload  # None: nobody would make it anew
+        self.name = name
+        self.spec = spec
+        self.node = node
+        self.zone = zone
+        self.pod = pod
+        self.workload = workload  # None if no controller would recreate the pod
         self.kind = workload.kind if workload is not None else ""
-        self.probed = False  # whether anything tells when the pod can serve
+        self.has_probe = False  # whether a container has a readiness or startup probe
         for container in spec.running_containers:
             if container.readiness_probe or container.startup_probe:
-                self.probed = True
+                self.has_probe = True
 
     @property
-    def maker(self) -> str:
-        """What a person would change."""
+    def owner_reference(self) -> str:
+        """The reference of the workload that owns the pod, or of the pod itself if it has no owner."""
         return self.workload.reference if self.workload is not None else f"Pod {self.name}"
 
     @property
-    def starts_s(self) -> float:
-        """From a pod's creation until it serves: as long as its like took here, else what its probes wait for."""
-        if self.workload is not None and (seen_s := _usual_start_s(self.workload)) is not None:
-            return max(seen_s, TIMESTAMP_RESOLUTION_S) + HEARD_S + (0 if self.probed else LISTENS_S)
+    def startup_s(self) -> float:
+        """The seconds from the creation of such a pod until it serves requests.
+
+        This is based on the workload's running pods where possible, and otherwise on the initial delays of the probes.
+        """
+        if self.workload is not None and (observed_s := _median_startup_s(self.workload)) is not None:
+            return (
+                max(observed_s, TIMESTAMP_RESOLUTION_S)
+                + ENDPOINT_PROPAGATION_S
+                + (0 if self.has_probe else ASSUMED_LISTEN_DELAY_S)
+            )
         probes = [(c.startup_probe, c.readiness_probe) for c in self.spec.containers or ()]
-        return STARTS_S + max((sum(p.initial_delay_seconds for p in both if p) for both in probes), default=0)
+        return ASSUMED_STARTUP_S + max((sum(p.initial_delay_seconds for p in pair if p) for pair in probes), default=0)
 
     @property
-    def serves_on_s(self) -> float:
-        """From when the pod is told to end until it stops serving, as far as its hooks and flags say so. Proxies send
-        to pods that end while there are no others.
+    def serves_after_deletion_s(self) -> float:
+        """The seconds that the pod keeps serving after its deletion, according to its preStop hooks and flags.
+
+        kube-proxy routes to terminating pods while a Service has no other endpoints.
+
+        Source: Kubernetes documentation, "EndpointSlices".
         """
-        ends = [end_of(container) for container in self.spec.running_containers]
-        return min([float(self.spec.grace_seconds), *(end.serves_s for end in ends)])
+        shutdowns = [shutdown_config(container) for container in self.spec.running_containers]
+        return min([float(self.spec.grace_seconds), *(shutdown.keeps_serving_s for shutdown in shutdowns)])
 
 
-@remembered
-def _usual_start_s(workload: Workload) -> float | None:
-    """The median of its Ready pods; None where none shows it."""
-    seen = [took for pod in workload.ready_pods if (took := _took_s(pod)) is not None]
-    return median(seen) if seen else None
+@cached_per_snapshot
+def _median_startup_s(workload: Workload) -> float | None:
+    """Return the median startup time of the workload's Ready pods in seconds, or None if no pod shows it."""
+    durations = [seconds for pod in workload.ready_pods if (seconds := _observed_startup_s(pod)) is not None]
+    return median(durations) if durations else None
 
 
-def _took_s(pod: Pod) -> float | None:
-    """Only of pods that never restarted: the others were Ready before, and became so again."""
+def _observed_startup_s(pod: Pod) -> float | None:
+    """Return the seconds from the pod's creation until it was Ready, or None if unknown, such as after a restart."""
     if any(status.restart_count for status in pod.status.container_statuses or ()):
         return None
-    began = moment(pod.metadata.creation_timestamp) or moment(pod.status.start_time)
+    created_at = parse_time(pod.metadata.creation_timestamp) or parse_time(pod.status.start_time)
     ready = next((c for c in pod.status.conditions or () if c.type == "Ready"), None)
-    ended = moment(ready.last_transition_time) if ready is not None else None
-    return None if began is None or ended is None else max(0.0, (ended - began).total_seconds())
+    ready_at = parse_time(ready.last_transition_time) if ready is not None else None
+    return None if created_at is None or ready_at is None else max(0.0, (ready_at - created_at).total_seconds())
 
 
 class Backend:
-    """The pods behind one Service: Ready ones of a cluster, or those that manifests ask for."""
+    """The pods behind one Service, grouped by node, zone and owning workload."""
 
     def __init__(
-        self, members: Sequence[Member], workloads: Sequence[Workload] = (), local: bool = False, checked: bool = False
+        self,
+        pods: Sequence[BackendPod],
+        workloads: Sequence[Workload] = (),
+        local_traffic_policy: bool = False,
+        nodes_health_checked: bool = False,
     ) -> None:
-        self.members = members
+        self.pods = pods
         self.workloads = workloads
-        self.local = local  # a node serves outsiders only with pods of its own
-        self.checked = checked  # and whoever sends from outside asks each node first whether it has any
-        self.by_node: dict[str, list[Member]] = {}
-        self.by_zone: dict[str, list[Member]] = {}
-        self.makers: dict[Workload, list[Member]] = {}
-        self.interchangeable = not local  # any pod can serve for any other, and a new one gets requests only when Ready
-        for member in members:
-            if member.kind != "Deployment" or not member.probed:
+        self.local_traffic_policy = local_traffic_policy  # externalTrafficPolicy is Local
+        self.nodes_health_checked = nodes_health_checked  # the load balancer skips nodes without a Ready pod
+        self.by_node: dict[str, list[BackendPod]] = {}
+        self.by_zone: dict[str, list[BackendPod]] = {}
+        self.by_workload: dict[Workload, list[BackendPod]] = {}
+        # Any pod can serve for any other, and a new one gets requests only when it is Ready.
+        self.interchangeable = not local_traffic_policy
+        for backend_pod in pods:
+            if backend_pod.kind != "Deployment" or not backend_pod.has_probe:
                 self.interchangeable = False
-            if member.workload is not None:
-                self.makers.setdefault(member.workload, []).append(member)
-            if member.node:
-                self.by_node.setdefault(member.node, []).append(member)
-            if member.zone:
-                self.by_zone.setdefault(member.zone, []).append(member)
+            if backend_pod.workload is not None:
+                self.by_workload.setdefault(backend_pod.workload, []).append(backend_pod)
+            if backend_pod.node:
+                self.by_node.setdefault(backend_pod.node, []).append(backend_pod)
+            if backend_pod.zone:
+                self.by_zone.setdefault(backend_pod.zone, []).append(backend_pod)
 
     @property
-    def wanted(self) -> int:
-        """Pods that there should be."""
-        return sum(map(_planned, self.workloads))
+    def desired_replicas(self) -> int:
+        """The number of pods that the workloads should have."""
+        return sum(map(_desired_replicas, self.workloads))
 
 
-def behind(service: Service, services: Services) -> Backend:
-    """Raises `Unreadable`."""
-    snapshot, profile = services.snapshot, services.profile
-    helping = snapshot.derive(asked.helpers)
-    workloads = [w for w in services.workloads(service) if w.kind not in ("Job", "CronJob") and w not in helping]
+def service_backend(service: Service, services: Services) -> Backend:
+    """Return the pods behind `service`, without Jobs and arbiters.
+
+    Raises:
+        Unreadable: The pods or workloads could not be read.
+    """
+    snapshot = services.snapshot
+    profile = services.profile
+    arbiters = snapshot.derive(traffic.find_arbiters)
+    workloads = [w for w in services.workloads(service) if w.kind not in ("Job", "CronJob") and w not in arbiters]
     pods = services.pods(service)
     if snapshot.live:
-        members = [m for m in of_pods([p for p in pods if p.ready], snapshot) if m.workload not in helping]
+        serving_pods = [m for m in backend_pods([p for p in pods if p.ready], snapshot) if m.workload not in arbiters]
     else:
-        members = [*_made(workloads), *(Member(_full(pod), pod.spec, pod=pod) for pod in pods)]
-    local = service.spec.external_traffic_policy == "Local" and service.spec.type in ("LoadBalancer", "NodePort")
-    checked = local and (service.spec.type == "LoadBalancer" or profile.access.node_ports_health_checked)
-    return Backend(members, workloads, local, checked)
+        serving_pods = [
+            *_pods_from_manifests(workloads),
+            *(BackendPod(_qualified_name(pod), pod.spec, pod=pod) for pod in pods),
+        ]
+    local_traffic_policy = service.spec.external_traffic_policy == "Local" and service.spec.type in (
+        "LoadBalancer",
+        "NodePort",
+    )
+    nodes_health_checked = local_traffic_policy and (
+        service.spec.type == "LoadBalancer" or profile.access.node_ports_health_checked
+    )
+    return Backend(serving_pods, workloads, local_traffic_policy, nodes_health_checked)
 
 
-def of_workload(workload: Workload, snapshot: Snapshot) -> Backend:
-    """Its pods, where no Service leads to them."""
-    return Backend(of_pods(workload.ready_pods, snapshot) if snapshot.live else _made([workload]), [workload])
+def workload_backend(workload: Workload, snapshot: Snapshot) -> Backend:
+    """Return the pods of a workload that no Service selects."""
+    return Backend(
+        backend_pods(workload.ready_pods, snapshot) if snapshot.live else _pods_from_manifests([workload]), [workload]
+    )
 
 
-def _made(workloads: Sequence[Workload]) -> list[Member]:
-    """The pods that manifests ask for."""
-    return [Member(w.name, w.spec, w) for w in workloads for _ in range(_planned(w))]
+def _pods_from_manifests(workloads: Sequence[Workload]) -> list[BackendPod]:
+    """Return the pods that the workloads' manifests would create."""
+    return [BackendPod(w.name, w.spec, w) for w in workloads for _ in range(_desired_replicas(w))]
 
 
-def _planned(workload: Workload) -> int:
-    """A DaemonSet has a pod on every node: two stand for any number."""
+def _desired_replicas(workload: Workload) -> int:
+    """Return the workload's replica count. A DaemonSet counts as two, which stands for any number of nodes."""
     return 2 if workload.kind == "DaemonSet" else workload.effective_replicas
 
 
-def of_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[Member]:
-    """Pods of a cluster, with what made them and where they are."""
+def backend_pods(pods: Sequence[Pod], snapshot: Snapshot) -> list[BackendPod]:
+    """Return the given pods of a cluster, each with its owning workload, node and zone."""
     if not pods:
         return []
-    made, owners = snapshot.derive(_workloads), snapshot.derive(indexes.owners)
+    workloads = snapshot.derive(_workloads_by_key)
+    owners = snapshot.derive(indexes.owners)
     # Pods name their nodes, so an account without the right to list nodes lacks only the zones.
-    zones = {} if Node in snapshot.unreadable else snapshot.derive(zones_of_nodes)
-    members = []
+    zones = {} if Node in snapshot.unreadable else snapshot.derive(zone_by_node)
+    serving_pods = []
     for pod in pods:
-        key, node = owners.get(id(pod)), pod.spec.node_name
-        workload = made.get(key) if key is not None else None
-        members.append(Member(_full(pod), pod.spec, workload, node, zones.get(node, ""), pod))
-    return members
+        owner_key = owners.get(id(pod))
+        node = pod.spec.node_name
+        workload = workloads.get(owner_key) if owner_key is not None else None
+        serving_pods.append(BackendPod(_qualified_name(pod), pod.spec, workload, node, zones.get(node, ""), pod))
+    return serving_pods
 
 
-def zones_of_nodes(snapshot: Snapshot) -> dict[str, str]:
-    """For `Snapshot.derive`."""
-    return {node.name: node.zone for node in snapshot.of(Node)}
+def zone_by_node(snapshot: Snapshot) -> dict[str, str]:
+    """Return the zone of each node, by node name. Call this through `Snapshot.derive`."""
+    return {node.name: node.zone for node in snapshot.list_objects(Node)}
 
 
-def _workloads(snapshot: Snapshot) -> dict[indexes.Key, Workload]:
+def _workloads_by_key(snapshot: Snapshot) -> dict[indexes.OwnerKey, Workload]:
     return {(w.namespace, w.kind, w.name): w for w in snapshot.derive(all_workloads)}
 
 
-def _full(pod: Pod) -> str:
+def _qualified_name(pod: Pod) -> str:
     namespace, name = pod.key
     return f"{namespace}/{name}" if namespace else name

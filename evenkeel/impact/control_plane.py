@@ -1,100 +1,121 @@
-"""What a loss costs what all services need: the API, and the controllers that replace lost pods.
-
-Both functions raise `NotApplicable` where a provider runs the control plane or the loss can't touch it, and
-`Unreadable` where it can't be seen.
-"""
+"""Estimates the impact of each scenario on the Kubernetes API and on the controllers that replace failed pods."""
 
 from __future__ import annotations
 
 from collections import Counter
 
 from evenkeel.audit.system import balancers
-from evenkeel.impact.causes import of_cluster
-from evenkeel.impact.estimate import NOTHING, Estimate, out, stuck, worst
-from evenkeel.impact.world import World
+from evenkeel.impact.causes import cluster_cause
+from evenkeel.impact.cluster_model import ClusterModel
+from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, stuck, worst_estimate
 from evenkeel.result.matrix import Cause, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Unreadable
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER, ControlPlane
 
-ELECTION_S = 3.0
-"""Until etcd's members have another leader, at most; 0.5 to 3.4 s were measured."""
+ETCD_ELECTION_S = 3.0
+"""The assumed seconds until etcd has a new leader. Measurements ranged from 0.5 to 3.4 s."""
 
-TAKEOVER_S = 4.0
-"""Until another load balancer has the address: VRRP waits for three advertisements, one a second, and a moment more."""
+VRRP_FAILOVER_S = 4.0
+"""The seconds until a standby load balancer takes over the address: three missed VRRP advertisements, and a margin."""
 
 
-def api(loss: Scenario, world: World) -> Estimate:
-    """Changes need a majority of etcd's members."""
-    plane = ControlPlane(world.snapshot, world.profile)
-    servers = [pod for pod in plane.pods(API_SERVER) if pod.ready]
-    members = [pod for pod in plane.pods(ETCD) if pod.ready] or servers
-    zones = _zones(plane, loss)
-    match loss:
+def estimate_api(scenario: Scenario, cluster: ClusterModel) -> Estimate:
+    """Return the impact of `scenario` on API writes, which need a majority of the etcd members.
+
+    Raises:
+        NotApplicable: A provider manages the control plane, or the scenario does not affect it.
+        Unreadable: The control plane is not visible.
+
+    Source: Kubernetes documentation, "Operating etcd clusters for Kubernetes".
+    """
+    control_plane = ControlPlane(cluster.snapshot, cluster.profile)
+    servers = [pod for pod in control_plane.pods(API_SERVER) if pod.ready]
+    members = [pod for pod in control_plane.pods(ETCD) if pod.ready] or servers
+    zones = _zone_by_node(control_plane, scenario)
+    match scenario:
         case Scenario.POD:
-            return out(ELECTION_S, f"Pod {servers[0].name}", _few(1)) if len(servers) == 1 else NOTHING
+            return (
+                full_outage(ETCD_ELECTION_S, f"Pod {servers[0].name}", _too_few_etcd_members(1))
+                if len(servers) == 1
+                else NO_IMPACT
+            )
         case Scenario.ROLLOUT:
             raise NotApplicable("the API servers change with an upgrade")
         case Scenario.BALANCER:
-            return _balanced(world)
+            return _estimate_load_balancer_failure(cluster)
         case Scenario.DRAIN:
-            return NOTHING  # static pods stay
+            return NO_IMPACT  # a drain does not evict static pods
         case Scenario.ZONE:
-            places = Counter(f"Zone {zones.get(pod.spec.node_name, '')}" for pod in members)
+            members_by_domain = Counter(f"Zone {zones.get(pod.spec.node_name, '')}" for pod in members)
         case _:
-            places = Counter(f"Node {pod.spec.node_name}" for pod in members)
-    return worst(_lost(place, gone, len(members)) for place, gone in places.items())
+            members_by_domain = Counter(f"Node {pod.spec.node_name}" for pod in members)
+    return worst_estimate(
+        _estimate_etcd_failure(domain, failed_count, len(members)) for domain, failed_count in members_by_domain.items()
+    )
 
 
-def _zones(plane: ControlPlane, loss: Scenario) -> dict[str, str]:
-    """By control-plane node."""
-    zones = {node.name: node.zone for node in plane.nodes}
-    if loss is Scenario.ZONE and len(set(zones.values())) < 2:
+def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, str]:
+    """Return the zone of each control-plane node. A zone failure is not applicable if there is only one zone."""
+    zones = {node.name: node.zone for node in control_plane.nodes}
+    if scenario is Scenario.ZONE and len(set(zones.values())) < 2:
         raise NotApplicable("the control-plane nodes are in one zone")
     return zones
 
 
-def _lost(place: str, gone: int, members: int) -> Estimate:
-    if members - gone > members // 2:
-        return out(ELECTION_S, place, of_cluster("etcd", "elects another leader, and takes no changes meanwhile"))
-    if gone == 1:
-        return stuck(place, _few(members))
-    what, remedy = f"has most of its members in {place}", "Spread the control-plane nodes over three zones"
-    return stuck(place, of_cluster("etcd", what, remedy, "SYS-14"))
+def _estimate_etcd_failure(domain: str, failed_count: int, member_count: int) -> Estimate:
+    if member_count - failed_count > member_count // 2:
+        return full_outage(
+            ETCD_ELECTION_S, domain, cluster_cause("etcd", "elects another leader, and accepts no writes meanwhile")
+        )
+    if failed_count == 1:
+        return stuck(domain, _too_few_etcd_members(member_count))
+    problem = f"has most of its members in {domain}"
+    remedy = "Spread the control-plane nodes over three zones"
+    return stuck(domain, cluster_cause("etcd", problem, remedy, "SYS-14"))
 
 
-def _few(members: int) -> Cause:
-    what = f"has {members} member(s) of etcd: without one of them there is no majority"
-    return of_cluster("the control plane", what, "Run three control-plane nodes", "SYS-01", "SYS-09")
+def _too_few_etcd_members(member_count: int) -> Cause:
+    problem = f"has {member_count} member(s) of etcd: without one of them there is no majority"
+    return cluster_cause("the control plane", problem, "Run three control-plane nodes", "SYS-01", "SYS-09")
 
 
-def _balanced(world: World) -> Estimate:
-    """One of the load balancers that clients go through. Raises `Unreadable` where none can be seen."""
-    machines, serving = balancers.outside(world.snapshot)
-    found = [serving] if machines else list(balancers.inside(world.snapshot).values())
-    if not found:
-        if "SYS-32" in world.profile.statements:
-            return NOTHING
+def _estimate_load_balancer_failure(cluster: ClusterModel) -> Estimate:
+    """Estimate the failure of one load balancer of the API servers. Raise `Unreadable` if none is visible."""
+    machines, serving = balancers.external_balancers(cluster.snapshot)
+    balancer_groups = [serving] if machines else list(balancers.in_cluster_balancers(cluster.snapshot).values())
+    if not balancer_groups:
+        if "SYS-32" in cluster.profile.statements:
+            return NO_IMPACT
         raise Unreadable("the load balancer in front of the API servers can't be seen")
-    fewest = min(found, key=len)
-    if len(fewest) > 1:
-        taken = of_cluster("another load balancer", "takes over the address after three missed advertisements")
-        return out(TAKEOVER_S, f"Load balancer {fewest[0]}", taken)
+    smallest_group = min(balancer_groups, key=len)
+    if len(smallest_group) > 1:
+        failover = cluster_cause("another load balancer", "takes over the address after three missed advertisements")
+        return full_outage(VRRP_FAILOVER_S, f"Load balancer {smallest_group[0]}", failover)
     remedy = "Run two load balancers for the API, with a virtual IP address"
-    alone = of_cluster("balancers", "in front of the API servers: there is only one", remedy, "SYS-32")
-    return stuck(f"Load balancer {', '.join(fewest)}".strip(), alone)
+    single_balancer = cluster_cause("balancers", "in front of the API servers: there is only one", remedy, "SYS-32")
+    return stuck(f"Load balancer {', '.join(smallest_group)}".strip(), single_balancer)
 
 
-def controllers(loss: Scenario, world: World) -> Estimate:
-    """Where another controller-manager or scheduler takes over nobody notices: it does so within its Lease."""
-    if loss in (Scenario.BALANCER, Scenario.ROLLOUT):
-        raise NotApplicable("it does not change them")
-    plane = ControlPlane(world.snapshot, world.profile)
+def estimate_controllers(scenario: Scenario, cluster: ClusterModel) -> Estimate:
+    """Return the impact of `scenario` on kube-controller-manager and kube-scheduler.
+
+    Clients notice nothing if a standby instance takes over, which it does when the Lease expires.
+
+    Raises:
+        NotApplicable: A provider manages the control plane, or the scenario does not affect it.
+        Unreadable: The control plane is not visible.
+
+    Source: Kubernetes documentation, "Leases".
+    """
+    if scenario in (Scenario.BALANCER, Scenario.ROLLOUT):
+        raise NotApplicable("the scenario does not affect the controllers")
+    control_plane = ControlPlane(cluster.snapshot, cluster.profile)
     for component in (CONTROLLER_MANAGER, SCHEDULER):
-        nodes = {pod.spec.node_name for pod in plane.pods(component) if pod.ready}
-        zones = _zones(plane, loss)
-        places = {zones[node] for node in nodes if node in zones} if loss is Scenario.ZONE else nodes
-        if len(places) < 2 and loss not in (Scenario.POD, Scenario.DRAIN):  # after those it is soon there again
-            what = "runs once: while it is gone no lost pod is replaced"
-            alone = of_cluster(component, what, "Run three control-plane nodes", "SYS-01", "SYS-02")
-            return stuck(f"Node {', '.join(nodes)}".strip(), alone)
-    return NOTHING
+        nodes = {pod.spec.node_name for pod in control_plane.pods(component) if pod.ready}
+        zones = _zone_by_node(control_plane, scenario)
+        domains = {zones[node] for node in nodes if node in zones} if scenario is Scenario.ZONE else nodes
+        if len(domains) < 2 and scenario not in (Scenario.POD, Scenario.DRAIN):  # after those it is back quickly
+            problem = "has a single instance: while it is down, no failed pod is replaced"
+            single_instance = cluster_cause(component, problem, "Run three control-plane nodes", "SYS-01", "SYS-02")
+            return stuck(f"Node {', '.join(nodes)}".strip(), single_instance)
+    return NO_IMPACT

@@ -9,21 +9,23 @@ from msgspec.structs import replace
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 
-_CLUSTER_WIDE = frozenset({Scenario.NODE, Scenario.ZONE, Scenario.MASTER, Scenario.DRAIN, Scenario.UPGRADE})
+_CLUSTER_WIDE_SCENARIOS = frozenset(
+    {Scenario.NODE, Scenario.ZONE, Scenario.CONTROL_PLANE, Scenario.DRAIN, Scenario.UPGRADE}
+)
 """Scenarios that are the same event for every row. A service's own pod failure or rollout leaves DNS alone."""
 
 
-def outages(shared: Iterable[Row]) -> frozenset[Scenario]:
+def outage_scenarios(shared_rows: Iterable[Row]) -> frozenset[Scenario]:
     """Return the scenarios in which cluster DNS may be down: all of them if it is down now."""
-    row = next((row for row in shared if row.probed_as == "dns"), None)
+    row = next((row for row in shared_rows if row.probed_as == "dns"), None)
     if row is None:
         return frozenset()
     if row.down:
         return frozenset(Scenario)
-    return _CLUSTER_WIDE & {cell.loss for cell in row.cells if cell.effect in (Effect.OUT, Effect.STUCK)}
+    return _CLUSTER_WIDE_SCENARIOS & {cell.loss for cell in row.cells if cell.effect in (Effect.OUT, Effect.STUCK)}
 
 
-def qualify(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Collection[Scenario]) -> list[Cell]:
+def mark_dns_dependent(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Collection[Scenario]) -> list[Cell]:
     """Return the cells, with `dns_out` set on those that are `ok` in one of `scenarios`, if a pod uses cluster DNS."""
     if not scenarios or not any(map(_may_use_cluster_dns, pods)):
         return cells

@@ -1,4 +1,4 @@
-"""One possible loss, and what clients would notice of it."""
+"""The estimated impact of one failure on the clients of a service."""
 
 from __future__ import annotations
 
@@ -9,50 +9,54 @@ from msgspec import Struct
 
 from evenkeel.result.matrix import Cause, Effect
 
-FOR_EVER = inf
-MOMENT_S = 1.0
-"""What is over by then is `ok`: connections to a pod that just ended are cut, whatever anybody does."""
-_RANKS = {effect: rank for rank, effect in enumerate(Effect)}
+INDEFINITE_S = inf
+NEGLIGIBLE_OUTAGE_S = 1.0
+"""The longest outage, in seconds, that counts as `ok`. Connections to a pod that has just ended always break."""
+_EFFECT_RANKS = {effect: rank for rank, effect in enumerate(Effect)}
 
 
 class Estimate(Struct, frozen=True):
-    """`seconds` may be `FOR_EVER`: until somebody mends it. `share`: of the requests that fail, while some do not."""
+    """The predicted effect of one failure on a service.
+
+    `seconds` is the duration, or `INDEFINITE_S` if manual intervention is needed. `share` is the fraction of requests
+    that fail, from 0 to 1. `failed_unit` names the pod, node or zone that fails.
+    """
 
     effect: Effect = Effect.OK
     seconds: float = 0.0
     share: float = 0.0
-    lost: str = ""
+    failed_unit: str = ""
     causes: Sequence[Cause] = ()
-    possible: bool = False  # only where the scheduler places pods so, or where their leader is lost
+    possible: bool = False  # happens only with an unlucky pod placement, or if the leader is hit
 
     @property
-    def weight(self) -> tuple[int, float, float]:
-        """Orders them by how much they hurt."""
-        return _RANKS[self.effect], self.seconds, self.share
+    def sort_key(self) -> tuple[int, float, float]:
+        """A key that orders estimates from the least to the most harmful."""
+        return _EFFECT_RANKS[self.effect], self.seconds, self.share
 
 
-NOTHING = Estimate()
+NO_IMPACT = Estimate()
 
 
-def worst(estimates: Iterable[Estimate]) -> Estimate:
-    """The first of those that hurt most."""
-    found = NOTHING
-    for each in estimates:
-        if found is NOTHING or each.weight > found.weight:
-            found = each
-    return found
+def worst_estimate(estimates: Iterable[Estimate]) -> Estimate:
+    """Return the most harmful estimate, the first one in a tie, or `NO_IMPACT` if there are none."""
+    worst = NO_IMPACT
+    for estimate in estimates:
+        if worst is NO_IMPACT or estimate.sort_key > worst.sort_key:
+            worst = estimate
+    return worst
 
 
-def out(seconds: float, lost: str, *causes: Cause) -> Estimate:
-    """Nobody is served for so long."""
-    return Estimate(Effect.OUT, seconds, 1.0, lost, causes) if seconds > MOMENT_S else NOTHING
+def full_outage(seconds: float, failed_unit: str, *causes: Cause) -> Estimate:
+    """Return an estimate in which all requests fail for `seconds`, or `NO_IMPACT` if that is negligible."""
+    return Estimate(Effect.OUT, seconds, 1.0, failed_unit, causes) if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT
 
 
-def part(seconds: float, share: float, lost: str, *causes: Cause) -> Estimate:
-    """A share of the requests fails for so long."""
-    return Estimate(Effect.PART, seconds, share, lost, causes) if seconds > MOMENT_S else NOTHING
+def partial_outage(seconds: float, share: float, failed_unit: str, *causes: Cause) -> Estimate:
+    """Return an estimate in which a `share` (0 to 1) of requests fail for `seconds`, or `NO_IMPACT` if negligible."""
+    return Estimate(Effect.PART, seconds, share, failed_unit, causes) if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT
 
 
-def stuck(lost: str, *causes: Cause) -> Estimate:
-    """Nothing goes on until somebody changes something."""
-    return Estimate(Effect.STUCK, FOR_EVER, 1.0, lost, causes)
+def stuck(failed_unit: str, *causes: Cause) -> Estimate:
+    """Return an estimate for an outage or a blocked operation that lasts until someone intervenes."""
+    return Estimate(Effect.STUCK, INDEFINITE_S, 1.0, failed_unit, causes)

@@ -1,4 +1,4 @@
-"""Systems whose members agree on a leader: when it goes, nobody's writes are taken until another one leads."""
+"""Replicated systems with an elected leader, which accept no writes between its failure and the next election."""
 
 from __future__ import annotations
 
@@ -9,123 +9,141 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from evenkeel.impact import causes
-from evenkeel.impact.backend import Member
-from evenkeel.impact.estimate import Estimate, out
+from evenkeel.impact.backend import BackendPod
+from evenkeel.impact.estimate import Estimate, full_outage
 from evenkeel.result.matrix import Effect
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.software import configuration, image_name
+from evenkeel.snapshot.views.software import configuration_text, image_name
 from evenkeel.snapshot.views.workloads import Workload
 
 
-def _number(pattern: str, unit: float = 1.0) -> Callable[[str], float | None]:
-    """Reads the first such number of a configuration, in seconds."""
+def _number_parser(pattern: str, unit: float = 1.0) -> Callable[[str], float | None]:
+    """Return a function that extracts the first match of `pattern` from a configuration and multiplies it by `unit`."""
 
-    def read(told: str) -> float | None:
-        found = re.search(pattern, told)
-        return float(found[1]) * unit if found else None
+    def read(config: str) -> float | None:
+        match = re.search(pattern, config)
+        return float(match[1]) * unit if match else None
 
     return read
 
 
-def _limit_of_zookeeper(told: str) -> float | None:
-    tick, limit = _number(r"tickTime[=\s]+(\d+)", 1e-3)(told), _number(r"syncLimit[=\s]+(\d+)")(told)
-    return (tick or 2.0) * (limit or 5.0)
+def _zookeeper_timeout_s(config: str) -> float | None:
+    """Return tickTime × syncLimit in seconds, with 2 s and 5 ticks where they are not configured."""
+    tick_s = _number_parser(r"tickTime[=\s]+(\d+)", 1e-3)(config)
+    sync_limit = _number_parser(r"syncLimit[=\s]+(\d+)")(config)
+    return (tick_s or 2.0) * (sync_limit or 5.0)
 
 
 @dataclass(frozen=True)
-class Product:
-    """What is known of one kind of system."""
+class ElectionRules:
+    """How one product, such as etcd or Redis, is recognized and how it detects the failure of its leader."""
 
-    name: str  # that of the profile's budgets and of the prober's targets
-    images: str  # regular expressions, this one and the next
-    silent_s: float  # by default, until its members give up a leader that says nothing
-    setting: str  # which changes that
-    given: Callable[[str], float | None]
-    elects: str = ""  # in its configuration; without it nobody takes over
-    hears_s: float | None = None  # the same for one that was killed, where closed connections are enough
-    votes: bool = True  # most members must be left; else something outside of them decides
+    name: str  # as in the profile's recovery objectives and the prober's targets
+    image_pattern: str  # a regular expression for the image name
+    default_timeout_s: float  # until the members give up on an unreachable leader
+    timeout_setting: str  # the setting that changes the timeout
+    parse_timeout_s: Callable[[str], float | None]
+    failover_pattern: str = ""  # the configuration must match this, or there is no automatic failover
+    crash_detection_s: float | None = None  # for a killed leader, if closed connections reveal it
+    needs_quorum: bool = True  # False if an external system chooses the leader
 
 
 PRODUCTS = (
-    Product("etcd", r"^etcd$", 1, "--election-timeout", _number(r"election-timeout[=\s]+(\d+)", 1e-3)),
-    Product("zookeeper", r"^zookeeper$", 10, "syncLimit", _limit_of_zookeeper, hears_s=1),
-    Product(
+    ElectionRules("etcd", r"^etcd$", 1, "--election-timeout", _number_parser(r"election-timeout[=\s]+(\d+)", 1e-3)),
+    ElectionRules("zookeeper", r"^zookeeper$", 10, "syncLimit", _zookeeper_timeout_s, crash_detection_s=1),
+    ElectionRules(
         "redis",
         r"^(redis|valkey)$",
         30,
         "down-after-milliseconds",
-        _number(r"down-after-milliseconds\s+\S+\s+(\d+)", 1e-3),
-        elects=r"sentinel",
+        _number_parser(r"down-after-milliseconds\s+\S+\s+(\d+)", 1e-3),
+        failover_pattern=r"sentinel",
     ),
-    Product(
+    ElectionRules(
         "postgresql",
         r"^(?!.*exporter).*(postgres|patroni|spilo)",
         30,
         "Patroni's ttl",
-        _number(r"\bttl:\s*(\d+)"),
-        elects=r"(?i)patroni|spilo",
-        votes=False,
+        _number_parser(r"\bttl:\s*(\d+)"),
+        failover_pattern=r"(?i)patroni|spilo",
+        needs_quorum=False,
     ),
-    Product("rabbitmq", r"^rabbitmq$", 10, "net_ticktime", _number(r"net_ticktime\s*=\s*(\d+)"), hears_s=1),
-    Product(
+    ElectionRules(
+        "rabbitmq", r"^rabbitmq$", 10, "net_ticktime", _number_parser(r"net_ticktime\s*=\s*(\d+)"), crash_detection_s=1
+    ),
+    ElectionRules(
         "kafka",
         r"^(cp-)?kafka(-native)?$",
         9,
         "broker.session.timeout.ms",
-        _number(r"broker\.session\.timeout\.ms\s*=\s*(\d+)", 1e-3),
+        _number_parser(r"broker\.session\.timeout\.ms\s*=\s*(\d+)", 1e-3),
     ),
-    Product(
+    ElectionRules(
         "mongodb",
         r"^mongo(db)?$",
         10,
         "settings.electionTimeoutMillis",
-        _number(r"electionTimeoutMillis\W+(\d+)", 1e-3),
-        elects=r"replSet|REPLICA_SET",
+        _number_parser(r"electionTimeoutMillis\W+(\d+)", 1e-3),
+        failover_pattern=r"replSet|REPLICA_SET",
     ),
 )
-"""Defaults are those of each product's documentation; RabbitMQ's is the longest measured with quorum queues."""
-NAMES = frozenset(product.name for product in PRODUCTS)
+"""The recognized products.
+
+Source: each product's documentation for its default timeout. RabbitMQ's is the longest that was measured with quorum
+queues.
+"""
+PRODUCT_NAMES = frozenset(product.name for product in PRODUCTS)
 
 
 @dataclass(frozen=True)
-class Led:
-    """One such system. Who leads is not to be seen in its objects: any of its members may."""
+class LeaderElection:
+    """The leader election of one workload. Kubernetes objects do not show the leader, so any member may be it."""
 
-    product: Product
-    silent_s: float
+    product: ElectionRules
+    timeout_s: float
 
-    def agree(self, left: int, count: int) -> bool:
-        """Whether those that are left may choose a leader."""
-        return left > 0 and (not self.product.votes or 2 * left > count)
+    def has_quorum(self, surviving: int, total: int) -> bool:
+        """Return whether `surviving` of `total` members can elect a leader."""
+        return surviving > 0 and (not self.product.needs_quorum or 2 * surviving > total)
 
-    def one_killed(self, member: Member, count: int, lost: str) -> Estimate:
-        """Its pod is soon made anew, and may then go on leading."""
-        back_s = member.starts_s
-        if not self.agree(count - 1, count):
-            return out(back_s, lost, causes.without_majority(member))
-        hears_s = self.silent_s if self.product.hears_s is None else self.product.hears_s
-        return self._leaderless(member, min(hears_s, back_s), lost)
+    def outage_if_killed(self, backend_pod: BackendPod, member_count: int, failed_unit: str) -> Estimate:
+        """Estimate the outage when the leader's pod is killed. Its replacement may resume as leader before an
+        election.
+        """
+        restart_s = backend_pod.startup_s
+        if not self.has_quorum(member_count - 1, member_count):
+            return full_outage(restart_s, failed_unit, causes.quorum_lost(backend_pod))
+        crash_detection_s = self.timeout_s if self.product.crash_detection_s is None else self.product.crash_detection_s
+        return self._outage_without_leader(backend_pod, min(crash_detection_s, restart_s), failed_unit)
 
-    def silent(self, member: Member, lost: str) -> Estimate:
-        """Its node is dead, or cut off."""
-        return self._leaderless(member, self.silent_s, lost)
+    def outage_if_unreachable(self, backend_pod: BackendPod, failed_unit: str) -> Estimate:
+        """Estimate the outage when the leader's node fails or is partitioned from the network."""
+        return self._outage_without_leader(backend_pod, self.timeout_s, failed_unit)
 
-    def _leaderless(self, member: Member, seconds: float, lost: str) -> Estimate:
-        found = out(seconds, lost, causes.leaderless(member, seconds, self.product.setting))
-        return replace(found, possible=True) if found.effect is Effect.OUT else found
-
-
-def of(member: Member, snapshot: Snapshot) -> Led | None:
-    """Whether the member may lead others. None: it doesn't, as far as objects show."""
-    return snapshot.derive(_led, member.workload) if member.kind == "StatefulSet" else None
+    def _outage_without_leader(self, backend_pod: BackendPod, seconds: float, failed_unit: str) -> Estimate:
+        impact = full_outage(
+            seconds, failed_unit, causes.leader_election(backend_pod, seconds, self.product.timeout_setting)
+        )
+        return replace(impact, possible=True) if impact.effect is Effect.OUT else impact
 
 
-def _led(_: Snapshot, workload: Workload) -> Led | None:
+def find_election(backend_pod: BackendPod, snapshot: Snapshot) -> LeaderElection | None:
+    """Return the leader election that the pod takes part in, or None if its objects show none."""
+    return snapshot.derive(_detect_election, backend_pod.workload) if backend_pod.kind == "StatefulSet" else None
+
+
+def _detect_election(_: Snapshot, workload: Workload) -> LeaderElection | None:
     if workload.effective_replicas < 2:
         return None
-    names = [image_name(container.image) for container in workload.spec.containers or ()]
-    product = next((each for each in PRODUCTS if any(re.search(each.images, name) for name in names)), None)
+    image_names = [image_name(container.image) for container in workload.spec.containers or ()]
+    product = next(
+        (rules for rules in PRODUCTS if any(re.search(rules.image_pattern, name) for name in image_names)), None
+    )
     if product is None:
         return None
-    told = configuration(workload)
-    return Led(product, product.given(told) or product.silent_s) if re.search(product.elects, told) else None
+    config = configuration_text(workload)
+    return (
+        LeaderElection(product, product.parse_timeout_s(config) or product.default_timeout_s)
+        if re.search(product.failover_pattern, config)
+        else None
+    )

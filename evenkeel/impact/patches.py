@@ -1,4 +1,7 @@
-"""Remedies that can be applied as they stand: strategic merge patches, which `kubectl patch` and kustomize take."""
+"""Ready-to-apply fixes, as strategic merge patches for `kubectl patch` and Kustomize.
+
+The functions return None where no patch can be generated for the workload.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.audit.application.eviction import DEAD
+from evenkeel.audit.application.eviction import NODE_FAILURE_TAINTS
 from evenkeel.kube.objects.base import KINDS, Object
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet, StatefulSet
@@ -14,93 +17,114 @@ from evenkeel.result.matrix import Patch
 from evenkeel.snapshot.views.placement import HOSTNAME
 from evenkeel.snapshot.views.workloads import Workload
 
-TOLERATED_S = 2
-"""For which pods stay on a dead node: long enough for a kubelet that restarts."""
-REVISION = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
-"""The label that the pods of one revision, and no others of the namespace, have in common."""
+TOLERATION_SECONDS = 2
+"""The tolerationSeconds that the patch sets: long enough for a kubelet to restart."""
+REVISION_LABELS = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
+"""The label, by workload kind, whose value is unique to the pods of one revision.
+
+Source: Kubernetes documentation, "Well-Known Labels, Annotations and Taints".
+"""
 
 
-def replicas(workload: Workload) -> Patch | None:
-    """Two pods; by the autoscaler where there is one, which would undo it otherwise."""
+def two_replicas(workload: Workload) -> Patch | None:
+    """Return a patch for two replicas. If there is a HorizontalPodAutoscaler, which would undo that, patch it instead.
+
+    Source: Kubernetes documentation, "Horizontal Pod Autoscaling".
+    """
     scaler = workload.autoscaler
     if isinstance(scaler, HorizontalPodAutoscaler):
-        return _changed(scaler, {"minReplicas": 2})
+        return _patch_spec(scaler, {"minReplicas": 2})
     if scaler is None and isinstance(workload.object, Deployment | StatefulSet | ReplicaSet):
-        return _changed(workload.object, {"replicas": 2})
+        return _patch_spec(workload.object, {"replicas": 2})
     return None
 
 
-def spread(workload: Workload, topology_key: str) -> Patch | None:
-    """Over zones it is a wish: nodes without a zone would get no pod else."""
-    if workload.kind not in REVISION:
+def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
+    """Return a patch that adds a topology spread constraint for `topology_key`.
+
+    Spreading over zones is only preferred, because a required constraint excludes nodes without a zone label.
+
+    Source: Kubernetes documentation, "Pod Topology Spread Constraints".
+    """
+    if workload.kind not in REVISION_LABELS:
         return None
-    rule = {
+    constraint = {
         "topologyKey": topology_key,
         "maxSkew": 1,
         "whenUnsatisfiable": "DoNotSchedule" if topology_key == HOSTNAME else "ScheduleAnyway",
-        "nodeTaintsPolicy": "Honor",  # a dead node must not hold a place that nobody may fill
+        "nodeTaintsPolicy": "Honor",  # a failed node must not count as an empty domain
         "labelSelector": {},
-        "matchLabelKeys": [REVISION[workload.kind]],
+        "matchLabelKeys": [REVISION_LABELS[workload.kind]],
     }
-    return _of_pods(workload, {"topologySpreadConstraints": [rule]})
+    return _patch_pod_spec(workload, {"topologySpreadConstraints": [constraint]})
 
 
-def readiness(workload: Workload) -> Patch | None:
-    """A probe of the first port. One that asks the application itself is better, but nobody can guess its path."""
+def readiness_probe(workload: Workload) -> Patch | None:
+    """Return a patch that adds a TCP readiness probe on the first TCP port. An HTTP probe's path cannot be guessed."""
     for container in workload.spec.containers or ():
         for port in container.ports or ():
             if port.protocol == "TCP":
                 probe = {"tcpSocket": {"port": port.container_port}, "periodSeconds": 2}
-                return _of_pods(workload, {"containers": [{"name": container.name, "readinessProbe": probe}]})
+                return _patch_pod_spec(workload, {"containers": [{"name": container.name, "readinessProbe": probe}]})
     return None
 
 
-def tolerations(workload: Workload) -> Patch | None:
-    """Whatever else it tolerates stays: a patch replaces the list."""
-    kept = [msgspec.to_builtins(each) for each in workload.spec.tolerations or () if each.key not in DEAD]
-    brief = [
-        {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": TOLERATED_S} for key in DEAD
+def short_tolerations(workload: Workload) -> Patch | None:
+    """Return a patch that shortens the tolerations for failed nodes. It repeats the others, as it replaces the list.
+
+    Source: Kubernetes documentation, "Update API Objects in Place Using kubectl patch".
+    """
+    unrelated = [
+        msgspec.to_builtins(toleration)
+        for toleration in workload.spec.tolerations or ()
+        if toleration.key not in NODE_FAILURE_TAINTS
     ]
-    return _of_pods(workload, {"tolerations": [*brief, *kept]})  # the first that matches decides
+    short = [
+        {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": TOLERATION_SECONDS}
+        for key in NODE_FAILURE_TAINTS
+    ]
+    return _patch_pod_spec(workload, {"tolerations": [*short, *unrelated]})  # the first that matches decides
 
 
-def in_turn(workload: Workload) -> Patch | None:
-    """An update that stops no pod before another serves."""
-    found = workload.object
-    if isinstance(found, Deployment):
-        bounds = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
-        return _changed(found, {"strategy": bounds})
-    if isinstance(found, StatefulSet):
-        return _changed(found, {"updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}})
+def rolling_update(workload: Workload) -> Patch | None:
+    """Return a patch for a rolling update: surge first for a Deployment, and one pod at a time for a StatefulSet."""
+    resource = workload.object
+    if isinstance(resource, Deployment):
+        strategy = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
+        return _patch_spec(resource, {"strategy": strategy})
+    if isinstance(resource, StatefulSet):
+        return _patch_spec(
+            resource, {"updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}}
+        )
     return None
 
 
-def looser(budget: PodDisruptionBudget) -> Patch:
-    """One pod may go."""
-    room: dict[str, Any] = {"maxUnavailable": 1}
-    return _changed(budget, room | ({"minAvailable": None} if budget.spec.min_available is not None else {}))
+def allow_one_eviction(budget: PodDisruptionBudget) -> Patch:
+    """Return a patch that sets the budget's maxUnavailable to 1 and removes its minAvailable."""
+    spec: dict[str, Any] = {"maxUnavailable": 1}
+    return _patch_spec(budget, spec | ({"minAvailable": None} if budget.spec.min_available is not None else {}))
 
 
-def budget(workload: Workload) -> Patch | None:
-    """A new one, under which a drain stops one pod at a time."""
+def disruption_budget(workload: Workload) -> Patch | None:
+    """Return a new PodDisruptionBudget that lets a drain evict one of the workload's pods at a time."""
     if workload.selector is None:
         return None
     spec = {"maxUnavailable": 1, "selector": msgspec.to_builtins(workload.selector)}
     return Patch(manifest=_manifest(PodDisruptionBudget, workload, spec), new=True)
 
 
-def _of_pods(workload: Workload, spec: dict[str, Any]) -> Patch | None:
+def _patch_pod_spec(workload: Workload, spec: dict[str, Any]) -> Patch | None:
     if workload.spec_path != "spec.template.spec":
         return None
-    return _changed(workload.object, {"template": {"spec": spec}})
+    return _patch_spec(workload.object, {"template": {"spec": spec}})
 
 
-def _changed(found: Object, spec: dict[str, Any]) -> Patch:
-    return Patch(manifest=_manifest(type(found), found, spec))
+def _patch_spec(resource: Object, spec: dict[str, Any]) -> Patch:
+    return Patch(manifest=_manifest(type(resource), resource, spec))
 
 
-def _manifest(model: type[Object], named: Object | Workload, spec: dict[str, Any]) -> dict[str, Any]:
+def _manifest(model: type[Object], target: Object | Workload, spec: dict[str, Any]) -> dict[str, Any]:
     kind = KINDS[model]
     version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
-    metadata = {"name": named.name} | ({"namespace": named.namespace} if named.namespace else {})
+    metadata = {"name": target.name} | ({"namespace": target.namespace} if target.namespace else {})
     return {"apiVersion": version, "kind": kind.name, "metadata": metadata, "spec": spec}

@@ -1,4 +1,4 @@
-"""Files of which only so much is read."""
+"""Reads files up to a size limit."""
 
 from __future__ import annotations
 
@@ -8,37 +8,43 @@ import stat
 from pathlib import Path
 from typing import BinaryIO
 
-PART = 2**16  # bytes at a time
-_PATIENT = os.O_RDONLY | getattr(os, "O_BINARY", 0)
-_AT_ONCE = _PATIENT | getattr(os, "O_NONBLOCK", 0) | getattr(os, "O_NOCTTY", 0)
+CHUNK_BYTES = 2**16
+_BLOCKING_FLAGS = os.O_RDONLY | getattr(os, "O_BINARY", 0)
+_NONBLOCKING_FLAGS = _BLOCKING_FLAGS | getattr(os, "O_NONBLOCK", 0) | getattr(os, "O_NOCTTY", 0)
 
 
-def read(path: Path, most: int) -> bytes | None:
-    """The content of a file that the user names, which may be a pipe; None when it has more than `most` bytes. Raises
-    OSError.
+def read(path: Path, max_bytes: int) -> bytes | None:
+    """Return the content of a file that the user named, or None if it is larger than `max_bytes`. It may be a pipe.
+
+    Raises:
+        OSError: The file can't be read.
     """
-    with os.fdopen(os.open(path, _PATIENT), "rb", buffering=0) as file:
-        return _read(file, most)
+    with os.fdopen(os.open(path, _BLOCKING_FLAGS), "rb", buffering=0) as file:
+        return _read(file, max_bytes)
 
 
-def read_found(path: Path, most: int) -> bytes | None:
-    """Likewise of one that was found in a directory, where anybody may have put it. Raises OSError also for what is no
-    ordinary file: nobody may write into a pipe, and /dev/zero never ends.
+def read_regular_file(path: Path, max_bytes: int) -> bytes | None:
+    """Return the content of a regular file, or None if it is larger than `max_bytes`.
+
+    Use this for files found in a directory, where anybody may have put a pipe that blocks or a link to /dev/zero.
+
+    Raises:
+        OSError: The file can't be read, or is not a regular file.
     """
-    with os.fdopen(os.open(path, _AT_ONCE), "rb", buffering=0) as file:  # else opening a pipe waits for who writes
+    with os.fdopen(os.open(path, _NONBLOCKING_FLAGS), "rb", buffering=0) as file:  # opening a pipe would block
         if not stat.S_ISREG(os.fstat(file.fileno()).st_mode):
             raise OSError(errno.EINVAL, "is not a regular file", str(path))
-        return _read(file, most)
+        return _read(file, max_bytes)
 
 
-def _read(file: BinaryIO, most: int) -> bytes | None:
-    if os.fstat(file.fileno()).st_size > most:
+def _read(file: BinaryIO, max_bytes: int) -> bytes | None:
+    if os.fstat(file.fileno()).st_size > max_bytes:
         return None
-    parts: list[bytes] = []
+    chunks: list[bytes] = []
     size = 0
-    while part := file.read(PART):  # a size of 0 may mean anything
-        parts.append(part)
-        size += len(part)
-        if size > most:
+    while chunk := file.read(CHUNK_BYTES):  # pipes and files in /proc report a size of 0
+        chunks.append(chunk)
+        size += len(chunk)
+        if size > max_bytes:
             return None
-    return b"".join(parts)
+    return b"".join(chunks)

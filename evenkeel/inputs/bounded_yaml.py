@@ -1,7 +1,7 @@
-"""YAML that can't take the machine: its parser has no limits of its own.
+"""Loads untrusted YAML within limits on length, depth and alias expansion. PyYAML has no such limits.
 
-How long and how deep it is, is looked at before it is parsed: some ten thousand levels end the process. How large its
-aliases make it ("billion laughs") is looked at before values are made of it.
+Length and depth are checked before parsing, because tens of thousands of levels crash the process. Alias expansion
+("billion laughs") is checked before Python values are constructed.
 """
 
 from __future__ import annotations
@@ -15,47 +15,56 @@ import yaml
 from evenkeel.inputs import bounded_file
 from evenkeel.inputs.limits import DOCUMENT_ENTRIES, FILES_MIB, MIB
 
-DEEPEST = 200
-"""Levels. Kubernetes' own objects have about twenty, schemas of custom resources sixty."""
-LARGEST_BY_ALIASES = 20
-"""How many times as large as it is written aliases may make a document."""
+MAX_DEPTH = 200
+"""The maximum nesting depth. Built-in Kubernetes objects have about 20 levels, schemas of custom resources 60."""
+MAX_ALIAS_EXPANSION = 20
+"""The maximum factor by which aliases may enlarge a document."""
 _Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_FAR = f"[ \\-?:]{{{DEEPEST}}}"
-_BEGINS_FAR, _FAR_RIGHT = re.compile(_FAR), re.compile(f"\n{_FAR}")  # apart: a search for one character is fast
-_OTHER_ENDS = re.compile("[\r\x85\u2028\u2029]")  # of lines, for YAML; they are rare
-_NULL = "tag:yaml.org,2002:null"
-JSON_TIMES = 10
-"""How many times as long JSON may be: its parser needs no more memory than the values."""
+_DEEP_INDENT = f"[ \\-?:]{{{MAX_DEPTH}}}"
+_DEEP_FIRST_LINE = re.compile(_DEEP_INDENT)
+_DEEP_LATER_LINE = re.compile(f"\n{_DEEP_INDENT}")  # separate patterns: a search that starts with a literal is fast
+_RARE_LINE_BREAKS = re.compile("[\r\x85\u2028\u2029]")
+_NULL_TAG = "tag:yaml.org,2002:null"
+JSON_LENGTH_FACTOR = 10
+"""The factor by which JSON may be longer than YAML. Its parser needs no more memory than the values."""
 
 
-class TooMuchError(yaml.YAMLError):
-    """A document beyond a limit, which the text names."""
+class YamlLimitError(yaml.YAMLError):
+    """A document exceeds a limit, which the message names."""
 
 
 def check_json(text: str) -> None:
-    """Before parsing. Raises `TooMuchError`."""
-    _check_length(text, text.count("[") + text.count("{"), DOCUMENT_ENTRIES.value * JSON_TIMES)
+    """Check the length of a JSON document before it is parsed.
+
+    Raises:
+        YamlLimitError: The document is too long.
+    """
+    _check_length(text, text.count("[") + text.count("{"), DOCUMENT_ENTRIES.value * JSON_LENGTH_FACTOR)
 
 
-def _check_length(text: str, opened: int, most: int) -> None:
-    if opened + text.count("\n") + text.count(",") > most:
-        raise TooMuchError(str(DOCUMENT_ENTRIES.passed("a document of more than")))
+def _check_length(text: str, brackets: int, max_entries: int) -> None:
+    if brackets + text.count("\n") + text.count(",") > max_entries:
+        raise YamlLimitError(str(DOCUMENT_ENTRIES.exceeded("a document of more than")))
 
 
 def check(text: str) -> None:
-    """Before parsing. Raises `TooMuchError`."""
-    opened = text.count("[") + text.count("{")
-    _check_length(text, opened, DOCUMENT_ENTRIES.value)
-    # Only where there are so many brackets, or a line begins so far to the right, can it be as deep.
-    if opened > DEEPEST or _far_right(text):
+    """Check the length and depth of a YAML document before it is parsed.
+
+    Raises:
+        YamlLimitError: The document is too long or too deeply nested.
+    """
+    brackets = text.count("[") + text.count("{")
+    _check_length(text, brackets, DOCUMENT_ENTRIES.value)
+    # Deep nesting needs many brackets or deep indentation; most documents have neither.
+    if brackets > MAX_DEPTH or _may_be_deeply_indented(text):
         _check_depth(text)
 
 
-def _far_right(text: str) -> bool:
-    """Whether a line may begin so far to the right."""
-    if _BEGINS_FAR.match(text) or _FAR_RIGHT.search(text) or "\r" in text:
+def _may_be_deeply_indented(text: str) -> bool:
+    """Return whether a line may be indented by as many columns as the maximum depth."""
+    if _DEEP_FIRST_LINE.match(text) or _DEEP_LATER_LINE.search(text) or "\r" in text:
         return True
-    return not text.isascii() and _OTHER_ENDS.search(text) is not None
+    return not text.isascii() and _RARE_LINE_BREAKS.search(text) is not None
 
 
 def _check_depth(text: str) -> None:
@@ -64,59 +73,68 @@ def _check_depth(text: str) -> None:
         for event in yaml.parse(text, Loader=_Loader):
             if isinstance(event, yaml.CollectionStartEvent):
                 depth += 1
-                if depth > DEEPEST:
-                    raise TooMuchError(f"nested more than {DEEPEST} levels deep")
+                if depth > MAX_DEPTH:
+                    raise YamlLimitError(f"nested more than {MAX_DEPTH} levels deep")
             elif isinstance(event, yaml.CollectionEndEvent):
                 depth -= 1
     except yaml.MarkedYAMLError:
-        return  # said by whoever reads it, who comes no further
+        return  # the loader stops at the same place and reports the error
 
 
 def check_aliases(node: Any) -> None:
-    """Before values are made of a document with aliases. Raises `TooMuchError`."""
+    """Check a parsed YAML node before Python values are constructed from it.
+
+    Raises:
+        YamlLimitError: Aliases enlarge the document too much, or are recursive.
+    """
     sizes: dict[int, int] = {}
-    whole = _size(node, sizes)
-    if whole > LARGEST_BY_ALIASES * len(sizes):
-        raise TooMuchError(f"aliases make it more than {LARGEST_BY_ALIASES} times as large as it is written")
+    expanded_size = _expanded_size(node, sizes)
+    if expanded_size > MAX_ALIAS_EXPANSION * len(sizes):
+        raise YamlLimitError(f"aliases make it more than {MAX_ALIAS_EXPANSION} times as large as it is written")
 
 
-def _size(node: Any, sizes: dict[int, int]) -> int:
-    """Values in a node with every alias written out. `sizes` has them by node, 0 for one that isn't done."""
-    known = sizes.get(id(node))
-    if known is not None:
-        if not known:
-            raise TooMuchError("an anchor contains itself")
-        return known
+def _expanded_size(node: Any, sizes: dict[int, int]) -> int:
+    """Count the values in a node with all aliases expanded. `sizes` caches by node; 0 marks one in progress."""
+    cached_size = sizes.get(id(node))
+    if cached_size is not None:
+        if not cached_size:
+            raise YamlLimitError("an anchor contains itself")
+        return cached_size
     sizes[id(node)] = 0
     if isinstance(node, yaml.MappingNode):
-        inside = sum(_size(key, sizes) + _size(value, sizes) for key, value in node.value)
+        children_size = sum(_expanded_size(key, sizes) + _expanded_size(value, sizes) for key, value in node.value)
     elif isinstance(node, yaml.SequenceNode):
-        inside = sum(_size(each, sizes) for each in node.value)
+        children_size = sum(_expanded_size(item, sizes) for item in node.value)
     else:
-        inside = 0
-    sizes[id(node)] = inside + 1
-    return inside + 1
+        children_size = 0
+    sizes[id(node)] = children_size + 1
+    return children_size + 1
 
 
 def load_file(path: Path) -> Any:
-    """Likewise of a file that the user names, which may be a pipe. Raises OSError too."""
+    """Return the only YAML document of a file that the user named, or None. The file may be a pipe.
+
+    Raises:
+        yaml.YAMLError: The file is too large, is not UTF-8, or is rejected by `load`.
+        OSError: The file can't be read.
+    """
     content = bounded_file.read(path, FILES_MIB.value * MIB)
     if content is None:
-        raise TooMuchError(str(FILES_MIB.passed("longer than")))
+        raise YamlLimitError(str(FILES_MIB.exceeded("longer than")))
     try:
         return load(content.decode())
     except UnicodeDecodeError as error:
         raise yaml.YAMLError(str(error)) from error
 
 
-def broken(path: Path, error: yaml.YAMLError) -> str:
-    """What is wrong in a file, and in which line, as `FILE:LINE: broken YAML: …`."""
+def format_error(path: Path, error: yaml.YAMLError) -> str:
+    """Return a YAML error as a message of the form `FILE:LINE: broken YAML: …`."""
     mark = getattr(error, "problem_mark", None)
     place = f"{path}:{mark.line + 1}" if mark else str(path)
-    return f"{place}: broken YAML: {problem(error)}"
+    return f"{place}: broken YAML: {describe_error(error)}"
 
 
-def problem(error: yaml.YAMLError) -> str:
+def describe_error(error: yaml.YAMLError) -> str:
     """Describe an error without quoting a value, which may be a secret."""
     message = str(getattr(error, "problem", None) or error)
     if message.startswith("could not determine a constructor"):
@@ -136,7 +154,7 @@ def load(text: str) -> Any:
     try:
         nodes = []
         while loader.check_node():
-            if (node := loader.get_node()).tag != _NULL:
+            if (node := loader.get_node()).tag != _NULL_TAG:
                 nodes.append(node)
         if not nodes:
             return None

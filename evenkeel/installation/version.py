@@ -1,4 +1,4 @@
-"""Which release of Evenkeel this is."""
+"""The name and version of the installed distribution."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ DISTRIBUTION = "evenkeel-ha"  # not registered on PyPI yet; `evenkeel` there is 
 
 
 def own_version() -> str:
-    """Empty in a checkout that was never installed."""
+    """Return Evenkeel's version, or an empty string in a checkout that was never installed."""
     try:
         return version(DISTRIBUTION)
     except PackageNotFoundError:

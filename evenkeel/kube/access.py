@@ -1,4 +1,4 @@
-"""What a client needs to know of a cluster, and how it says that it can't get in."""
+"""The interface that a client needs to reach a cluster, and the base class of cluster errors."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import Protocol
 
 
-class Access(Protocol):
-    """A kubeconfig and the context to use; None: its current one. Every `Cluster` has them."""
+class ClusterAccess(Protocol):
+    """A kubeconfig and the context to use (None for its current context). Every `Cluster` implements this."""
 
     @property
     def kubeconfig(self) -> Path: ...
@@ -17,4 +17,4 @@ class Access(Protocol):
 
 
 class ClusterError(Exception):
-    """It was asked for something and failed; the text names the object, the value seen and what to do next."""
+    """An operation on a cluster failed. The message names the object, the observed value and what to do next."""

@@ -1,8 +1,8 @@
-"""Lists out of an API server's memory, without those that show the past.
+"""Lists objects from the API server's watch cache, and rejects stale responses.
 
-Answers from memory cost little and need no etcd. But an API server that was cut off goes on answering with what it
-knew, and behind a balancer one look may reach it and the next look another one: nodes would seem to be Ready again, and
-deleted pods to be back. Versions tell: they only ever rise.
+Cached responses are cheap and do not need etcd. However, a partitioned API server keeps serving old data, and behind a
+load balancer consecutive polls may reach different servers: nodes would seem Ready again and deleted pods would
+reappear. Resource versions only increase, so they reveal such responses.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from typing import Generic, TypeVar
 
 import msgspec
 
-from evenkeel.kube.objects.base import Items
-from evenkeel.kube.rest import ANSWER_S, FROM_CACHE, Rest, RestError
+from evenkeel.kube.objects.base import ObjectList
+from evenkeel.kube.rest import FROM_CACHE, POLL_TIMEOUT_S, Rest, RestError
 
 T = TypeVar("T")
 
@@ -28,35 +28,44 @@ class _Object(msgspec.Struct):
 
 
 class CachedList(Generic[T]):
-    """One list of objects, asked for again and again."""
+    """A LIST request that is polled repeatedly and served from the watch cache."""
 
     def __init__(self, rest: Rest, path: str, kind: type[T], query: Mapping[str, str | int] | None = None) -> None:
-        self._rest, self._path = rest, path
-        self._decoder: msgspec.json.Decoder[Items[T]] = msgspec.json.Decoder(Items[kind])  # type: ignore[valid-type]
+        self._rest = rest
+        self._path = path
+        self._decoder: msgspec.json.Decoder[ObjectList[T]] = msgspec.json.Decoder(ObjectList[kind])  # type: ignore[valid-type]
         self._query = {**(query or {}), **FROM_CACHE}
-        self._newest = 0  # the highest version of an object that was seen
-        self._there: frozenset[str] = frozenset()  # UIDs in the last answer
-        self._gone: dict[str, int] = {}  # UIDs that were missing later, with the version of the list that said so
+        self._newest_version = 0  # the highest version of an object that was seen
+        self._last_uids: frozenset[str] = frozenset()  # UIDs in the last response
+        self._deleted_at_version: dict[str, int] = {}  # by UID: the version of the first list without it
 
     def read(self) -> list[T]:
-        """Raises `RestError`, also for an answer that is older than one before."""
-        data = self._rest.request("GET", self._path, self._query, timeout_s=ANSWER_S)
+        """Return the current objects.
+
+        Raises:
+            RestError: The request failed, or the response is older than an earlier one.
+        """
+        data = self._rest.request("GET", self._path, self._query, timeout_s=POLL_TIMEOUT_S)
         try:
-            self._check(msgspec.json.decode(data, type=Items[_Object]))
+            self._check(msgspec.json.decode(data, type=ObjectList[_Object]))
             return self._decoder.decode(data).items
         except (msgspec.MsgspecError, ValueError) as error:
-            raise RestError(f"GET {self._path}: answer not understood: {error}") from error
+            raise RestError(f"GET {self._path}: can't decode the response: {error}") from error
 
-    def _check(self, answer: Items[_Object]) -> None:
-        """A list is from the past when an object was seen that is newer, or when it has one that a newer list had not.
+    def _check(self, response: ObjectList[_Object]) -> None:
+        """Reject a list that predates an object seen earlier, or that contains an object missing from a newer list.
 
-        The versions of two lists alone say nothing: an API server that has just started gives a much higher one to the
-        same objects.
+        Comparing the versions of two lists is not enough: an API server that has just started reports a much higher
+        version for the same objects.
         """
-        listed = int(answer.metadata.resource_version or 0)
-        there = frozenset(one.metadata.uid for one in answer.items if one.metadata.uid)
-        if 0 < listed < max([self._newest, *(self._gone.get(uid, 0) for uid in there)]):
-            raise RestError(f"GET {self._path}: the answer is older than one before: its API server may be cut off")
-        self._newest = max([self._newest, *(int(one.metadata.resource_version or 0) for one in answer.items)])
-        self._gone |= dict.fromkeys(self._there - there, listed)
-        self._there = there
+        list_version = int(response.metadata.resource_version or 0)
+        uids = frozenset(item.metadata.uid for item in response.items if item.metadata.uid)
+        if 0 < list_version < max([self._newest_version, *(self._deleted_at_version.get(uid, 0) for uid in uids)]):
+            raise RestError(
+                f"GET {self._path}: the response is older than an earlier one: its API server may be cut off"
+            )
+        self._newest_version = max(
+            [self._newest_version, *(int(item.metadata.resource_version or 0) for item in response.items)]
+        )
+        self._deleted_at_version |= dict.fromkeys(self._last_uids - uids, list_version)
+        self._last_uids = uids

@@ -1,4 +1,4 @@
-"""Requests to a cluster's API as the identity of a kubeconfig context. See docs/decisions/0019."""
+"""Requests to a cluster's API as the identity of a kubeconfig context. See decision 0019."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from urllib.parse import unquote, urlsplit
 import msgspec
 import urllib3
 
-from evenkeel.inputs.limits import ANSWER_MIB, MIB, LimitError
+from evenkeel.inputs.limits import MIB, RESPONSE_MIB, LimitError
 from evenkeel.kube import kubeconfig
-from evenkeel.kube.access import Access, ClusterError
+from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.connection import exec_plugin, fields, proxy
 from evenkeel.kube.connection.credentials import Credentials, CredentialsError
 from evenkeel.kube.connection.endpoint import Endpoint, is_forwarded
@@ -26,8 +26,8 @@ from evenkeel.kube.tls import Tls
 UNAUTHORIZED = 401
 
 
-class Answer(msgspec.Struct, frozen=True):
-    """Any status is an answer."""
+class Response(msgspec.Struct, frozen=True):
+    """An HTTP response with its complete body. It may have any status."""
 
     status: int
     body: bytes
@@ -35,7 +35,7 @@ class Answer(msgspec.Struct, frozen=True):
 
     @property
     def message(self) -> str:
-        """What the API server says in it of an error; empty when it says nothing."""
+        """The message of the Status object in the body, or an empty string if there is none."""
         try:
             return msgspec.json.decode(self.body, type=_Status).message
         except (msgspec.MsgspecError, RecursionError):
@@ -50,17 +50,17 @@ class Client:
     """A connection to a cluster's API. `server` and `user` are the entries of its kubeconfig.
 
     Raises:
-        ValueError: A field can't be honoured.
+        ValueError: A field is invalid or not supported.
         OSError: A certificate can't be used.
-        CredentialsError: There are no credentials to be had.
+        CredentialsError: No credentials could be obtained.
     """
 
-    trouble_since: float | None = None  # by the monotonic clock, while no answer is a good one
-    silent: bool = False  # for so long that it gets little time (both by `kube.raw.get`)
+    failing_since: float | None = None  # monotonic time of the first failure since the last good response
+    unresponsive: bool = False  # failing for so long that short timeouts apply; `kube.raw.get` sets both
 
     def __init__(self, server: Mapping[str, Any], user: Mapping[str, Any]) -> None:
         cluster, account = fields.parse(server, user)
-        self.host, account = _address(cluster, account)  # https://host:port, perhaps with a path
+        self.host, account = _split_server_url(cluster, account)  # https://host:port, perhaps with a path
         authority = fields.pem(cluster.certificate_authority, cluster.certificate_authority_data)
         tls = Tls(
             ca_data=authority.decode("ascii", "ignore") or None,
@@ -69,7 +69,8 @@ class Client:
         )
         self.anonymous = Endpoint(url=self.host, tls=tls, proxy=proxy.choose(self.host, cluster.proxy_url))
         self.proxied = bool(self.anonymous.proxy)
-        self._server, self._plugin = cluster, account.plugin
+        self._server = cluster
+        self._plugin = account.plugin
         self.login = login(cluster, account)
         self._impersonation = account.impersonation
         self._uncompressed = cluster.disable_compression
@@ -131,7 +132,7 @@ class Client:
             response = self._send(endpoint, method, path, headers, timeout, data)
             if response.status == UNAUTHORIZED:
                 if is_forwarded(path):  # it may be the application's 401: let the API server itself decide
-                    self.ask("GET", "/api", {}, timeout_s)
+                    self.request("GET", "/api", {}, timeout_s)
                 else:
                     self.login.replace(credentials)
                 if self.endpoint() != endpoint:
@@ -165,55 +166,63 @@ class Client:
         allowed = [(name, value) for name, value in headers.items() if not name.lower().startswith(reserved)]
         return pool.send(method, path, [*endpoint.headers, *allowed], timeout, data)
 
-    def ask(
+    def request(
         self,
         method: str,
         path: str,
         headers: Mapping[str, str],
         timeout_s: tuple[float, float],
         data: bytes | None = None,
-    ) -> Answer:
-        """The whole answer. Raises like `send`, and `LimitError` when it is too long."""
+    ) -> Response:
+        """Send a request and return the response with its complete, decompressed body.
+
+        Raises:
+            urllib3.exceptions.HTTPError: There is no response.
+            LimitError: The body exceeds the size limit.
+        """
         response = self.send(method, path, headers, timeout_s, data)
         try:
-            return Answer(response.status, _body(response, path.partition("?")[0]), response.headers)
+            return Response(response.status, _read_body(response, path.partition("?")[0]), response.headers)
         except LimitError:
-            response.close()  # what is left unread can't be followed by another answer
+            response.close()  # a connection with unread data can't be reused
             raise
         finally:
             response.release_conn()
 
 
-def _body(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
-    """The body, decompressed. Raises `LimitError` if it exceeds `ANSWER_MIB`, before or after decompression."""
-    sent = _sent(response, where)
-    if not sent or response.headers.get("Content-Encoding") != "gzip":
-        return sent
-    gzip, most = zlib.decompressobj(16 + zlib.MAX_WBITS), ANSWER_MIB.value * MIB
+def _read_body(response: urllib3.BaseHTTPResponse, path: str) -> bytes:
+    """The body, decompressed. Raises `LimitError` if it exceeds `RESPONSE_MIB`, before or after decompression."""
+    raw_body = _read_raw_body(response, path)
+    if not raw_body or response.headers.get("Content-Encoding") != "gzip":
+        return raw_body
+    decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)
+    max_bytes = RESPONSE_MIB.value * MIB
     try:
-        body = gzip.decompress(sent, most + 1)
+        body = decompressor.decompress(raw_body, max_bytes + 1)
     except zlib.error as error:
-        raise urllib3.exceptions.DecodeError(f"the answer to {where} is not valid gzip: {error}") from error
-    if len(body) > most:
-        raise ANSWER_MIB.passed(f"the answer to {where} unpacks to more than")
-    if not gzip.eof:
-        raise urllib3.exceptions.DecodeError(f"the answer to {where} was cut off")
+        raise urllib3.exceptions.DecodeError(f"the response to {path} is not valid gzip: {error}") from error
+    if len(body) > max_bytes:
+        raise RESPONSE_MIB.exceeded(f"the response to {path} unpacks to more than")
+    if not decompressor.eof:
+        raise urllib3.exceptions.DecodeError(f"the response to {path} was cut off")
     return body
 
 
-def _sent(response: urllib3.BaseHTTPResponse, where: str) -> bytes:
-    parts, size, most = [], 0, ANSWER_MIB.value * MIB
-    if response.length_remaining is not None and response.length_remaining <= most:
-        return response.read(decode_content=False)  # no more than that is taken, whatever comes
+def _read_raw_body(response: urllib3.BaseHTTPResponse, path: str) -> bytes:
+    parts = []
+    size = 0
+    max_bytes = RESPONSE_MIB.value * MIB
+    if response.length_remaining is not None and response.length_remaining <= max_bytes:
+        return response.read(decode_content=False)  # reads no more than Content-Length
     for part in response.stream(MIB, decode_content=False):
         size += len(part)
-        if size > most:
-            raise ANSWER_MIB.passed(f"the answer to {where} is longer than")
+        if size > max_bytes:
+            raise RESPONSE_MIB.exceeded(f"the response to {path} is longer than")
         parts.append(part)
     return b"".join(parts)
 
 
-def _address(server: fields.Server, user: fields.User) -> tuple[str, fields.User]:
+def _split_server_url(server: fields.Server, user: fields.User) -> tuple[str, fields.User]:
     """Return the server's URL without a login, and the user. A login in the URL replaces a token, as in kubectl."""
     try:
         url = urlsplit(server.server if "://" in server.server else f"http://{server.server}")
@@ -226,7 +235,8 @@ def _address(server: fields.Server, user: fields.User) -> tuple[str, fields.User
     if url.scheme == "http" and authenticates and not proxy.is_loopback(url.hostname or ""):
         raise ValueError("credentials are not sent unencrypted; use an https:// server, or remove them")
     if url.username:
-        name, password = unquote(url.username), unquote(url.password or "")
+        name = unquote(url.username)
+        password = unquote(url.password or "")
         user = msgspec.structs.replace(user, username=name, password=password, token="", token_file="")
     return f"{url.scheme}://{url.netloc.rpartition('@')[2]}{url.path.rstrip('/')}", user
 
@@ -236,7 +246,7 @@ def _warn_unverified(host: str) -> None:
     sys.stderr.write(f"warning: insecure-skip-tls-verify: {host} is not verified\n")
 
 
-def connect(cluster: Access) -> Client:
+def connect(cluster: ClusterAccess) -> Client:
     """Return a client for the cluster's context. This may run its exec plugin, but does not contact the cluster.
 
     Raises:

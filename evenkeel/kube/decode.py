@@ -1,4 +1,4 @@
-"""From plain data to projected objects, saying exactly what could not be read."""
+"""Decodes unstructured data into typed objects, and reports exactly what could not be decoded."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from evenkeel.kube import loose
-from evenkeel.kube.applied import LAST_APPLIED, compared
+from evenkeel.kube import unstructured
+from evenkeel.kube.last_applied import LAST_APPLIED, compare_with_last_applied
 from evenkeel.kube.objects.base import Kind, Object
 
 T = TypeVar("T", bound=Object)
 
 
 class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """Something that was there and could not be read."""
+    """An object or document that exists but could not be read or decoded."""
 
     message: str
     object: str = ""  # kind and name as far as they are known
@@ -23,10 +23,11 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     namespace: str = ""  # empty when it names none
     file: str = ""
     line: int = 0
-    patch: bool = False  # of another manifest: not wrong, only not whole
+    patch: bool = False  # a Kustomize patch: valid, but not a complete object
 
     @property
     def reference(self) -> str:
+        """The most specific name known for the object, for use in reports."""
         return self.object or self.kind or "manifest"
 
     def __str__(self) -> str:
@@ -34,16 +35,20 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return ": ".join(part for part in (place, self.object, self.message) if part)
 
 
-def one(kind: Kind, raw: dict[str, Any]) -> Object:
-    """One object. Raises `msgspec.ValidationError` with the path of the first field of a wrong type."""
+def from_dict(kind: Kind, raw: dict[str, Any]) -> Object:
+    """Convert a mapping to a normalized object of this kind.
+
+    Raises:
+        msgspec.ValidationError: A field has the wrong type. The message gives its path.
+    """
     try:
-        return settled(kind, msgspec.convert(raw, kind.model))
+        return normalize(kind, msgspec.convert(raw, kind.model))
     except msgspec.ValidationError:
-        return settled(kind, msgspec.convert(_without_nulls(raw), kind.model))
+        return normalize(kind, msgspec.convert(_without_nulls(raw), kind.model))
 
 
 def _without_nulls(value: Any) -> Any:
-    """To the API server `replicas: null` is an absent field."""
+    """Remove null values recursively. The API server treats `replicas: null` as an absent field."""
     if isinstance(value, dict):
         return {k: _without_nulls(v) for k, v in value.items() if v is not None}
     if isinstance(value, list):
@@ -51,62 +56,78 @@ def _without_nulls(value: Any) -> Any:
     return value
 
 
-def settled(kind: Kind, found: Object) -> Object:
-    """What is true of every object once read: it knows its kind, and has lost the copy of its manifest. Only whoever
-    reads a manifest says from which file: a name that came with the object would be opened to find a finding's line.
+def normalize(kind: Kind, obj: Object) -> Object:
+    """Fill in the object's kind, API version and namespace, and replace its last-applied annotation by a diff.
+
+    The object is changed in place and returned. `file` is cleared, because only the manifest reader may set it: a path
+    supplied by the object itself would be opened to find the line of a finding.
     """
-    found.kind = kind.name
-    if found.file:
-        found.file = ""
-    if not found.api_version:
-        found.api_version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
-    metadata = found.metadata
+    obj.kind = kind.name
+    if obj.file:
+        obj.file = ""
+    if not obj.api_version:
+        obj.api_version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
+    metadata = obj.metadata
     if metadata.annotations and (content := metadata.annotations.pop(LAST_APPLIED, "")):
-        metadata.applied = None if kind.metadata_only else compared(found, content)
-    found.unplaced = kind.namespaced and not metadata.namespace
+        metadata.applied = None if kind.metadata_only else compare_with_last_applied(obj, content)
+    obj.unplaced = kind.namespaced and not metadata.namespace
     if kind.namespaced:
         metadata.namespace = metadata.namespace or "default"
     else:
         metadata.namespace = ""
-    return found
+    return obj
 
 
-def problem(kind: str, raw: dict[str, Any], error: msgspec.ValidationError, file: str = "", line: int = 0) -> Problem:
-    """Of an object with a field of a wrong type."""
-    namespace = loose.text(raw, "metadata.namespace")
-    return Problem(kind=kind, namespace=namespace, object=title(raw), message=explain(error), file=file, line=line)
+def validation_problem(
+    kind: str, raw: dict[str, Any], error: msgspec.ValidationError, file: str = "", line: int = 0
+) -> Problem:
+    """Return the `Problem` for an object with a wrongly typed field."""
+    namespace = unstructured.text(raw, "metadata.namespace")
+    return Problem(
+        kind=kind,
+        namespace=namespace,
+        object=object_reference(raw),
+        message=format_validation_error(error),
+        file=file,
+        line=line,
+    )
 
 
-def title(raw: dict[str, Any]) -> str:
-    """How an object that can't be read is named: from whatever it has of kind, namespace and name."""
+def object_reference(raw: dict[str, Any]) -> str:
+    """Return `Kind namespace/name` for an object that can't be decoded, omitting the parts that are missing."""
     metadata = raw.get("metadata")
     metadata = metadata if isinstance(metadata, dict) else {}
     path = "/".join(str(part) for part in (metadata.get("namespace"), metadata.get("name")) if part)
     return f"{raw.get('kind')} {path}".rstrip()
 
 
-def explain(error: msgspec.ValidationError) -> str:
-    """msgspec's message in the words of a manifest: `spec.replicas: expected int, got str`."""
+def format_validation_error(error: msgspec.ValidationError) -> str:
+    """Return msgspec's error in terms of the manifest, such as `spec.replicas: expected int, got str`."""
     text, _, path = str(error).partition(" - at `$")
     text = text.replace("`", "").replace("Expected", "expected").replace("Object", "the object")
     path = path.rstrip("`").lstrip(".")
     return f"{path}: {text}" if path else text
 
 
-def each(kind: Kind, raws: Iterable[bytes | msgspec.Raw], report: Callable[[Problem], None]) -> list[Object]:
-    """Objects decoded one by one: the slow way, taken when a page as a whole does not decode, or of a saved file."""
-    found: list[Object] = []
+def decode_each(
+    kind: Kind, documents: Iterable[bytes | msgspec.Raw], report: Callable[[Problem], None]
+) -> list[Object]:
+    """Decode JSON objects one at a time, and call `report` for each invalid one.
+
+    This slower path is used for saved snapshots, and for a page that does not decode as a whole.
+    """
+    objects: list[Object] = []
     decoder = msgspec.json.Decoder(kind.model)
-    for raw in raws:
+    for raw in documents:
         try:
-            found.append(settled(kind, decoder.decode(raw)))
+            objects.append(normalize(kind, decoder.decode(raw)))
             continue
         except msgspec.ValidationError:
             pass  # perhaps only a null
-        plain = msgspec.json.decode(raw)
-        plain.setdefault("kind", kind.name)
+        data = msgspec.json.decode(raw)
+        data.setdefault("kind", kind.name)
         try:
-            found.append(one(kind, plain))
+            objects.append(from_dict(kind, data))
         except msgspec.ValidationError as error:
-            report(problem(kind.name, plain, error))
-    return found
+            report(validation_problem(kind.name, data, error))
+    return objects

@@ -1,4 +1,4 @@
-"""Every kind that a snapshot reads, and how to find one from what a manifest calls itself."""
+"""The registry of all kinds that a snapshot reads, with lookups by API version, key and model class."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ _BY_API = {(k.group, k.name): k for k in ALL}
 
 
 def by_api(api_version: str, kind: str) -> Kind | None:
-    """The kind of `apps/v1`, `Deployment`; None for a kind no control reads. Any version of the group matches."""
+    """Return the kind for an `apiVersion` and `kind`, or None if it is not registered. Any version matches."""
     group = api_version.rpartition("/")[0]
     return _BY_API.get((group, kind))
 
 
 def key(kind: Kind) -> str:
-    """A name for files: `Pod`, `Deployment.apps`, `Service.serving.knative.dev`."""
+    """Return the kind's name in files: `Pod`, `Deployment.apps` or `Service.serving.knative.dev`."""
     return f"{kind.name}.{kind.group}" if kind.group else kind.name
 
 
@@ -32,8 +32,10 @@ _BY_KEY = {key(k): k for k in ALL}
 
 
 def by_key(name: str) -> Kind | None:
+    """Return the kind with this `key`, or None if it is not registered."""
     return _BY_KEY.get(name)
 
 
 def by_model(model: type[Object]) -> Kind:
+    """Return the kind that is registered for a model class."""
     return KINDS[model]

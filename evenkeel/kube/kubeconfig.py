@@ -39,8 +39,8 @@ class _Merged(msgspec.Struct):
 
 def default_file() -> Path:
     """Return the location to use when none is named: `$KUBECONFIG`, ~/.kube/config, or the pod's service account."""
-    if listed := os.environ.get("KUBECONFIG"):
-        return Path(listed)
+    if from_environment := os.environ.get("KUBECONFIG"):
+        return Path(from_environment)
     home = Path("~/.kube/config").expanduser()
     in_pod = "KUBERNETES_SERVICE_HOST" in os.environ and _exists(SERVICE_ACCOUNT / "token")
     return SERVICE_ACCOUNT if in_pod and not _exists(home) else home
@@ -50,8 +50,8 @@ def files(location: Path) -> list[Path]:
     """Return the absolute paths of the files of a location that exist, in order."""
     if _exists(location):  # a file that is named after an ARN has colons too
         return [location.absolute()]
-    listed = (Path(part).expanduser().absolute() for part in str(location).split(os.pathsep) if part)
-    return [file for file in dict.fromkeys(listed) if _exists(file)]
+    paths = (Path(part).expanduser().absolute() for part in str(location).split(os.pathsep) if part)
+    return [file for file in dict.fromkeys(paths) if _exists(file)]
 
 
 def absolute(location: Path) -> Path:
@@ -137,9 +137,13 @@ def _merge(location: Path) -> _Merged:
     for file in files(location) or [location]:
         config = _read(file)
         merged.current = merged.current or str(config.get("current-context") or "")
-        for kind, known in (("context", merged.contexts), ("cluster", merged.clusters), ("user", merged.users)):
-            for name, entry in _named(config, kind, file).items():
-                known.setdefault(name, entry)
+        for kind, merged_entries in (
+            ("context", merged.contexts),
+            ("cluster", merged.clusters),
+            ("user", merged.users),
+        ):
+            for name, entry in _entries_by_name(config, kind, file).items():
+                merged_entries.setdefault(name, entry)
     return merged
 
 
@@ -148,10 +152,10 @@ def _read(file: Path) -> Entry:
         config = _in_cluster() if file == SERVICE_ACCOUNT else bounded_yaml.load_file(file)
     except OSError as e:
         raise ClusterError(f"kubeconfig {file}: {e.strerror}; name one with --kubeconfig") from e
-    except bounded_yaml.TooMuchError as e:
+    except bounded_yaml.YamlLimitError as e:
         raise ClusterError(f"kubeconfig {file} is not read: {e}") from None
     except yaml.YAMLError as e:
-        raise ClusterError(f"kubeconfig {file} is not YAML: {bounded_yaml.problem(e)}") from None
+        raise ClusterError(f"kubeconfig {file} is not YAML: {bounded_yaml.describe_error(e)}") from None
     if not isinstance(config, dict | None):
         raise ClusterError(f"{file} is not a kubeconfig")
     if unknown := sorted(map(str, (config or {}).keys() - _FILE_FIELDS)):
@@ -160,30 +164,31 @@ def _read(file: Path) -> Entry:
 
 
 def _in_cluster() -> Entry:
-    host, port = os.environ.get("KUBERNETES_SERVICE_HOST", ""), os.environ.get("KUBERNETES_SERVICE_PORT", "443")
+    host = os.environ.get("KUBERNETES_SERVICE_HOST", "")
+    port = os.environ.get("KUBERNETES_SERVICE_PORT", "443")
     server = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
     cluster = {"server": server, "certificate-authority": str(SERVICE_ACCOUNT / "ca.crt")}
     namespace = (SERVICE_ACCOUNT / "namespace").read_text().strip()
     return document("in-cluster", cluster, {"tokenFile": str(SERVICE_ACCOUNT / "token")}, namespace)
 
 
-def _named(config: Entry, kind: str, file: Path) -> dict[str, Entry]:
+def _entries_by_name(config: Entry, kind: str, file: Path) -> dict[str, Entry]:
     """Return the contexts, clusters or users of one file by name."""
-    listed = config.get(f"{kind}s")
-    named: dict[str, Entry] = {}
-    for item in listed if isinstance(listed, list) else ():
+    items = config.get(f"{kind}s")
+    by_name: dict[str, Entry] = {}
+    for item in items if isinstance(items, list) else ():
         if not isinstance(item, dict):
             continue
         name = str(item.get("name"))
-        if name in named:
+        if name in by_name:
             raise ClusterError(f"kubeconfig {file} defines {kind} {name!r} twice; remove one")
-        named[name] = _resolve(_set_fields(item.get(kind)), file, name)
+        by_name[name] = _resolve(_non_empty_fields(item.get(kind)), file, name)
         # A field that is indented too little, such as `as` beside `user`, is reported as unknown if the entry is used.
-        named[name] |= {f"../{key}": True for key in item.keys() - {"name", kind}}
-    return named
+        by_name[name] |= {f"../{key}": True for key in item.keys() - {"name", kind}}
+    return by_name
 
 
-def _set_fields(entry: object) -> Entry:
+def _non_empty_fields(entry: object) -> Entry:
     """Drop null and empty fields, which kubectl writes and treats as absent."""
     fields = entry if isinstance(entry, dict) else {}
     return {str(key): value for key, value in fields.items() if value not in (None, "")}
@@ -194,9 +199,9 @@ def _resolve(entry: Entry, file: Path, name: str) -> Entry:
     for field in entry.keys() & {*_PEM_FILES, "tokenFile"}:
         entry[field] = str(file.parent / str(entry[field]))
     if "exec" in entry:
-        plugin = entry["exec"] = _set_fields(entry["exec"])
+        plugin = entry["exec"] = _non_empty_fields(entry["exec"])
         if os.sep in str(plugin.get("command")):
             plugin["command"] = str(file.parent / str(plugin["command"]))
     if "auth-provider" in entry:
-        entry["auth-provider"] = {"origin": [str(file), name], **_set_fields(entry["auth-provider"])}
+        entry["auth-provider"] = {"origin": [str(file), name], **_non_empty_fields(entry["auth-provider"])}
     return entry

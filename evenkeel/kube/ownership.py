@@ -1,4 +1,4 @@
-"""Who answers for an object, as far as it says so itself."""
+"""Finds the team or person that an object's metadata names as its owner."""
 
 from __future__ import annotations
 
@@ -6,13 +6,16 @@ from typing import Any
 
 from evenkeel.confidentiality import redact
 
-OWNERS = ("owner", "team")
+OWNER_KEYS = ("owner", "team")
 
 
 def owner(subject: Any) -> str:
-    """Of an object or workload, by an annotation or label: `team`, or `a8r.io/owner`. Empty when nobody is named."""
-    said = (getattr(subject, "annotations", None) or {}) | (getattr(subject, "labels", None) or {})
-    for key, value in said.items():
-        if key.endswith(OWNERS) and key.rpartition("/")[2] in OWNERS:
+    """Return the owner of an object or workload, or an empty string if none is named.
+
+    The owner is the value of a label or annotation called `owner` or `team`, with any prefix (`a8r.io/owner`).
+    """
+    metadata = (getattr(subject, "annotations", None) or {}) | (getattr(subject, "labels", None) or {})
+    for key, value in metadata.items():
+        if key.endswith(OWNER_KEYS) and key.rpartition("/")[2] in OWNER_KEYS:
             return redact.text(str(value))
     return ""

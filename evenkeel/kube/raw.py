@@ -1,4 +1,4 @@
-"""Reading the API without the client's models: bytes in, bytes out."""
+"""Read-only API requests that return undecoded responses, with retries, pagination and limits."""
 
 from __future__ import annotations
 
@@ -14,29 +14,29 @@ import msgspec
 from urllib3.exceptions import HTTPError
 
 from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import ANSWER_S, SHORT_PAGES, LimitError, within
-from evenkeel.kube.client import Answer, Client
+from evenkeel.inputs.limits import RESPONSE_S, SHORT_PAGES, LimitError, call_with_timeout
+from evenkeel.kube.client import Client, Response
 from evenkeel.kube.objects.base import ListMetadata
 
 T = TypeVar("T")
 JSON = "application/json"
-METADATA = f"{JSON};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
-BUSY = (429, 503)
-ATTEMPTS = 3
-PAUSE_S = 0.3
+METADATA_ONLY_JSON = f"{JSON};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
+BUSY_STATUSES = (429, 503)
+MAX_ATTEMPTS = 3
+RETRY_DELAY_S = 0.3
 TIMEOUT_S = (5.0, 60.0)  # to connect, to read
-PAGE = 500  # objects
-PATIENCE_S = 10.0  # with a server that asks to come again later
-SILENCE_S = 60.0  # after which a server that answers nobody is given little time
-LITTLE_S = (2.0, 5.0)
+PAGE_SIZE = 500  # objects
+BUSY_TIMEOUT_S = 10.0  # how long to keep honouring Retry-After
+UNRESPONSIVE_AFTER_S = 60.0  # after failing for this long, a server gets SHORT_TIMEOUT_S and no retries
+SHORT_TIMEOUT_S = (2.0, 5.0)
 
 
-class TooMuchError(HTTPError):
-    """The answer was beyond a limit, which the text names: another try would be the same."""
+class ResponseLimitError(HTTPError):
+    """A response exceeded the limit that the message names. Retrying would not help."""
 
 
 class Page(msgspec.Struct, Generic[T]):
-    """A page of a LIST. Its items are null where an API server has none to show the metadata of."""
+    """One page of a LIST response. `items` is null in an empty metadata-only list."""
 
     items: list[T] | None = None
     metadata: ListMetadata = ListMetadata()
@@ -49,91 +49,101 @@ def get(
     *,
     accept: str = JSON,
     timeout_s: tuple[float, float] = TIMEOUT_S,
-) -> Answer:
-    """GET a path of the API. Any status is an answer; raises urllib3's HTTPError when there is none, and when it is
-    beyond a limit.
+) -> Response:
+    """Send a GET request and return the response, whatever its status.
 
-    A connection that breaks is tried again twice: behind a balancer, another API server answers. One that has too much
-    to do, or is about to end, says when to come again. Who asks for a hundred things does not wait a hundred times:
-    patience is with the server, and begins anew with each good answer.
+    A failed connection is retried twice, because a load balancer may choose another API server. A 429 or 503 with
+    Retry-After is retried for up to `BUSY_TIMEOUT_S`. That time is counted per client from its last good response, so a
+    hundred requests do not each wait in full. `timeout_s` holds the connect and read timeouts in seconds.
+
+    Raises:
+        urllib3.exceptions.HTTPError: There is no response.
+        ResponseLimitError: The response is too large or too slow.
     """
     url = f"{path}?{urlencode(query)}" if query else path
-    headers = {"Accept": accept, "Accept-Encoding": "gzip"}  # as kubectl asks; API servers compress large answers only
-    attempt, began = 1, time.monotonic()
+    headers = {"Accept": accept, "Accept-Encoding": "gzip"}  # like kubectl; only large responses are compressed
+    attempt = 1
+    started = time.monotonic()
     while True:
-        asked = partial(client.ask, "GET", url, headers, LITTLE_S if client.silent else timeout_s)
+        send = partial(client.request, "GET", url, headers, SHORT_TIMEOUT_S if client.unresponsive else timeout_s)
         try:
-            answer = within(ANSWER_S, asked, f"the answer to {path} was not complete after")
-            later_s = _later_s(answer)
-            if later_s is None:
-                client.trouble_since, client.silent = None, False
-                return answer
-            if max(time.monotonic() - began, _troubled_s(client)) + later_s > PATIENCE_S:
-                return answer
-            time.sleep(later_s)
+            response = call_with_timeout(RESPONSE_S, send, f"the response to {path} was not complete after")
+            delay_s = _retry_after_s(response)
+            if delay_s is None:
+                client.failing_since = None
+                client.unresponsive = False
+                return response
+            if max(time.monotonic() - started, _record_failure(client)) + delay_s > BUSY_TIMEOUT_S:
+                return response
+            time.sleep(delay_s)
         except LimitError as error:
-            raise TooMuchError(str(error)) from error
+            raise ResponseLimitError(str(error)) from error
         except HTTPError:
-            client.silent = _troubled_s(client) > SILENCE_S
-            if client.silent or attempt == ATTEMPTS:
+            client.unresponsive = _record_failure(client) > UNRESPONSIVE_AFTER_S
+            if client.unresponsive or attempt == MAX_ATTEMPTS:
                 raise
             attempt += 1
-            time.sleep(PAUSE_S)
+            time.sleep(RETRY_DELAY_S)
 
 
-def _troubled_s(client: Client) -> float:
-    """For how long no answer has been a good one, after one that was not."""
+def _record_failure(client: Client) -> float:
+    """Record a failed request, and return the seconds for which the client's requests have been failing."""
     now = time.monotonic()
-    client.trouble_since = client.trouble_since or now
-    return now - client.trouble_since
+    client.failing_since = client.failing_since or now
+    return now - client.failing_since
 
 
-def pages(
+def list_pages(
     client: Client,
     path: str,
     query: Mapping[str, str | int] | None = None,
     *,
     timeout_s: tuple[float, float] = TIMEOUT_S,
-) -> Iterator[Answer]:
-    """A LIST, page by page: all pods of a large cluster are too much for one answer. Ends with the first refusal.
-    Raises like `get`, and `TooMuchError` for a LIST that does not end.
+) -> Iterator[Response]:
+    """Yield the pages of a LIST request, stopping after the first response whose status is not 200.
+
+    Raises:
+        urllib3.exceptions.HTTPError: There is no response.
+        ResponseLimitError: A page exceeds a limit, or the list does not end.
     """
-    token, short = "", 0
-    while short <= SHORT_PAGES.value:
-        asked = {**(query or {}), "limit": PAGE, **({"continue": token} if token else {})}
-        answer = get(client, path, asked, timeout_s=timeout_s)
-        yield answer
-        if answer.status != 200:
+    token = ""
+    short_pages = 0
+    while short_pages <= SHORT_PAGES.value:
+        page_query = {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})}
+        response = get(client, path, page_query, timeout_s=timeout_s)
+        yield response
+        if response.status != 200:
             return
-        page = msgspec.json.decode(answer.body, type=Page[msgspec.Raw])
+        page = msgspec.json.decode(response.body, type=Page[msgspec.Raw])
         token = page.metadata.continue_
         if not token:
             return
-        short += len(page.items or ()) < PAGE
-    raise TooMuchError(str(SHORT_PAGES.passed(f"the LIST {path} does not end after")))
+        short_pages += len(page.items or ()) < PAGE_SIZE
+    raise ResponseLimitError(str(SHORT_PAGES.exceeded(f"the LIST {path} does not end after")))
 
 
-def _later_s(answer: Answer) -> float | None:
-    """After how many seconds the server asks to come again. As the official client does it: only when it names a time,
-    which may not be none at all."""
-    said = answer.headers.get("Retry-After", "")
-    return max(PAUSE_S, float(said)) if answer.status in BUSY and said.isdecimal() else None
+def _retry_after_s(response: Response) -> float | None:
+    """Return the seconds to wait before retrying, or None unless the status is 429 or 503 with a Retry-After."""
+    retry_after = response.headers.get("Retry-After", "")
+    return (
+        max(RETRY_DELAY_S, float(retry_after)) if response.status in BUSY_STATUSES and retry_after.isdecimal() else None
+    )
 
 
-def taken(answer: Answer) -> datetime:
-    """The server's clock, to the second; ours where it shows none."""
+def server_time(response: Response) -> datetime:
+    """Return the response's Date header in UTC (whole seconds), or the local time if it is missing or invalid."""
     try:
-        return parsedate_to_datetime(answer.headers.get("Date", "")).astimezone(UTC)
+        return parsedate_to_datetime(response.headers.get("Date", "")).astimezone(UTC)
     except ValueError:
         return datetime.now(UTC)
 
 
-def refusal(answer: Answer) -> str:
-    """Why the API said no, in its own words, without a token that it may repeat."""
-    said = redact.message(answer.message) or f"HTTP {answer.status}"
-    return f"no answer for now ({answer.status}): {said}" if answer.status in BUSY else said
+def error_message(response: Response) -> str:
+    """Return the API server's reason for a failed request, with any token in it redacted."""
+    message = redact.message(response.message) or f"HTTP {response.status}"
+    return f"temporarily unavailable ({response.status}): {message}" if response.status in BUSY_STATUSES else message
 
 
-def has_no_right(refusal: str) -> bool:
-    """Whether the API refused a LIST because no role of this account permits it, not because it was in trouble."""
-    return " cannot list resource " in refusal
+def is_list_forbidden(message: str) -> bool:
+    """Return whether an error message means that RBAC denied a LIST, as opposed to a server failure."""
+    return " cannot list resource " in message

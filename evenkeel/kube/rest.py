@@ -1,6 +1,6 @@
-"""The API as plain requests: exact paths, short timeouts; answers decoded into what was asked for.
+"""A client for the Kubernetes API with explicit paths, short timeouts and typed responses.
 
-Everything that changes a cluster by its API goes through here, and so does what watches it from 100 ms to 100 ms.
+Every API request that changes a cluster goes through this module, as does all high-frequency polling.
 """
 
 from __future__ import annotations
@@ -14,44 +14,47 @@ import msgspec
 from urllib3.exceptions import HTTPError, ProtocolError, SSLError
 
 from evenkeel.inputs.limits import LimitError
-from evenkeel.kube.access import Access, ClusterError
-from evenkeel.kube.client import Answer, Client, connect
-from evenkeel.kube.objects.base import Items
+from evenkeel.kube.access import ClusterAccess, ClusterError
+from evenkeel.kube.client import Client, Response, connect
+from evenkeel.kube.objects.base import ObjectList
 
 T = TypeVar("T")
 TIMEOUT_S = 5.0
-# Of who looks several times a second: how long an answer is worth waiting for, and one from the API server's memory,
-# which needs no etcd and costs little.
-ANSWER_S = 1.0
-BALANCED_S = 0.2  # until a balancer sends to another server
-FROM_CACHE = {"resourceVersion": "0"}
+POLL_TIMEOUT_S = 1.0  # for callers that poll several times per second
+FAILOVER_DELAY_S = 0.2  # until a load balancer switches to another API server
+FROM_CACHE = {"resourceVersion": "0"}  # served from the watch cache, which is cheap and does not need etcd
 
 
 class RestError(ClusterError):
-    """The API said no, or nothing. `status` is the HTTP status, 0 when there was no answer."""
+    """An API request failed. `status` is the HTTP status, or 0 if there was no response."""
 
     def __init__(self, text: str, status: int = 0) -> None:
         super().__init__(text)
         self.status = status
 
 
-class ClosedError(RestError):
-    """The connection was closed before an answer came. The server may have done what it was asked for, or not."""
+class ConnectionClosedError(RestError):
+    """The connection closed before a response arrived, so the server may or may not have processed the request."""
 
 
 class Rest:
-    """One cluster's API."""
+    """A typed client for the API of one cluster."""
 
     def __init__(self, client: Client) -> None:
         self.client = client
 
     @classmethod
-    def of(cls, cluster: Access) -> Rest:
-        """With the cluster's own credentials. Raises ClusterError when its kubeconfig can't be used."""
+    def for_cluster(cls, cluster: ClusterAccess) -> Rest:
+        """Return a client that uses the cluster's kubeconfig and context.
+
+        Raises:
+            ClusterError: The kubeconfig can't be used.
+        """
         return cls(connect(cluster))
 
     @property
     def host(self) -> str:
+        """The URL of the API server."""
         return self.client.host
 
     def request(
@@ -64,47 +67,64 @@ class Rest:
         content_type: str = "application/json",
         timeout_s: float = TIMEOUT_S,
     ) -> bytes:
-        """The answer's body. Raises `RestError` for any status but 2xx, and when there is no answer in time."""
+        """Send a request and return the response body. A GET is retried once if the connection closes.
+
+        Raises:
+            RestError: The status is not 2xx, or no response arrived within `timeout_s` seconds.
+        """
         url = path + (f"?{urlencode(query)}" if query else "")
         headers = {"Accept": "application/json"} | ({} if body is None else {"Content-Type": content_type})
         data = None if body is None else msgspec.json.encode(body)
-        for last in (False, True) if method == "GET" else (True,):
+        attempts = 2 if method == "GET" else 1
+        for attempt in range(1, attempts + 1):
             try:
-                answer = self.client.ask(method, url, headers, (timeout_s, timeout_s), data)
+                response = self.client.request(method, url, headers, (timeout_s, timeout_s), data)
                 break
             except (ProtocolError, SSLError) as error:
-                if last:
-                    raise ClosedError(f"{method} {path}: no answer: {error}") from error
-                # A balancer closes the connections of a server that fails, kept ones and those that just begin.
+                if attempt == attempts:
+                    raise ConnectionClosedError(f"{method} {path}: no response: {error}") from error
+                # A load balancer closes both established and new connections to a failing API server.
                 if isinstance(error, SSLError):
-                    time.sleep(BALANCED_S)
+                    time.sleep(FAILOVER_DELAY_S)
             except HTTPError as error:
-                raise RestError(f"{method} {path}: no answer: {error}") from error
+                raise RestError(f"{method} {path}: no response: {error}") from error
             except LimitError as error:
                 raise RestError(f"{method} {path}: {error}") from error
-        if not 200 <= answer.status < 300:
-            raise _refused(method, path, answer)
-        return answer.body
+        if not 200 <= response.status < 300:
+            raise _status_error(method, path, response)
+        return response.body
 
     def get(
         self, path: str, kind: type[T], query: Mapping[str, str | int] | None = None, *, timeout_s: float = TIMEOUT_S
     ) -> T:
-        """GET and decode. Raises `RestError`, also for an answer of another shape."""
+        """Send a GET request and decode the response as `kind`.
+
+        Raises:
+            RestError: The request failed, or the response does not match `kind`.
+        """
         data = self.request("GET", path, query, timeout_s=timeout_s)
         try:
             return msgspec.json.decode(data, type=kind)
         except msgspec.MsgspecError as error:
-            raise RestError(f"GET {path}: answer not understood: {error}") from error
+            raise RestError(f"GET {path}: can't decode the response: {error}") from error
 
     def items(
         self, path: str, kind: type[T], query: Mapping[str, str | int] | None = None, *, timeout_s: float = TIMEOUT_S
     ) -> list[T]:
-        """The objects of a LIST. Raises `RestError`."""
-        listed: Items[T] = self.get(path, Items[kind], query, timeout_s=timeout_s)  # type: ignore[valid-type]
-        return listed.items
+        """Return the objects of a LIST request, without pagination.
+
+        Raises:
+            RestError: The request failed.
+        """
+        object_list: ObjectList[T] = self.get(path, ObjectList[kind], query, timeout_s=timeout_s)  # type: ignore[valid-type]
+        return object_list.items
 
     def find(self, path: str, kind: type[T], *, timeout_s: float = TIMEOUT_S) -> T | None:
-        """One object; None when it is not there. Raises `RestError`."""
+        """Return the object at `path`, or None if it does not exist.
+
+        Raises:
+            RestError: The request failed.
+        """
         try:
             return self.get(path, kind, timeout_s=timeout_s)
         except RestError as error:
@@ -115,32 +135,43 @@ class Rest:
     def watch(
         self, path: str, kind: type[T], query: Mapping[str, str | int], *, timeout_s: float = TIMEOUT_S
     ) -> Iterator[T]:
-        """The events of a watch as they come, until the API server ends it: `timeoutSeconds` in `query` says when.
+        """Yield watch events until the API server ends the watch, as set by `timeoutSeconds` in `query`.
 
-        Raises `RestError`, also when none comes for `timeout_s`, and for one of another shape.
+        Raises:
+            RestError: The request failed, no event arrived for `timeout_s` seconds, or an event does not match `kind`.
         """
         try:
-            url, accept = f"{path}?{urlencode(query)}", {"Accept": "application/json"}
+            url = f"{path}?{urlencode(query)}"
+            accept = {"Accept": "application/json"}
             response = self.client.send("GET", url, accept, (timeout_s, timeout_s))
             try:
                 if not 200 <= response.status < 300:
-                    raise _refused("GET", path, Answer(response.status, response.read()))
-                rest = b""
+                    raise _status_error("GET", path, Response(response.status, response.read()))
+                incomplete_line = b""
                 for chunk in response.stream():
-                    *lines, rest = (rest + chunk).split(b"\n")
+                    *lines, incomplete_line = (incomplete_line + chunk).split(b"\n")
                     yield from (msgspec.json.decode(line, type=kind) for line in lines if line)
             finally:
-                response.close()  # what is left unread can't be followed by another answer
+                response.close()  # a connection with unread data can't be reused
         except HTTPError as error:
-            raise RestError(f"GET {path}: no answer: {error}") from error
+            raise RestError(f"GET {path}: no response: {error}") from error
         except msgspec.MsgspecError as error:
-            raise RestError(f"GET {path}: event not understood: {error}") from error
+            raise RestError(f"GET {path}: can't decode a watch event: {error}") from error
 
     def post(self, path: str, body: Any, *, timeout_s: float = TIMEOUT_S) -> bytes:
+        """Send `body` as JSON in a POST request and return the response body.
+
+        Raises:
+            RestError: The request failed.
+        """
         return self.request("POST", path, body=body, timeout_s=timeout_s)
 
     def merge(self, path: str, body: Any, *, timeout_s: float = TIMEOUT_S) -> bytes:
-        """PATCH with a JSON merge patch."""
+        """Apply `body` as a JSON merge patch and return the response body.
+
+        Raises:
+            RestError: The request failed.
+        """
         return self.request("PATCH", path, body=body, content_type="application/merge-patch+json", timeout_s=timeout_s)
 
     def delete(
@@ -152,42 +183,60 @@ class Rest:
         missing_ok: bool = True,
         timeout_s: float = TIMEOUT_S,
     ) -> None:
-        """DELETE; what isn't there any more is no error unless asked for."""
+        """Delete the object or collection at `path`.
+
+        Raises:
+            RestError: The request failed. A 404 is an error only if `missing_ok` is false.
+        """
         try:
             self.request("DELETE", path, query, body, timeout_s=timeout_s)
         except RestError as error:
             if error.status != 404 or not missing_ok:
                 raise
 
-    def delete_this(self, path: str, uid: str, *, at_once: bool = False, missing_ok: bool = True) -> None:
-        """DELETE the object with this UID, and never another one of its name; `at_once` without grace. Asked again when
-        the connection was closed. Raises `RestError`."""
+    def delete_by_uid(self, path: str, uid: str, *, immediately: bool = False, missing_ok: bool = True) -> None:
+        """Delete the object at `path` only if it has this UID, so that a replacement with the same name is safe.
+
+        `immediately` sets the grace period to 0. The request is retried once if the connection closes.
+
+        Raises:
+            RestError: The request failed.
+        """
         options: dict[str, Any] = {"preconditions": {"uid": uid}}
-        if at_once:
+        if immediately:
             options["gracePeriodSeconds"] = 0
         try:
             self.delete(path, body=options, missing_ok=missing_ok)
-        except ClosedError:
-            time.sleep(BALANCED_S)
+        except ConnectionClosedError:
+            time.sleep(FAILOVER_DELAY_S)
             try:
                 self.delete(path, body=options)
             except RestError as error:
-                if error.status != 409:  # the first request was heard, and a successor has its name
+                if error.status != 409:  # 409: the first request succeeded, and a replacement has the name
                     raise
 
 
-def resource(kind: str, namespace: str, *names: str) -> str:
-    """The path of a namespace's objects of a kind ("pods", "apps/v1/deployments"), of one, or of a part of one."""
+def resource_path(kind: str, namespace: str, *names: str) -> str:
+    """Return the API path of a namespaced collection, object or subresource.
+
+    `kind` is a plural such as "pods" or "apps/v1/deployments". `names` are the object's name and its subresource.
+    """
     group, _, plural = kind.rpartition("/")
-    parts = (f"/apis/{group}" if group else "/api/v1", "namespaces", name(namespace), plural, *map(name, names))
+    parts = (
+        f"/apis/{group}" if group else "/api/v1",
+        "namespaces",
+        quote_name(namespace),
+        plural,
+        *map(quote_name, names),
+    )
     return "/".join(parts)
 
 
-def name(part: str) -> str:
-    """A name as a part of a path."""
+def quote_name(part: str) -> str:
+    """Return a name escaped for use as one segment of a URL path."""
     return quote(part, safe="")
 
 
-def _refused(method: str, path: str, answer: Answer) -> RestError:
-    said = answer.message or answer.body[:200].decode(errors="replace").strip()
-    return RestError(f"{method} {path}: {answer.status} {said}", answer.status)
+def _status_error(method: str, path: str, response: Response) -> RestError:
+    message = response.message or response.body[:200].decode(errors="replace").strip()
+    return RestError(f"{method} {path}: {response.status} {message}", response.status)

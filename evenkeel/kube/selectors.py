@@ -1,4 +1,4 @@
-"""Label selectors, as the API server and the controllers read them."""
+"""Evaluates label selectors as the API server and the controllers do."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from evenkeel.kube.objects.pod import LabelSelector, Requirement
 
 
 def label_selector(value: Any) -> LabelSelector | None:
-    """A selector that came as plain data; None if it is absent or invalid."""
+    """Convert unstructured data to a LabelSelector, or return None if it is absent or invalid."""
     if not isinstance(value, dict):
         return None
     try:
@@ -21,21 +21,30 @@ def label_selector(value: Any) -> LabelSelector | None:
 
 
 def matches_map(selector: Mapping[str, str] | None, labels: Mapping[str, str]) -> bool:
-    """A Service's selector. An absent or empty one selects nothing: such a Service's endpoints are made by hand."""
+    """Return whether a Service's selector matches `labels`. An absent or empty selector matches nothing.
+
+    Source: Kubernetes documentation, "Service", section "Services without selectors".
+    """
     return bool(selector) and (selector or {}).items() <= labels.items()
 
 
 def matches(selector: LabelSelector | None, labels: Mapping[str, str]) -> bool:
-    """A LabelSelector: absent selects nothing, empty everything, and all its parts must hold."""
+    """Return whether `labels` meet all requirements. An absent selector matches nothing, an empty one everything.
+
+    Source: Kubernetes documentation, "Labels and Selectors".
+    """
     if selector is None:
         return False
     if selector.match_labels and not selector.match_labels.items() <= labels.items():
         return False
-    return not selector.match_expressions or all(holds(r, labels) for r in selector.match_expressions)
+    return not selector.match_expressions or all(matches_requirement(r, labels) for r in selector.match_expressions)
 
 
-def holds(requirement: Requirement, labels: Mapping[str, str]) -> bool:
-    """One expression of a label selector; In, NotIn, Exists, DoesNotExist."""
+def matches_requirement(requirement: Requirement, labels: Mapping[str, str]) -> bool:
+    """Return whether `labels` meet one In, NotIn, Exists or DoesNotExist expression.
+
+    Source: Kubernetes documentation, "Labels and Selectors".
+    """
     values = requirement.values or ()
     match requirement.operator:
         case "In":
@@ -49,6 +58,6 @@ def holds(requirement: Requirement, labels: Mapping[str, str]) -> bool:
     return False  # the API server refuses other operators
 
 
-def matches_all(selector: LabelSelector | None, labels: Mapping[str, str]) -> bool:
-    """A webhook's selector, where absent means everything."""
+def matches_or_absent(selector: LabelSelector | None, labels: Mapping[str, str]) -> bool:
+    """Return whether the selector matches `labels` or is absent, which for a webhook means all objects."""
     return selector is None or matches(selector, labels)

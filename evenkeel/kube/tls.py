@@ -1,4 +1,4 @@
-"""How to speak TLS to a server, in a form that another process can be given."""
+"""TLS client settings that can be serialized and passed to another process."""
 
 from __future__ import annotations
 
@@ -8,18 +8,22 @@ import msgspec
 
 
 class Tls(msgspec.Struct, frozen=True, kw_only=True):
-    """Files are read once, when somebody begins to use them."""
+    """The TLS settings of a client. The files are read when a context is created."""
 
     ca_file: str | None = None
     ca_data: str | None = None  # PEM text, instead of a file
-    cert_file: str | None = None  # perhaps with the key in it
+    cert_file: str | None = None  # may also contain the key
     key_file: str | None = None
     server_name: str | None = None
     verify: bool = True
-    curve: str = ""  # of the key exchange, as OpenSSL calls it; empty: what this machine prefers
+    curve: str = ""  # OpenSSL's name of the key exchange curve; empty for the default
 
     def context(self) -> ssl.SSLContext:
-        """A client's. Raises `OSError` or `ssl.SSLError` when a file can't be used."""
+        """Return a client-side SSL context with these settings.
+
+        Raises:
+            OSError: A file is missing or invalid (`ssl.SSLError` is a subclass).
+        """
         context = ssl.create_default_context(cafile=self.ca_file, cadata=self.ca_data)
         # Verify as Go does, on every Python: older clusters' certificates have no key identifiers, which Python 3.13
         # began to require, and the trusted authority may be an intermediate one.

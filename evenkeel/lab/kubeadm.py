@@ -1,8 +1,8 @@
-"""Creates the cluster with kubeadm's phases, for all control-plane nodes at once instead of one after the other.
+"""Creates the cluster with kubeadm's phases, on all control-plane nodes concurrently.
 
-Each control plane runs the phases of `kubeadm init` with the same certificate authorities and a static list of etcd
-members, so etcd starts with all of them and nobody waits for a join. Everything that ends up on the nodes (static
-pods, kubeconfigs, certificates, RBAC, add-ons) is kubeadm's own. Its configuration is `templates/node/etc-kubernetes`.
+Each control-plane node runs the phases of `kubeadm init` with the same certificate authorities and a static list of
+etcd members, so no node waits for a join. kubeadm generates all static pods, kubeconfigs, certificates, RBAC objects
+and add-ons. Its configuration is in `templates/node/etc-kubernetes`.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ import shutil
 
 import yaml
 
-from evenkeel.lab.layout import FRONT_API_PORT, LabHome, Node
-from evenkeel.lab.machines.node import told_by
+from evenkeel.lab.layout import HOST_API_PORT, LabHome, Node
+from evenkeel.lab.machines.node import check_output
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.timings import Timings
 
-# What every control plane must share. The rest of the certificates is each one's own.
-_SHARED = (
+# The files that all control-plane nodes share. Each node generates its other certificates.
+_SHARED_PKI_FILES = (
     "ca.crt",
     "ca.key",
     "front-proxy-ca.crt",
@@ -28,65 +28,67 @@ _SHARED = (
     "etcd/ca.crt",
     "etcd/ca.key",
 )
-# Outside of the cluster nobody answers the lab's DNS. If it asked the machine's server all the same, whoever wants a
-# name that does not exist would wait for up to 6 s. `loop` only looks for servers that ask each other in a circle.
-_OTHER_SERVERS = re.compile(r" *forward [^{]*\{[^}]*\}\n| *loop\n")
+# The lab has no upstream DNS server. With `forward`, a lookup of an unknown name would wait for up to 6 s. `loop` only
+# detects forwarding loops.
+_FORWARDING_PLUGINS = re.compile(r" *forward [^{]*\{[^}]*\}\n| *loop\n")
 
 
-def make_authorities(boot: Boot) -> None:
-    """On the first control plane: the authorities and its own certificates."""
+def create_certificates(boot: Boot) -> None:
+    """Generate the certificate authorities and the certificates of the first control-plane node."""
     _kubeadm(boot, "init phase certs all")
 
 
-def share_authorities(first: Node, other: Node) -> None:
-    """Give another control plane the first one's authorities and service account key."""
-    for name in _SHARED:
+def copy_authorities(first: Node, other: Node) -> None:
+    """Copy the certificate authorities and the service account key to another control-plane node."""
+    for name in _SHARED_PKI_FILES:
         target = other.kubernetes / "pki" / name
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy2(first.kubernetes / "pki" / name, target)
 
 
-def make_control_plane(boot: Boot) -> None:
-    """Certificates, kubeconfigs, static pods and the kubelet's configuration of one control plane."""
-    later = "upload-config,upload-certs,mark-control-plane,bootstrap-token,addon"
-    _kubeadm(boot, f"init --skip-phases=preflight,wait-control-plane,kubelet-finalize,show-join-command,{later}")
+def init_control_plane(boot: Boot) -> None:
+    """Generate the certificates, kubeconfigs, static pods and kubelet configuration of a control-plane node."""
+    later_phases = "upload-config,upload-certs,mark-control-plane,bootstrap-token,addon"
+    _kubeadm(boot, f"init --skip-phases=preflight,wait-control-plane,kubelet-finalize,show-join-command,{later_phases}")
 
 
-def make_worker(boot: Boot, issuer: Boot, node: Node) -> None:
-    """The kubelet's configuration and client certificate of one worker, issued on a control plane."""
+def init_worker(boot: Boot, issuer: Boot, node: Node) -> None:
+    """Generate a worker's kubelet configuration, with a client certificate from the control-plane node `issuer`."""
     (node.kubernetes / "pki").mkdir(parents=True, exist_ok=True)
     (node.kubernetes / "manifests").mkdir(exist_ok=True)
     issued = _kubeadm(issuer, f"kubeconfig user --client-name=system:node:{node.name} --org=system:nodes")
-    # Before the authority is there: kubeadm takes a node with its certificate and without its key for a mistake.
+    # This must precede copying ca.crt: kubeadm rejects a node that has the CA certificate without its key.
     _kubeadm(boot, "init phase kubelet-start")
-    (node.kubernetes / "pki" / "ca.crt").write_text(told_by(issuer, ["cat", "/etc/kubernetes/pki/ca.crt"]))
+    (node.kubernetes / "pki" / "ca.crt").write_text(check_output(issuer, ["cat", "/etc/kubernetes/pki/ca.crt"]))
     kubeconfig = node.kubernetes / "kubelet.conf"
     kubeconfig.touch(mode=0o600)
     kubeconfig.write_text(issued)
 
 
-def finish(boot: Boot) -> None:
-    """On one control plane, once the API answers: configuration into the cluster, RBAC and kube-proxy."""
-    earlier = "preflight,certs,kubeconfig,etcd,control-plane,kubelet-start,wait-control-plane"
-    _kubeadm(boot, f"init --skip-phases={earlier},upload-certs,kubelet-finalize,addon/coredns,show-join-command")
+def finish_init(boot: Boot) -> None:
+    """Upload the configuration, and install RBAC and kube-proxy. Call it on one node once the API responds."""
+    earlier_phases = "preflight,certs,kubeconfig,etcd,control-plane,kubelet-start,wait-control-plane"
+    _kubeadm(boot, f"init --skip-phases={earlier_phases},upload-certs,kubelet-finalize,addon/coredns,show-join-command")
 
 
-def mark(boot: Boot) -> None:
-    """Label a control plane as such, as soon as its kubelet has registered it: kubeadm waits for that for a minute.
-    `finish` has done it for its own."""
+def mark_control_plane(boot: Boot) -> None:
+    """Label a control-plane node with its role; kubeadm waits up to a minute for the Node to register.
+
+    `finish_init` does this for the node on which it runs.
+    """
     _kubeadm(boot, "init phase mark-control-plane", timeout_s=90.0)
 
 
 def dns_manifest(boot: Boot, timings: Timings) -> str:
-    """CoreDNS as kubeadm would install it, as YAML, with the readiness period of the timings and no other servers."""
+    """Return kubeadm's CoreDNS manifest as YAML, with the readiness period of `timings` and without forwarding."""
     text = _kubeadm(boot, "init phase addon coredns --print-manifest")
-    # Where there are patches it says so on the same output, and ends no line before a manifest that was looked at.
+    # kubeadm logs patches to the same stream, and omits the newline after the separator of a patched manifest.
     text = re.sub(r"(?m)^\[patches\].*$", "", text)
     text = re.sub(r"(?m)^---(?=\S)", "---\n", text)
     documents = [document for document in yaml.safe_load_all(text) if document]
     for document in documents:
         if document["kind"] == "ConfigMap":
-            document["data"]["Corefile"] = _OTHER_SERVERS.sub("", document["data"]["Corefile"])
+            document["data"]["Corefile"] = _FORWARDING_PLUGINS.sub("", document["data"]["Corefile"])
         if document["kind"] == "Deployment" and timings.dns_readiness_period_s:
             [container] = document["spec"]["template"]["spec"]["containers"]
             container["readinessProbe"]["periodSeconds"] = timings.dns_readiness_period_s
@@ -94,13 +96,13 @@ def dns_manifest(boot: Boot, timings: Timings) -> str:
 
 
 def write_kubeconfig(lab: LabHome, first: Node) -> None:
-    """The administrator's, with the address of the lab's front door."""
+    """Write the administrator's kubeconfig, with the address of the lab's host proxy as its server."""
     config = yaml.safe_load((first.kubernetes / "admin.conf").read_text())
-    config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{FRONT_API_PORT}"
+    config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{HOST_API_PORT}"
     lab.kubeconfig.touch(mode=0o600)
     lab.kubeconfig.write_text(yaml.safe_dump(config))
 
 
 def _kubeadm(boot: Boot, command: str, timeout_s: float = 60.0) -> str:
     argv = ["kubeadm", *command.split(), "--config=/etc/kubernetes/kubeadm.yaml"]
-    return told_by(boot, argv, timeout_s=timeout_s)
+    return check_output(boot, argv, timeout_s=timeout_s)

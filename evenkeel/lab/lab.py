@@ -1,4 +1,4 @@
-"""The lab as a cluster provider."""
+"""Implements the `Cluster` interface for a running lab."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from evenkeel.clusters.cluster import (
     Cluster,
     ClusterError,
     ClusterGoneError,
-    Completed,
+    CommandResult,
     Direction,
-    Entrances,
+    ExternalUrls,
     Netem,
     Node,
 )
@@ -21,28 +21,28 @@ from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.clusters.nodes import clock, processes
 from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.clusters.nodes.shells.shell import Shell
-from evenkeel.lab import imports, kubeadm, layout, monitoring, rebuild
+from evenkeel.lab import image_import, kubeadm, layout, monitoring, rebuild
 from evenkeel.lab import state as states
 from evenkeel.lab.artifacts.artifacts import architecture
 from evenkeel.lab.artifacts.extras import catalogue
 from evenkeel.lab.machines import cgroups, fabric, power
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines.power import Boot
-from evenkeel.lab.machines.processes import end, serving
+from evenkeel.lab.machines.processes import running_daemon, stop_daemon
 from evenkeel.lab.network import balancers, impairment, partition
 from evenkeel.lab.network.impairment import Link
-from evenkeel.lab.site import Site
+from evenkeel.lab.spec import LabSpec
 
 
-class _Inside(Shell):
-    """The way into the lab's nodes that needs neither their network nor the API."""
+class _NamespaceShell(Shell):
+    """A shell that enters a node's namespaces directly, so it needs neither the node's network nor the API."""
 
-    by = "their namespaces"
+    description = "their namespaces"
 
     def __init__(self, lab: Lab) -> None:
         self._lab = lab
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> Completed:
+    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
         return self._lab.exec(node.name, ["sh", "-c", script], timeout_s)
 
 
@@ -52,105 +52,112 @@ class Lab(Cluster):
     provider = "lab"
     name = layout.NAME
     disposable = True
-    curve = "prime256v1"  # a handshake with P-384, which some machines prefer, costs 20 times as much
+    tls_curve = "prime256v1"  # a handshake with P-384, which some machines prefer, costs 20 times as much
 
-    def __init__(self, site: Site) -> None:
-        self.site = site
-        self.kubeconfig = site.home.kubeconfig
-        self.kubernetes = site.supply.kubernetes
-        self.timings = site.topology.timings
+    def __init__(self, spec: LabSpec) -> None:
+        self.spec = spec
+        self.kubeconfig = spec.home.kubeconfig
+        self.kubernetes = spec.artifacts.kubernetes
+        self.timings = spec.topology.timings
         self.identity = KubeconfigCluster.open(self.kubeconfig, None).identity
 
     @classmethod
     def open(cls) -> Lab:
-        """The lab of this machine; raises ClusterError when none is up."""
+        """Return the lab that is running on this machine.
+
+        Raises:
+            ClusterGoneError: There is no lab.
+            ClusterError: The lab has a state file, but is not running.
+        """
         home = states.home()
-        site = states.load(home)
-        if site and serving(home.front):
-            return cls(site)
+        spec = states.load(home)
+        if spec and running_daemon(home.host_proxy):
+            return cls(spec)
         error = ClusterError if home.state.exists() else ClusterGoneError
         raise error("no lab is up on this machine; start one with `evenkeel lab up`")
 
-    def why_not(self, capability: Capability) -> str:
+    def unsupported_reason(self, capability: Capability) -> str:
         if capability is Capability.CLOCK and architecture() != "amd64":
             return f"changing a process's clock works on amd64 only, this machine is {architecture()}"
         return ""
 
     def nodes(self) -> list[Node]:
-        on = {node.name for node in self.site.nodes if self._boot(node.name)}
+        powered_on = {node.name for node in self.spec.nodes if self._boot(node.name)}
         return [
             Node(
                 name=node.name,
                 role=node.role,
                 address=node.address,
                 zone=node.zone,
-                power="on" if node.name in on else "off",
-                processes=len(cgroups.members(node.name, thorough=False)) if node.name in on else 0,
+                power="on" if node.name in powered_on else "off",
+                processes=len(cgroups.members(node.name, thorough=False)) if node.name in powered_on else 0,
             )
-            for node in self.site.nodes
+            for node in self.spec.nodes
         ]
 
-    def entrances(self) -> Entrances:
-        return Entrances(
-            app=f"http://127.0.0.1:{layout.FRONT_APP_PORT}",
-            prometheus=f"http://127.0.0.1:{layout.FRONT_PROMETHEUS_PORT}",
-            control=f"http://127.0.0.1:{layout.FRONT_CONTROL_PORT}/alive",
+    def external_urls(self) -> ExternalUrls:
+        return ExternalUrls(
+            app=f"http://127.0.0.1:{layout.HOST_APP_PORT}",
+            prometheus=f"http://127.0.0.1:{layout.HOST_PROMETHEUS_PORT}",
+            control=f"http://127.0.0.1:{layout.HOST_CONTROL_PORT}/alive",
         )
 
-    def door(self, node_port: int) -> str | None:
-        doors = dict(zip(layout.DOOR_NODE_PORTS, layout.FRONT_DOOR_PORTS, strict=True))
-        return f"http://127.0.0.1:{doors[node_port]}" if node_port in doors else None
+    def node_port_url(self, node_port: int) -> str | None:
+        host_ports = dict(zip(layout.FORWARDED_NODE_PORTS, layout.HOST_NODE_PORTS, strict=True))
+        return f"http://127.0.0.1:{host_ports[node_port]}" if node_port in host_ports else None
 
-    def provide(self, images: Sequence[str]) -> None:
-        extra = [image for image in dict.fromkeys(images) if image not in self.site.supply.images.values()]
-        imports.deliver(self.site, [catalogue.find(image) for image in extra], lambda _: None)
+    def load_images(self, images: Sequence[str]) -> None:
+        extra = [image for image in dict.fromkeys(images) if image not in self.spec.artifacts.images.values()]
+        image_import.load_images(self.spec, [catalogue.find(image) for image in extra], lambda _: None)
 
-    def prometheus_for_pods(self) -> str:
+    def in_cluster_prometheus_url(self) -> str:
         return f"http://{layout.FABRIC_ADDRESS}:9090"
 
-    def scrape(self, namespace: str, addresses: Sequence[str]) -> None:
-        monitoring.scrape(self.site.home, namespace, addresses)
+    def set_scrape_targets(self, namespace: str, addresses: Sequence[str]) -> None:
+        monitoring.set_scrape_targets(self.spec.home, namespace, addresses)
 
     def cpu_usage(self) -> pressure.CpuUsage | None:
         try:
-            counters = pressure.STAT.read_text() + pressure.CPU.read_text()
+            counters = pressure.STAT_FILE.read_text() + pressure.CPU_PRESSURE_FILE.read_text()
             return pressure.usage(counters, {"lab": cgroups.cpu_s()}, pressure.KERNEL_OVERHEAD)
-        except OSError:  # the kernel does not count it
+        except OSError:  # the kernel has no such counters
             return None
 
     def power_off(self, node: str) -> None:
-        power.switch_off(self.site.node(node).root)
+        power.switch_off(self.spec.node(node).root)
 
     def power_on(self, node: str) -> None:
-        machine.power_on(self.site, self.site.node(node))
+        machine.power_on(self.spec, self.spec.node(node))
 
     def boot_id(self, node: str) -> str:
         boot = self._boot(node)
         return boot.id if boot else ""
 
     def wipe(self, node: str) -> None:
-        rebuild.wipe(self.site.node(node))
+        rebuild.wipe(self.spec.node(node))
 
     def rebuild(self, node: str) -> None:
-        rebuild.rebuild(self.site, self.site.node(node))
+        rebuild.rebuild(self.spec, self.spec.node(node))
 
-    def enrol(self, node: str) -> None:
-        if self.site.node(node).is_control_plane:
-            kubeadm.mark(self._on(node))
+    def assign_role(self, node: str) -> None:
+        if self.spec.node(node).is_control_plane:
+            kubeadm.mark_control_plane(self._require_boot(node))
 
     def stop_service(self, node: str, service: str) -> None:
-        self._sv(node, "force-stop", service)
+        self._control_service(node, "force-stop", service)
 
     def start_service(self, node: str, service: str) -> None:
         if not self.is_off(node):
-            self._sv(node, "start", service)
+            self._control_service(node, "start", service)
 
-    def exec(self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None) -> Completed:
-        return machine.enter(self._on(node), argv, timeout_s=timeout_s, stdin=stdin)
+    def exec(
+        self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None
+    ) -> CommandResult:
+        return machine.run(self._require_boot(node), argv, timeout_s=timeout_s, stdin=stdin)
 
     def exec_argv(self, node: str, argv: Sequence[str]) -> list[str]:
-        """The command line that runs `argv` in the node with the caller's own terminal."""
-        return machine.shell(self._on(node), argv)
+        """Return the host command line that runs `argv` on the node with the caller's terminal."""
+        return machine.command_line(self._require_boot(node), argv)
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
         return processes.kill(self._machine(node), process, signal)
@@ -159,14 +166,14 @@ class Lab(Cluster):
         clock.skew(self._machine(node), process, seconds)
 
     def clock_skew(self, node: str, process: str) -> dict[int, int]:
-        return clock.skewed(self._machine(node), process)
+        return clock.read_offsets(self._machine(node), process)
 
     def _machine(self, name: str) -> Machine:
-        node = self.site.node(name)
-        return Machine(Node(name=name, role=node.role, address=node.address), _Inside(self))
+        node = self.spec.node(name)
+        return Machine(Node(name=name, role=node.role, address=node.address), _NamespaceShell(self))
 
     def link_down(self, node: str) -> None:
-        fabric.batch(f"link set {self._port(node, self._on(node))} down")
+        fabric.batch(f"link set {self._port(node, self._require_boot(node))} down")
 
     def link_up(self, node: str) -> None:
         if boot := self._boot(node):
@@ -174,68 +181,68 @@ class Lab(Cluster):
 
     def link_is_up(self, node: str) -> bool:
         boot = self._boot(node)
-        return boot is not None and fabric.has(self._port(node, boot), "up")
+        return boot is not None and fabric.has_device(self._port(node, boot), "up")
 
     def _port(self, node: str, boot: Boot) -> str:
-        return fabric.port_name(self.site.node(node), boot.number)
+        return fabric.port_name(self.spec.node(node), boot.number)
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
-        rules = partition.rules([self.site.node(name) for name in nodes], direction)
-        fabric.replace_table(self.site.supply, partition.TABLE, rules)
+        rules = partition.rules([self.spec.node(name) for name in nodes], direction)
+        fabric.replace_table(self.spec.artifacts, partition.TABLE, rules)
 
     def rejoin(self) -> None:
-        fabric.replace_table(self.site.supply, partition.TABLE)
+        fabric.replace_table(self.spec.artifacts, partition.TABLE)
 
-    def vanished(self) -> int:
-        return fabric.counters(self.site.supply, partition.TABLE).get("vanished", 0)
+    def dropped_packets(self) -> int:
+        return fabric.counters(self.spec.artifacts, partition.TABLE).get("vanished", 0)
 
     def balancers(self) -> list[Balancer]:
-        return [balancers.look(self.site, balancer) for balancer in self.site.balancers]
+        return [balancers.read_status(self.spec, balancer) for balancer in self.spec.balancers]
 
-    def balanced_by(self) -> list[str]:
-        return [balancer.name for balancer in self.site.balancers if balancers.holds_address(balancer)]
+    def active_balancers(self) -> list[str]:
+        return [balancer.name for balancer in self.spec.balancers if balancers.holds_virtual_ip(balancer)]
 
     def stop_balancer(self, balancer: str, *, whole: bool) -> None:
         if whole:
-            power.switch_off(self.site.balancer(balancer).root)
+            power.switch_off(self.spec.balancer(balancer).root)
         else:
-            balancers.kill_proxy(self.site, self.site.balancer(balancer))
+            balancers.kill_proxy(self.spec, self.spec.balancer(balancer))
 
     def start_balancer(self, balancer: str) -> None:
-        balancers.start(self.site, self.site.balancer(balancer))
+        balancers.start(self.spec, self.spec.balancer(balancer))
 
     def impair(self, node: str, netem: Netem) -> None:
-        self._link(node, self._on(node)).impair(netem)
+        self._link(node, self._require_boot(node)).impair(netem)
 
     def unimpair(self, node: str) -> None:
         if boot := self._boot(node):
-            self._link(node, boot).mend()
-        elif last := power.last_boot(self.site.node(node).root):
-            self._link(node, last).forget()
+            self._link(node, boot).clear()
+        elif last := power.last_boot(self.spec.node(node).root):
+            self._link(node, last).clean_up_host()
 
-    def impaired(self, node: str) -> Mapping[str, int]:
-        return self._link(node, self._on(node)).touched()
+    def impairment_counters(self, node: str) -> Mapping[str, int]:
+        return self._link(node, self._require_boot(node)).packet_counters()
 
-    def impaired_by(self, netem: Netem) -> str:
-        return impairment.how(netem)
+    def describe_impairment(self, netem: Netem) -> str:
+        return impairment.describe(netem)
 
     def _link(self, node: str, boot: Boot) -> Link:
-        return Link(self.site, self.site.node(node), boot)
+        return Link(self.spec, self.spec.node(node), boot)
 
     def stop_monitoring(self) -> None:
-        end(self.site.home.prometheus)
+        stop_daemon(self.spec.home.prometheus)
 
     def start_monitoring(self) -> None:
-        if not serving(self.site.home.prometheus):
-            monitoring.start(self.site)
+        if not running_daemon(self.spec.home.prometheus):
+            monitoring.start(self.spec)
 
     def _boot(self, name: str) -> Boot | None:
-        return power.running(self.site.node(name).root)
+        return power.current_boot(self.spec.node(name).root)
 
-    def _on(self, name: str) -> Boot:
-        return machine.on(self.site.node(name))
+    def _require_boot(self, name: str) -> Boot:
+        return machine.require_boot(self.spec.node(name))
 
-    def _sv(self, name: str, verb: str, service: str) -> None:
+    def _control_service(self, name: str, verb: str, service: str) -> None:
         if service not in machine.SERVICES:
             raise ClusterError(f"node {name} has no service {service!r}; choose from {', '.join(machine.SERVICES)}")
-        power.sv(self.site.supply, self._on(name), verb, f"/run/service/{service}")
+        power.control_service(self.spec.artifacts, self._require_boot(name), verb, f"/run/service/{service}")

@@ -1,4 +1,4 @@
-"""Waits until a lab is ready; after a timeout the error says what is missing."""
+"""Waits for parts of a lab to become ready. Each `*_missing` function returns descriptions of what is not ready yet."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.kube.objects.base import Items
+from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.layout import STATIC_PODS, Node
@@ -16,25 +16,28 @@ from evenkeel.timing.waiting import attempts
 _POLL_S = 0.1
 
 
-def wait_for(what: str, missing: Callable[[], Sequence[str] | None], timeout_s: float) -> None:
-    """Call `missing` until it says that nothing is. Raises ClusterError with what it said last.
+def wait_for(description: str, missing: Callable[[], Sequence[str] | None], timeout_s: float) -> None:
+    """Poll `missing` until it returns nothing, and retry if it raises `RestError`.
 
-    It may also be a change of the cluster that does no harm twice: what the API refuses is tried again. A balancer that
-    takes an API server out closes its connections, whatever is under way on them, and API servers that start on a busy
-    machine are out and in again: the start of a lab met `unexpected EOF` in the middle of an apply.
+    `missing` may also be an idempotent change to the cluster. Such a change can fail while the lab starts, because a
+    load balancer closes the open connections of an API server that fails a health check.
+
+    Raises:
+        ClusterError: The timeout expired. The message has `description` and what was still missing.
     """
-    left: Sequence[str] | None = None
+    pending: Sequence[str] | None = None
     for _ in attempts(timeout_s, _POLL_S):
         try:
-            left = missing()
+            pending = missing()
         except RestError as error:
-            left = [str(error)]
-        if not left:
+            pending = [str(error)]
+        if not pending:
             return
-    raise ClusterError(f"timed out after {timeout_s:g} s waiting for {what}: {', '.join(left or ())}")
+    raise ClusterError(f"timed out after {timeout_s:g} s waiting for {description}: {', '.join(pending or ())}")
 
 
 def api_missing(rest: Rest) -> list[str]:
+    """Return a description of the API if /readyz fails, and otherwise an empty list."""
     try:
         rest.request("GET", "/readyz", timeout_s=2.0)
     except RestError:
@@ -43,12 +46,12 @@ def api_missing(rest: Rest) -> list[str]:
 
 
 def rounded_now() -> datetime:
-    """As the API has times: rounded down to whole seconds."""
+    """Return the current UTC time rounded down to whole seconds, like the API's timestamps."""
     return datetime.now(UTC).replace(microsecond=0)
 
 
 def nodes_missing(rest: Rest, nodes: Sequence[Node], since: datetime) -> list[str]:
-    """Nodes that have not said Ready themselves since `since` (a restored lab remembers older words)."""
+    """Return the nodes that have not reported Ready since `since`. A restored lab starts with older statuses."""
     ready = {
         node["metadata"]["name"]
         for node in rest.get("/api/v1/nodes?resourceVersion=0", dict).get("items") or []
@@ -60,39 +63,44 @@ def nodes_missing(rest: Rest, nodes: Sequence[Node], since: datetime) -> list[st
 
 
 def workload_missing(rest: Rest, path: str) -> list[str]:
-    """Replicas of a workload that are wanted and not available: Ready for `minReadySeconds`. `path` is its API path.
-    While an update is rolled out, those of the earlier release don't count."""
+    """Return what keeps the workload at the API path `path` from being fully updated and available.
+
+    During a rollout, replicas of the previous revision do not count.
+    """
     name = path.rsplit("/", 1)[-1]
-    obj = rest.get(path, dict)
-    status = obj.get("status", {})
-    if status.get("observedGeneration", 0) < obj["metadata"]["generation"]:
+    workload = rest.get(path, dict)
+    status = workload.get("status", {})
+    if status.get("observedGeneration", 0) < workload["metadata"]["generation"]:
         return [f"{name} observed"]
-    wanted = obj["spec"].get("replicas", status.get("desiredNumberScheduled", 1))
-    there = status.get("availableReplicas", status.get("numberAvailable", 0))
+    desired = workload["spec"].get("replicas", status.get("desiredNumberScheduled", 1))
+    available = status.get("availableReplicas", status.get("numberAvailable", 0))
     updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
-    if updated < status.get("replicas", wanted):
-        return [f"{name} {updated} of {wanted} updated"]
-    return [] if there >= wanted > 0 else [f"{name} {there} of {wanted} available"]
+    if updated < status.get("replicas", desired):
+        return [f"{name} {updated} of {desired} updated"]
+    return [] if available >= desired > 0 else [f"{name} {available} of {desired} available"]
 
 
 def pods_missing(rest: Rest, namespace: str, selector: str, count: int, since: datetime) -> list[str]:
-    """Pods whose containers all run since `since`: after a restore the statuses of the earlier life are still there."""
+    """Return a description unless `count` pods have only ready containers that started at or after `since`.
+
+    A restored lab starts with older statuses.
+    """
     pods = rest.get(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}&resourceVersion=0", dict)
 
-    def runs(container: dict[str, Any]) -> bool:
+    def is_ready(container: dict[str, Any]) -> bool:
         started = container["state"].get("running", {}).get("startedAt")
         return bool(container["ready"] and started and datetime.fromisoformat(started) >= since)
 
     containers = [pod["status"].get("containerStatuses") for pod in pods.get("items") or []]
-    ready = sum(bool(of_pod) and all(map(runs, of_pod)) for of_pod in containers)
+    ready = sum(bool(statuses) and all(map(is_ready, statuses)) for statuses in containers)
     return [] if ready >= count else [f"{namespace} {selector}: {ready} of {count} pods ready"]
 
 
-def static_pods_missing(rest: Rest, masters: Sequence[Node]) -> list[str]:
-    """Components of the control plane that the API does not show Ready: kubelets tell it of them in their own time."""
+def static_pods_missing(rest: Rest, control_planes: Sequence[Node]) -> list[str]:
+    """Return the control-plane static pods that the API does not show as Ready. Kubelets report them with a delay."""
     pods = rest.get(
-        "/api/v1/namespaces/kube-system/pods?labelSelector=tier=control-plane&resourceVersion=0", Items[Pod]
+        "/api/v1/namespaces/kube-system/pods?labelSelector=tier=control-plane&resourceVersion=0", ObjectList[Pod]
     )
     ready = {pod.name for pod in pods.items if pod.ready}
-    wanted = [f"{component}-{master.name}" for component in STATIC_PODS for master in masters]
-    return [f"pod {name} Ready" for name in wanted if name not in ready]
+    expected = [f"{component}-{control_plane.name}" for component in STATIC_PODS for control_plane in control_planes]
+    return [f"pod {name} Ready" for name in expected if name not in ready]

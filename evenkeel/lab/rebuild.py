@@ -9,28 +9,36 @@ from evenkeel.lab import kubeadm
 from evenkeel.lab.layout import Node
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines import power
-from evenkeel.lab.site import Site
+from evenkeel.lab.spec import LabSpec
 
 
 def wipe(node: Node) -> None:
-    """Off, and its disks emptied. Only its record of boots stays: a new machine boots with a new number."""
+    """Power the node off and erase its disks. Its boot record stays, so the next boot gets a new number."""
     power.switch_off(node.root)
     for disk in (*node.binds.values(), node.etc):
         shutil.rmtree(disk, ignore_errors=True)
 
 
-def rebuild(site: Site, node: Node) -> None:
-    """Wiped, prepared as for its first start, and joined by kubeadm's phases with what another master gives it.
+def rebuild(spec: LabSpec, node: Node) -> None:
+    """Wipe the node, and join it as a new machine with credentials from another control-plane node.
 
-    Raises ClusterError when no other master is on.
+    Raises:
+        ClusterError: No other control-plane node is powered on, or kubeadm fails.
     """
-    helper = next((master for master in site.masters if master != node and power.running(master.root)), None)
-    if helper is None:
+    issuer = next(
+        (
+            control_plane
+            for control_plane in spec.control_planes
+            if control_plane != node and power.current_boot(control_plane.root)
+        ),
+        None,
+    )
+    if issuer is None:
         raise ClusterError(f"node {node.name} can't join: no other control-plane node is on")
     wipe(node)
-    machine.prepare(site, node, joins=True)
+    machine.prepare(spec, node, joins_etcd=True)
     if node.is_control_plane:
-        kubeadm.share_authorities(helper, node)
-        kubeadm.make_control_plane(machine.power_on(site, node))
+        kubeadm.copy_authorities(issuer, node)
+        kubeadm.init_control_plane(machine.power_on(spec, node))
     else:
-        kubeadm.make_worker(machine.power_on(site, node), machine.on(helper), node)
+        kubeadm.init_worker(machine.power_on(spec, node), machine.require_boot(issuer), node)

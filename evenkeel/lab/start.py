@@ -1,4 +1,4 @@
-"""Starts the lab, new or from a checkpoint, and waits until all nodes are Ready and the application answers."""
+"""Starts the lab, new or from a checkpoint, and waits until its nodes and workloads are ready."""
 
 from __future__ import annotations
 
@@ -8,37 +8,42 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from evenkeel.clusters import addons
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.lab import addons, checkpoint, host, kubeadm, monitoring, readiness
+from evenkeel.lab import checkpoint, host, kubeadm, monitoring, readiness
 from evenkeel.lab import state as states
-from evenkeel.lab.artifacts import Artifacts, needs
+from evenkeel.lab.artifacts import Artifacts, requirements
 from evenkeel.lab.artifacts.artifacts import Progress
 from evenkeel.lab.layout import LabHome, Node, Topology
 from evenkeel.lab.machines import fabric, power
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines.power import Boot
-from evenkeel.lab.machines.processes import serving
-from evenkeel.lab.network import balancers, front
-from evenkeel.lab.site import Site
-from evenkeel.lab.stop import remains, tear_down
-from evenkeel.timing.waiting import together
+from evenkeel.lab.machines.processes import running_daemon
+from evenkeel.lab.network import balancers, host_proxy
+from evenkeel.lab.spec import LabSpec
+from evenkeel.lab.stop import existing_parts, tear_down
+from evenkeel.timing.waiting import run_concurrently
 
-_PATIENCE_S = 180.0
+_STEP_TIMEOUT_S = 180.0
 _WORKLOADS = "/apis/apps/v1/namespaces"
 _KUBE_PROXY = f"{_WORKLOADS}/kube-system/daemonsets/kube-proxy"
 _BACKUP = "etcd-backup"
 _APPLY = ["apply", "--server-side", "-f", "-"]
 
 
-def up(lab: LabHome, topology: Topology, supply: Artifacts, progress: Progress, *, cold: bool = False) -> None:
-    """Bring the lab up. Up already in this shape: nothing happens; in another: refused.
+def up(lab: LabHome, topology: Topology, artifacts: Artifacts, progress: Progress, *, cold: bool = False) -> None:
+    """Start the lab, unless it is already running with this topology.
 
-    What an earlier, killed lab left behind is removed first. Raises SupplyError or ClusterError; a lab that could not
-    be brought up is left for a look at its logs, and the next `up` removes it.
+    Leftovers of an earlier lab are removed first. A lab that fails to start is left in place so that its logs can be
+    read, and the next call removes it. `cold` ignores an existing checkpoint.
+
+    Raises:
+        ArtifactError: There is not enough free disk space.
+        ClusterError: A lab with another topology is running, or the lab does not start.
     """
-    needs.refuse_without_disk(lab.root, needs.DISK_TO_RUN)
-    with states.changing(lab):
+    requirements.check_free_disk(lab.root, requirements.DISK_TO_RUN)
+    with states.exclusive_lock(lab):
         current = states.load(lab)
         if current and _is_up(current):
             if current.topology != topology:
@@ -48,110 +53,118 @@ def up(lab: LabHome, topology: Topology, supply: Artifacts, progress: Progress, 
                 )
             progress("the lab is already running")
             return
-        if leftovers := remains(lab):
+        if leftovers := existing_parts(lab):
             progress(f"removing the remains of an earlier lab: {', '.join(leftovers)}")
             tear_down(lab)
-        site = Site(lab, topology, supply)
-        states.save(site, complete=False)
-        host.adapt(lab.host)
-        saved = checkpoint.path(site)
-        if not cold and checkpoint.usable(saved):
-            _warm(site, saved, progress)
+        spec = LabSpec(lab, topology, artifacts)
+        states.save(spec, complete=False)
+        host.apply_sysctls(lab.saved_sysctls)
+        checkpoint_dir = checkpoint.path(spec)
+        if not cold and checkpoint.is_usable(checkpoint_dir):
+            _restore_cluster(spec, checkpoint_dir, progress)
         else:
-            _cold(site, progress)
-        states.save(site, complete=True)
-        if not checkpoint.usable(saved):
-            checkpoint.save(site, saved)
+            _create_cluster(spec, progress)
+        states.save(spec, complete=True)
+        if not checkpoint.is_usable(checkpoint_dir):
+            checkpoint.save(spec, checkpoint_dir)
 
 
-def _is_up(site: Site) -> bool:
-    """Its front door and at least one node run. Others may be off: that is a fault's business."""
-    return bool(serving(site.home.front)) and any(power.running(node.root) for node in site.nodes)
+def _is_up(spec: LabSpec) -> bool:
+    """Return whether the host proxy and at least one node run. A fault may have powered off the other nodes."""
+    return bool(running_daemon(spec.home.host_proxy)) and any(power.current_boot(node.root) for node in spec.nodes)
 
 
-def settle(lab: LabHome, progress: Progress) -> None:
-    """Have what audits read: a backup of etcd, and the metrics API, which needs two scrapes, ten seconds apart."""
-    site, rest = states.load(lab), Rest.of(lab)
-    if site is None:
-        raise ClusterError("no lab is running")
+def prepare_for_audit(lab: LabHome, progress: Progress) -> None:
+    """Prepare what audits read: take an etcd backup, and wait for the metrics API (two scrapes, ten seconds apart).
 
-    def save() -> None:
-        """Now; later backups are the CronJob's own business."""
-        machine.kubectl(site, _APPLY, addons.manifest(site.supply.images, [_BACKUP]))
+    Raises:
+        ClusterError: No lab is running, or a step times out.
+    """
+    spec = states.load(lab)
+    rest = Rest.for_cluster(lab)
+    if spec is None:
+        raise ClusterError("no lab is running; start one with `evenkeel lab up`")
+
+    def start_backup() -> None:
+        """Start the first backup now; the CronJob takes the later ones."""
+        machine.kubectl(spec, _APPLY, addons.manifest(spec.artifacts.images, [_BACKUP]))
         job = f"{_BACKUP}-{int(time.time())}"
-        machine.kubectl(site, ["create", "job", job, f"--from=cronjob/{_BACKUP}", "--namespace=kube-system"])
+        machine.kubectl(spec, ["create", "job", job, f"--from=cronjob/{_BACKUP}", "--namespace=kube-system"])
 
-    def unsaved() -> list[str]:
+    def backup_missing() -> list[str]:
         status = rest.get(f"/apis/batch/v1/namespaces/kube-system/cronjobs/{_BACKUP}", dict).get("status") or {}
         return [] if status.get("lastSuccessfulTime") else ["no Job of it has succeeded yet"]
 
-    _await(progress, "the API to take etcd's backup", save)
-    _await(progress, "the first backup of etcd", unsaved)
+    _wait_for(progress, "the API to accept etcd's backup", start_backup)
+    _wait_for(progress, "the first backup of etcd", backup_missing)
     metrics = f"{_WORKLOADS}/kube-system/deployments/metrics-server"
-    _await(progress, "the metrics API", lambda: readiness.workload_missing(rest, metrics))
+    _wait_for(progress, "the metrics API", lambda: readiness.workload_missing(rest, metrics))
 
 
-def _cold(site: Site, progress: Progress) -> None:
-    first, *others = site.masters
-    with _step(progress, f"booting {len(site.nodes)} nodes"):
-        fabric.create(site.nodes)
+def _create_cluster(spec: LabSpec, progress: Progress) -> None:
+    first, *others = spec.control_planes
+    with _timed_step(progress, f"booting {len(spec.nodes)} nodes"):
+        fabric.create(spec.nodes)
 
-        def make(node: Node) -> Boot:
-            machine.prepare(site, node)
-            return machine.power_on(site, node)
+        def prepare_and_boot(node: Node) -> Boot:
+            machine.prepare(spec, node)
+            return machine.power_on(spec, node)
 
-        boots = {node.name: boot for node, boot in together(make, site.nodes).items()}
+        boots = {node.name: boot for node, boot in run_concurrently(prepare_and_boot, spec.nodes).items()}
     issuer = boots[first.name]
-    with _step(progress, f"creating {len(site.masters)} control-plane node(s)"):
-        kubeadm.make_authorities(issuer)
-        with _balancing(site):
-            for master in others:
-                kubeadm.share_authorities(first, master)
-            together(lambda master: kubeadm.make_control_plane(boots[master.name]), site.masters)
-        kubeadm.write_kubeconfig(site.home, first)
-    rest, since = Rest.of(site.home), readiness.rounded_now()
-    _await(progress, "the lab's API", lambda: readiness.api_missing(rest))
-    # Not earlier: a kubelet that finds no API doubles its waits, and would be seconds late once there is one.
-    with _step(progress, f"creating {len(site.workers)} worker node(s)"):
-        together(lambda worker: kubeadm.make_worker(boots[worker.name], issuer, worker), site.workers)
-    with _step(progress, "installing RBAC and kube-proxy"):
-        kubeadm.finish(issuer)
-    _await(progress, "the nodes", lambda: readiness.nodes_missing(rest, site.nodes, since))
-    with _step(progress, "labelling the other control planes"):
-        together(lambda master: kubeadm.mark(boots[master.name]), others)
-    # CoreDNS only now that every node is Ready: earlier both replicas would go to the first that is. And nothing before
-    # kube-proxy, because what starts without services crashes once for nothing.
-    _await(progress, "kube-proxy", lambda: readiness.workload_missing(rest, _KUBE_PROXY))
-    manifests = f"{kubeadm.dns_manifest(issuer, site.timings)}\n---\n{addons.manifest(site.supply.images)}"
-    what = "the API to take CoreDNS, metrics-server and the reference application"
-    _await(progress, what, lambda: machine.kubectl(site, _APPLY, manifests))
-    monitoring.start(site)
-    _await(progress, "the workloads", lambda: _workloads_missing(rest, site))
-
-
-def _warm(site: Site, saved: Path, progress: Progress) -> None:
+    with _timed_step(progress, f"creating {len(spec.control_planes)} control-plane node(s)"):
+        kubeadm.create_certificates(issuer)
+        with _starting_balancers(spec):
+            for control_plane in others:
+                kubeadm.copy_authorities(first, control_plane)
+            run_concurrently(
+                lambda control_plane: kubeadm.init_control_plane(boots[control_plane.name]), spec.control_planes
+            )
+        kubeadm.write_kubeconfig(spec.home, first)
+    rest = Rest.for_cluster(spec.home)
     since = readiness.rounded_now()
-    with _step(progress, f"restoring and booting {len(site.nodes)} nodes from a checkpoint"):
-        fabric.create(site.nodes)
-        together(lambda node: machine.prepare(site, node), site.nodes)
-        checkpoint.restore(site, saved)
-        kubeadm.write_kubeconfig(site.home, site.masters[0])
-        with _balancing(site):
-            together(lambda node: machine.power_on(site, node), site.masters)
-    rest = Rest.of(site.home)
-    _await(progress, "the lab's API", lambda: readiness.api_missing(rest))
-    together(lambda node: machine.power_on(site, node), site.workers)
-    # Candidates would wait a whole lease for leaders of an earlier life, which are known to be dead.
+    _wait_for(progress, "the lab's API", lambda: readiness.api_missing(rest))
+    # Workers start only now: a kubelet that finds no API backs off, and would register seconds late.
+    with _timed_step(progress, f"creating {len(spec.workers)} worker node(s)"):
+        run_concurrently(lambda worker: kubeadm.init_worker(boots[worker.name], issuer, worker), spec.workers)
+    with _timed_step(progress, "installing RBAC and kube-proxy"):
+        kubeadm.finish_init(issuer)
+    _wait_for(progress, "the nodes", lambda: readiness.nodes_missing(rest, spec.nodes, since))
+    with _timed_step(progress, "labelling the other control planes"):
+        run_concurrently(lambda control_plane: kubeadm.mark_control_plane(boots[control_plane.name]), others)
+    # CoreDNS is applied once every node is Ready, or both replicas would go to the first one. Everything waits for
+    # kube-proxy, because pods that start without Services crash once.
+    _wait_for(progress, "kube-proxy", lambda: readiness.workload_missing(rest, _KUBE_PROXY))
+    manifests = f"{kubeadm.dns_manifest(issuer, spec.timings)}\n---\n{addons.manifest(spec.artifacts.images)}"
+    description = "the API to accept CoreDNS, metrics-server and the reference application"
+    _wait_for(progress, description, lambda: machine.kubectl(spec, _APPLY, manifests))
+    monitoring.start(spec)
+    _wait_for(progress, "the workloads", lambda: _workloads_missing(rest, spec))
+
+
+def _restore_cluster(spec: LabSpec, checkpoint_dir: Path, progress: Progress) -> None:
+    since = readiness.rounded_now()
+    with _timed_step(progress, f"restoring and booting {len(spec.nodes)} nodes from a checkpoint"):
+        fabric.create(spec.nodes)
+        run_concurrently(lambda node: machine.prepare(spec, node), spec.nodes)
+        checkpoint.restore(spec, checkpoint_dir)
+        kubeadm.write_kubeconfig(spec.home, spec.control_planes[0])
+        with _starting_balancers(spec):
+            run_concurrently(lambda node: machine.power_on(spec, node), spec.control_planes)
+    rest = Rest.for_cluster(spec.home)
+    _wait_for(progress, "the lab's API", lambda: readiness.api_missing(rest))
+    run_concurrently(lambda node: machine.power_on(spec, node), spec.workers)
+    # The leaders in the checkpoint are gone. Delete their Leases so that candidates need not wait for them to expire.
     for component in ("kube-controller-manager", "kube-scheduler"):
         with contextlib.suppress(RestError):
             rest.delete(f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{component}")
-    _await(progress, "the nodes", lambda: readiness.nodes_missing(rest, site.nodes, since))
-    monitoring.start(site)
-    _await(
+    _wait_for(progress, "the nodes", lambda: readiness.nodes_missing(rest, spec.nodes, since))
+    monitoring.start(spec)
+    _wait_for(
         progress,
         "the workloads",
         lambda: [
-            *_workloads_missing(rest, site),
+            *_workloads_missing(rest, spec),
             *readiness.pods_missing(rest, "reference", "app=web", 4, since),
             *readiness.pods_missing(rest, "kube-system", "k8s-app=kube-dns", 2, since),
         ],
@@ -159,17 +172,17 @@ def _warm(site: Site, saved: Path, progress: Progress) -> None:
 
 
 @contextlib.contextmanager
-def _balancing(site: Site) -> Iterator[None]:
-    """The balancers and the door in front of them start while the block runs: nodes need not wait for them.
+def _starting_balancers(spec: LabSpec) -> Iterator[None]:
+    """Start the load balancers and the host proxy in the background while the block runs.
 
-    The authority of the API servers' certificates must have been made, because the balancers trust no other.
+    The API servers' certificate authority must already exist, because the load balancers verify against it.
     """
 
     def start() -> None:
-        for balancer in site.balancers:
-            balancers.write(site, balancer)
-        together(lambda balancer: balancers.start(site, balancer), site.balancers)
-        front.start(site.home, site.supply)
+        for balancer in spec.balancers:
+            balancers.write_config(spec, balancer)
+        run_concurrently(lambda balancer: balancers.start(spec, balancer), spec.balancers)
+        host_proxy.start(spec.home, spec.artifacts)
 
     with ThreadPoolExecutor(1) as pool:
         started = pool.submit(start)
@@ -177,24 +190,24 @@ def _balancing(site: Site) -> Iterator[None]:
         started.result()
 
 
-def _workloads_missing(rest: Rest, site: Site) -> list[str]:
+def _workloads_missing(rest: Rest, spec: LabSpec) -> list[str]:
     workloads = (
         _KUBE_PROXY,
         f"{_WORKLOADS}/kube-system/deployments/coredns",
         f"{_WORKLOADS}/reference/deployments/web",
     )
-    missing = [one for path in workloads for one in readiness.workload_missing(rest, path)]
-    return [*readiness.static_pods_missing(rest, site.masters), *missing]
+    missing = [problem for path in workloads for problem in readiness.workload_missing(rest, path)]
+    return [*readiness.static_pods_missing(rest, spec.control_planes), *missing]
 
 
-def _await(progress: Progress, what: str, missing: Callable[[], Sequence[str] | None]) -> None:
-    with _step(progress, f"waiting for {what}"):
-        readiness.wait_for(what, missing, _PATIENCE_S)
+def _wait_for(progress: Progress, description: str, missing: Callable[[], Sequence[str] | None]) -> None:
+    with _timed_step(progress, f"waiting for {description}"):
+        readiness.wait_for(description, missing, _STEP_TIMEOUT_S)
 
 
 @contextlib.contextmanager
-def _step(progress: Progress, what: str) -> Iterator[None]:
-    progress(f"{what} …")
-    began = time.monotonic()
+def _timed_step(progress: Progress, description: str) -> Iterator[None]:
+    progress(f"{description} …")
+    started_at = time.monotonic()
     yield
-    progress(f"{what}: {time.monotonic() - began:.1f} s")
+    progress(f"{description}: {time.monotonic() - started_at:.1f} s")

@@ -14,51 +14,54 @@ from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.artifacts.cache import cache_root
 from evenkeel.lab.layout import NAME, LabHome, Topology
 from evenkeel.lab.machines import cgroups, fabric
-from evenkeel.lab.site import Site
+from evenkeel.lab.spec import LabSpec
 
-# Which cache directory this machine's lab belongs to. One machine runs one lab, but may have several caches.
-OWNER = Path("/run") / f"{NAME}.owner"
+# Names the cache directory of this machine's lab. A machine runs one lab, but may have several caches.
+OWNER_FILE = Path("/run") / f"{NAME}.owner"
 
 
 class _State(msgspec.Struct, frozen=True, kw_only=True):
     topology: Topology
-    supply: Artifacts
-    complete: bool = False  # it was seen up
+    artifacts: Artifacts = msgspec.field(name="supply")
+    complete: bool = False  # whether the start has finished
 
 
 def home() -> LabHome:
-    """The one lab of this cache."""
+    """Return the paths of the lab in the current cache directory."""
     return LabHome(cache_root() / "lab")
 
 
-def load(lab: LabHome) -> Site | None:
-    """The lab that was seen up; None when there is none."""
+def load(lab: LabHome) -> LabSpec | None:
+    """Return the specification of the lab that has finished starting, or None if there is none."""
     try:
         state = msgspec.json.decode(lab.state.read_bytes(), type=_State, dec_hook=lambda _, text: Path(text))
     except (FileNotFoundError, msgspec.MsgspecError):
-        # Written by another version: what it started is found through its cgroup, not through this file.
+        # Missing, or written by another version. Its processes are then found through its cgroup.
         return None
-    return Site(lab, state.topology, state.supply) if state.complete else None
+    return LabSpec(lab, state.topology, state.artifacts) if state.complete else None
 
 
-def save(site: Site, *, complete: bool) -> None:
-    """From now on this machine's lab is this one."""
-    site.home.root.mkdir(parents=True, exist_ok=True)
-    OWNER.write_text(f"{site.home.root}\n")
-    new = site.home.state.with_suffix(".new")
-    state = _State(topology=site.topology, supply=site.supply, complete=complete)
-    new.write_bytes(msgspec.json.encode(state, enc_hook=str))
-    new.replace(site.home.state)
+def save(spec: LabSpec, *, complete: bool) -> None:
+    """Write the lab's state file, and record this lab as the one that runs on this machine."""
+    spec.home.root.mkdir(parents=True, exist_ok=True)
+    OWNER_FILE.write_text(f"{spec.home.root}\n")
+    temporary = spec.home.state.with_suffix(".new")
+    state = _State(topology=spec.topology, artifacts=spec.artifacts, complete=complete)
+    temporary.write_bytes(msgspec.json.encode(state, enc_hook=str))
+    temporary.replace(spec.home.state)
 
 
 @contextmanager
-def changing(lab: LabHome) -> Iterator[None]:
-    """Hold the lab for `up` or `down`. Raises ClusterError when another process holds it, or when the lab on this
-    machine belongs to another cache: there would be no record of what is to be ended."""
+def exclusive_lock(lab: LabHome) -> Iterator[None]:
+    """Hold the exclusive lock for starting or stopping the lab.
+
+    Raises:
+        ClusterError: Another process holds the lock, or the running lab belongs to another cache directory.
+    """
     lab.root.mkdir(parents=True, exist_ok=True)
     try:
         with FileLock(lab.lock, timeout=0):
-            owner = OWNER.read_text().strip() if OWNER.exists() else str(lab.root)
+            owner = OWNER_FILE.read_text().strip() if OWNER_FILE.exists() else str(lab.root)
             if owner != str(lab.root) and (fabric.exists() or cgroups.members()):
                 raise ClusterError(
                     f"the lab on this machine belongs to {owner}; one machine runs one lab. "

@@ -8,47 +8,55 @@ from evenkeel.clusters.cluster import ClusterError
 from evenkeel.lab import host, state
 from evenkeel.lab.layout import LabHome
 from evenkeel.lab.machines import cgroups, fabric, power
-from evenkeel.lab.machines.processes import end, serving
-from evenkeel.timing.waiting import together
+from evenkeel.lab.machines.processes import running_daemon, stop_daemon
+from evenkeel.timing.waiting import run_concurrently
 
 
 def down(lab: LabHome) -> list[str]:
-    """Take the lab down; returns what there was. No lab: nothing happens."""
-    with state.changing(lab):
-        found = remains(lab)
+    """Stop the lab, if there is one, and return descriptions of what was removed.
+
+    Raises:
+        ClusterError: The lab is locked, or a part of it cannot be removed.
+    """
+    with state.exclusive_lock(lab):
+        removed = existing_parts(lab)
         tear_down(lab)
-        if left := remains(lab):
-            raise ClusterError(f"the lab is stopped, but these are left: {', '.join(left)}; see {lab.root}")
-        return found
+        if remaining := existing_parts(lab):
+            raise ClusterError(f"the lab is stopped, but these are left: {', '.join(remaining)}; see {lab.root}")
+        return removed
 
 
-def remains(lab: LabHome) -> list[str]:
-    """What of a lab is on this machine, in words; empty when nothing is."""
+def existing_parts(lab: LabHome) -> list[str]:
+    """Return descriptions of the parts of a lab that exist on this machine."""
     pids = cgroups.members()
     parts = {
         f"{len(pids)} processes in its cgroups": pids,
-        "its front door": serving(lab.front),
-        "its Prometheus": serving(lab.prometheus),
+        "its host proxy": running_daemon(lab.host_proxy),
+        "its Prometheus": running_daemon(lab.prometheus),
         "its network": fabric.exists(),
         "its nodes' disks": lab.nodes.exists(),
         "its balancers": lab.balancers.exists(),
-        "changed settings of this machine": lab.host.exists(),
+        "changed settings of this machine": lab.saved_sysctls.exists(),
     }
-    return [what for what, there in parts.items() if there]
+    return [description for description, exists in parts.items() if exists]
 
 
 def tear_down(lab: LabHome) -> None:
-    """Remove all of it, whether the records are complete or not. The checkpoint stays."""
-    for home in (lab.front, lab.prometheus, *lab.cables.glob("*")):
-        end(home)
-    together(power.switch_off, [*lab.balancers.glob("*"), *lab.nodes.glob("*")])
+    """Remove everything of the lab except its checkpoint, even if its state files are incomplete.
+
+    Raises:
+        ClusterError: A process does not end, or a cgroup cannot be removed.
+    """
+    for home in (lab.host_proxy, lab.prometheus, *lab.link_simulators.glob("*")):
+        stop_daemon(home)
+    run_concurrently(power.switch_off, [*lab.balancers.glob("*"), *lab.nodes.glob("*")])
     cgroups.kill_members()
     fabric.destroy()
     stuck = cgroups.remove()
-    for directory in (lab.nodes, lab.prometheus, lab.front, lab.balancers, lab.cables):
+    for directory in (lab.nodes, lab.prometheus, lab.host_proxy, lab.balancers, lab.link_simulators):
         shutil.rmtree(directory, ignore_errors=True)
-    host.restore(lab.host)
-    for record in (lab.state, lab.kubeconfig, state.OWNER):
+    host.restore_sysctls(lab.saved_sysctls)
+    for record in (lab.state, lab.kubeconfig, state.OWNER_FILE):
         record.unlink(missing_ok=True)
     if stuck:
         raise ClusterError(f"cgroup {stuck[0]} can't be removed: one of its processes is still running")

@@ -1,4 +1,5 @@
-"""Load tests. A play changes a service while locust sends it requests, and judges the recording.
+"""Load tests. A load scenario changes a service while Locust sends it requests, and then evaluates the recording.
 
-A new one is one file in `plays/` with a subclass of `Play`, and one test in suites/elasticity/. Nothing is registered.
+To add one, put a subclass of `LoadScenario` in a new file in `scenarios/`, and a test in suites/elasticity/. It is
+discovered automatically.
 """

@@ -7,10 +7,10 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.kube.rest import Rest, RestError, name
+from evenkeel.kube.rest import Rest, RestError, quote_name
 from evenkeel.timing.waiting import attempts
 
-_LATE_KIND_S = 20.0  # how long a kind may take to be served after its definition was applied
+_DISCOVERY_TIMEOUT_S = 20.0  # how long a kind may take to be served after its CRD was applied
 
 
 class _Resource(msgspec.Struct):
@@ -24,36 +24,48 @@ class _Resources(msgspec.Struct):
 
 
 class Applier:
-    """Asks the API once for each group what it serves."""
+    """A client for server-side apply that caches API discovery for each group."""
 
     def __init__(self, rest: Rest) -> None:
         self._rest = rest
         self._served: dict[str, dict[str, _Resource]] = {}
 
     def apply(self, objects: Iterable[Mapping[str, Any]], namespace: str) -> None:
-        """Create or update each object, in `namespace` where it names none. Raises `RestError`."""
-        query, patch = {"fieldManager": "evenkeel", "force": "true"}, "application/apply-patch+yaml"  # JSON is YAML
-        for one in objects:
-            self._rest.request("PATCH", self.path(one, namespace), query, one, content_type=patch, timeout_s=15.0)
+        """Create or update each object. Objects without a namespace go into `namespace`.
 
-    def path(self, one: Mapping[str, Any], namespace: str) -> str:
-        """Where an object is. Raises `RestError` for a kind that the API does not serve."""
-        version, metadata = str(one["apiVersion"]), one["metadata"]
+        Raises:
+            RestError: The API rejected an object or can't be reached.
+        """
+        query = {"fieldManager": "evenkeel", "force": "true"}
+        content_type = "application/apply-patch+yaml"  # JSON is YAML
+        for manifest in objects:
+            self._rest.request(
+                "PATCH", self.path(manifest, namespace), query, manifest, content_type=content_type, timeout_s=15.0
+            )
+
+    def path(self, manifest: Mapping[str, Any], namespace: str) -> str:
+        """Return the API path of an object.
+
+        Raises:
+            RestError: The API does not serve the object's kind.
+        """
+        version = str(manifest["apiVersion"])
+        metadata = manifest["metadata"]
         base = f"/apis/{version}" if "/" in version else f"/api/{version}"
-        resource = self._resource(base, str(one["kind"]))
+        resource = self._resource(base, str(manifest["kind"]))
         if resource.namespaced:
-            base += f"/namespaces/{name(str(metadata.get('namespace') or namespace))}"
-        return f"{base}/{resource.name}/{name(str(metadata['name']))}"
+            base += f"/namespaces/{quote_name(str(metadata.get('namespace') or namespace))}"
+        return f"{base}/{resource.name}/{quote_name(str(metadata['name']))}"
 
     def _resource(self, base: str, kind: str) -> _Resource:
-        for _ in attempts(_LATE_KIND_S, every_s=0.25):
+        for _ in attempts(_DISCOVERY_TIMEOUT_S, every_s=0.25):
             if kind in self._served.get(base, ()):
                 return self._served[base][kind]
             try:
-                found = self._rest.get(base, _Resources).resources
+                resources = self._rest.get(base, _Resources).resources
             except RestError as error:
                 if error.status not in (404, 503):
                     raise
             else:
-                self._served[base] = {each.kind: each for each in found if "/" not in each.name}
+                self._served[base] = {resource.kind: resource for resource in resources if "/" not in resource.name}
         raise RestError(f"the API serves no {kind} at {base}; install its CustomResourceDefinition")

@@ -1,4 +1,4 @@
-"""All load tests: every subclass of `Play` in plays/."""
+"""Discovers the load scenarios: every subclass of `LoadScenario` in scenarios/."""
 
 from __future__ import annotations
 
@@ -6,27 +6,34 @@ import pkgutil
 from functools import cache
 from importlib import import_module
 
-from evenkeel.load import plays
-from evenkeel.load.play import Play
+from evenkeel.load import scenarios
+from evenkeel.load.scenario import LoadScenario
 
 
 class UsageError(Exception):
-    """The request makes no sense; the text says what would."""
+    """The requested load test is unknown or not permitted. The message says what is valid."""
 
 
 @cache
-def every() -> dict[str, Play]:
-    """By name, in order of their controls."""
-    for module in pkgutil.iter_modules(plays.__path__):
-        import_module(f"{plays.__name__}.{module.name}")
-    made = [kind() for kind in Play.__subclasses__()]
-    return {play.name: play for play in sorted(made, key=lambda p: (p.controls, p.name))}
+def all_scenarios() -> dict[str, LoadScenario]:
+    """Return all load scenarios by name, in order of their controls."""
+    for module in pkgutil.iter_modules(scenarios.__path__):
+        import_module(f"{scenarios.__name__}.{module.name}")
+    instances = [subclass() for subclass in LoadScenario.__subclasses__()]
+    return {
+        scenario.name: scenario
+        for scenario in sorted(instances, key=lambda instance: (instance.controls, instance.name))
+    }
 
 
-def play(id_: str) -> Play:
-    """By name or by the id of a control. Raises `UsageError`."""
-    for name, found in every().items():
-        if id_ == name or id_.upper() in found.controls:
-            return found
-    known = ", ".join(f"{name} ({' '.join(p.controls)})" for name, p in every().items())
-    raise UsageError(f"unknown load test {id_!r}; choose from {known}")
+def find_scenario(name_or_control: str) -> LoadScenario:
+    """Return the load scenario with this name or control id.
+
+    Raises:
+        UsageError: There is no such scenario.
+    """
+    for name, scenario in all_scenarios().items():
+        if name_or_control == name or name_or_control.upper() in scenario.controls:
+            return scenario
+    choices = ", ".join(f"{name} ({' '.join(scenario.controls)})" for name, scenario in all_scenarios().items())
+    raise UsageError(f"unknown load test {name_or_control!r}; choose from {choices}")

@@ -1,35 +1,35 @@
-"""Checks whether locust itself was the bottleneck. Then the load test's verdict is unknown.
+"""Checks whether Locust itself was the bottleneck, in which case the load test's verdict is unknown.
 
-A user waits for its answer before it asks again, so a slow service gets fewer requests than were meant for it, and that
-is its own doing. How many the users could have made follows from how long they waited: in 30 recordings of the lab they
-made 95 to 104 % of that. A generator that made far fewer was not sending.
+A simulated user waits for each response before the next request, so a slow service receives fewer requests than
+planned; that is not the generator's fault. The achievable rate follows from how long the users waited: in 30 recordings
+on the lab they reached 95 to 104 % of it. A generator far below it was not sending.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.load.seconds import GROWTH, UNIT_S, Second, added
+from evenkeel.load.seconds import BUCKET_BASE_S, BUCKET_GROWTH, TrafficStats, sum_stats
 from evenkeel.result.loads import Generator
 
-# One Python process uses one core at most; locust itself warns at 90 %. Where many share a machine a process can be
-# starved long before: then its timers are late. A tenth of a second is far above what users' pace needs, and below
-# what would be mistaken for a slow answer.
-FULL_CPU, LATE_S = 0.9, 0.25
-ALLOWED_SHARE = 0.1  # of the seconds
-LEAST_SENT = 0.5  # of what the users could have made
-UNANSWERED_S = 15  # longest timeout: at the end of a recording so many seconds without an answer may be spent waiting
+# One Python process uses one core at most; locust itself warns at 90 %. On a shared machine a process can be
+# starved at a much lower use, which shows as late timers.
+MAX_CPU_CORES = 0.9
+MAX_TIMER_LAG_S = 0.25
+MAX_LIMITED_SHARE = 0.1  # of the seconds in which the generator may be limited
+MIN_SENT_SHARE = 0.5  # of the achievable request rate
+MAX_PENDING_S = 15  # the longest timeout; users may spend this long waiting at the end of a recording
 
 
-def judge(seconds: Sequence[Second]) -> Generator:
-    """How hard it worked in a whole recording. The first second is locust's own start and is left out."""
+def summarize(seconds: Sequence[TrafficStats]) -> Generator:
+    """Return the generator's CPU use, timer lag and request rates, ignoring Locust's start in the first second."""
     counted = seconds[1:]
     if not counted:
         return Generator()
-    total = added(counted)
+    total = sum_stats(counted)
     return Generator(
         seconds=len(counted),
-        limited=sum(s.cpu >= FULL_CPU or s.lag >= LATE_S for s in counted),
+        limited=sum(s.cpu >= MAX_CPU_CORES or s.lag >= MAX_TIMER_LAG_S for s in counted),
         cpu=round(total.cpu, 3),
         lag_s=round(total.lag, 3),
         asked=round(total.asked / len(counted), 1),
@@ -37,34 +37,38 @@ def judge(seconds: Sequence[Second]) -> Generator:
     )
 
 
-def bottleneck(seconds: Sequence[Second]) -> str:
-    """Why nothing can be concluded from a recording; empty when something can."""
-    use = judge(seconds)
-    if not use.seconds:
+def bottleneck(seconds: Sequence[TrafficStats]) -> str:
+    """Return why the generator makes a recording inconclusive, or an empty string if it kept up."""
+    usage = summarize(seconds)
+    if not usage.seconds:
         return "locust recorded nothing"
-    possible = _possible(seconds[1:])
-    if use.achieved < LEAST_SENT * possible:
+    achievable = _achievable_rate(seconds[1:])
+    if usage.achieved < MIN_SENT_SHARE * achievable:
         return (
-            f"the load generator made {use.achieved:.1f} requests a second where its users could have made "
-            f"{possible:.1f} (asked for: {use.asked:.1f}): see its log"
+            f"the load generator made {usage.achieved:.1f} requests a second where its users could have made "
+            f"{achievable:.1f} (asked for: {usage.asked:.1f}): see its log"
         )
-    if use.limited <= ALLOWED_SHARE * use.seconds:
+    if usage.limited <= MAX_LIMITED_SHARE * usage.seconds:
         return ""
     return (
-        f"the load generator was the bottleneck in {use.limited} of {use.seconds} s (up to {use.cpu:.2f} cores, "
-        f"timers up to {use.lag_s:.2f} s late): ask for less, or give it a machine of its own"
+        f"the load generator was the bottleneck in {usage.limited} of {usage.seconds} s (up to {usage.cpu:.2f} cores, "
+        f"timers up to {usage.lag_s:.2f} s late): lower the request rate, or run it on a dedicated machine"
     )
 
 
-def _possible(seconds: Sequence[Second]) -> float:
-    """Requests a second that the users could make. Each sends one at its pace; when an answer takes longer than
-    that, it sends the next request as soon as the answer has come."""
-    total = added(seconds)
+def _achievable_rate(seconds: Sequence[TrafficStats]) -> float:
+    """Return the requests per second that the users could have sent.
+
+    Each user sends at its own pace, or as soon as the response arrives if that takes longer.
+    """
+    total = sum_stats(seconds)
     if not total.requests or not total.users or not total.asked:
         return 0.0
     pace = total.users / total.asked
-    took = [*total.latency.items(), *total.slow.items()]
-    mean = sum(max(pace, UNIT_S * GROWTH**bucket) * count for bucket, count in took) / sum(count for _, count in took)
+    histogram = [*total.latency.items(), *total.slow.items()]
+    mean = sum(max(pace, BUCKET_BASE_S * BUCKET_GROWTH**bucket) * count for bucket, count in histogram) / sum(
+        count for _, count in histogram
+    )
     last = max(number for number, second in enumerate(seconds) if second.requests)
-    waiting = min(len(seconds) - 1 - last, UNANSWERED_S)
+    waiting = min(len(seconds) - 1 - last, MAX_PENDING_S)
     return sum(s.users for s in seconds[: len(seconds) - waiting]) / mean / len(seconds)

@@ -1,80 +1,94 @@
-"""KEDA for a load test: the cluster's own, or one installed only for the test where that is permitted."""
+"""Provides KEDA for a load test: the cluster's own, or a temporary installation on a disposable cluster."""
 
 from __future__ import annotations
 
 import time
 from contextlib import ExitStack
 
+from evenkeel import clusters
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.kube.objects.base import Items, Object
+from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.load.apply import Applier
+from evenkeel.load.context import LoadContext, LoadTestError, NotApplicableError
 from evenkeel.load.sampler import Workload
-from evenkeel.load.stage import AbsentError, Stage, StageError
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.client import Prometheus
-from evenkeel.safety.undo import rollback, undoes
+from evenkeel.safety.rollback import rollback, rollback_action
 
-METRICS = "/apis/external.metrics.k8s.io/v1beta1"
+EXTERNAL_METRICS_API = "/apis/external.metrics.k8s.io/v1beta1"
 METRICS_PORT = 8405  # of the gateway
-RETRIES = 120  # of the gateway, one every 250 ms: a request waits up to 30 s for a pod
+GATEWAY_RETRIES = 120  # of the gateway, one every 250 ms: a request waits up to 30 s for a pod
 _API = "/apis/keda.sh/v1alpha1"
-_READY_S = 90.0
-_SCRAPED_S = 30.0
+_READY_TIMEOUT_S = 90.0
+_SCRAPE_TIMEOUT_S = 30.0
 
 
-def require(stage: Stage) -> None:
-    """See to it that KEDA serves external metrics. Raises AbsentError where it is not there and may not be installed,
-    or where its programs were never built: that takes minutes, so somebody must ask for it."""
-    if served(stage.rest, _API) and served(stage.rest, METRICS):
+def require(context: LoadContext) -> None:
+    """Ensure that KEDA serves external metrics, installing it if necessary.
+
+    Raises:
+        NotApplicableError: KEDA is absent and the cluster is not disposable, or KEDA's images have not been built.
+    """
+    if is_served(context.rest, _API) and is_served(context.rest, EXTERNAL_METRICS_API):
         return
-    if not stage.cluster.disposable:
-        raise AbsentError(f"cluster {stage.cluster.name!r} has no KEDA (it serves no {_API})")
-    _install(stage)
+    if not context.cluster.disposable:
+        raise NotApplicableError(f"cluster {context.cluster.name!r} has no KEDA (it serves no {_API})")
+    _install(context)
 
 
-def prometheus(stage: Stage) -> str:
-    """Where pods ask the Prometheus that KEDA is to go by. Raises StageError where none is known."""
-    known = stage.cluster.prometheus_for_pods() or stage.profile.prometheus.in_cluster_url
-    if not known:
-        raise StageError(
+def prometheus_url(context: LoadContext) -> str:
+    """Return the in-cluster URL of the Prometheus that KEDA queries.
+
+    Raises:
+        LoadTestError: Neither the cluster nor the profile names one.
+    """
+    url = context.cluster.in_cluster_prometheus_url() or context.profile.prometheus.in_cluster_url
+    if not url:
+        raise LoadTestError(
             "KEDA needs a Prometheus that counts the gateway's requests: set prometheus.in_cluster_url in the profile"
         )
-    return known
+    return url
 
 
-def counted(stage: Stage, retries: int = RETRIES) -> None:
-    """Make a service that may sleep, behind a gateway that tries a request so many times. When this returns, Prometheus
-    counts the gateway's requests: what came before its first look would wake nobody."""
-    stage.apply(*stage.manifest("sleeper", retries=retries))
-    stage.wait_ready(stage.workload("gateway"), 2)
-    pods = stage.rest.items(resource("pods", stage.namespace), Pod, {"labelSelector": "app=gateway"})
-    stage.cluster.scrape(stage.namespace, [f"{pod.status.pod_ip}:{METRICS_PORT}" for pod in pods])
-    if (known := stage.cluster.entrances().prometheus) is not None:
-        server, up = Prometheus(MonitoringServer(url=known)), f'sum(up{{namespace="{stage.namespace}"}})'
-        what = f"Prometheus scrapes the {len(pods)} pods of the gateway"
-        stage.wait(what, lambda: server.value(up, time.time()) == len(pods), _SCRAPED_S, 0.5)
+def deploy_scraped_gateway(context: LoadContext, retries: int = GATEWAY_RETRIES) -> None:
+    """Deploy a service that can scale to zero, behind a gateway that retries each request `retries` times.
+
+    Wait until Prometheus scrapes the gateway, because requests before the first scrape would not trigger scaling.
+    """
+    context.apply(*context.manifest("sleeper", retries=retries))
+    context.wait_ready(context.workload("gateway"), 2)
+    pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": "app=gateway"})
+    context.cluster.set_scrape_targets(context.namespace, [f"{pod.status.pod_ip}:{METRICS_PORT}" for pod in pods])
+    if (prometheus_url := context.cluster.external_urls().prometheus) is not None:
+        server = Prometheus(MonitoringServer(url=prometheus_url))
+        up = f'sum(up{{namespace="{context.namespace}"}})'
+        description = f"Prometheus scrapes the {len(pods)} pods of the gateway"
+        context.wait(description, lambda: server.value(up, time.time()) == len(pods), _SCRAPE_TIMEOUT_S, 0.5)
 
 
-def _install(stage: Stage) -> None:
-    from evenkeel.lab.artifacts.extras import keda
-
-    if not keda.built():
-        raise AbsentError("KEDA is not built on this machine yet: run `make keda`, about ten minutes on 2 cores")
-    stage.cluster.provide([keda.OPERATOR, keda.ADAPTER])
-    objects = keda.manifests()
-    applier = Applier(stage.rest)
-    paths = [applier.path(one, keda.NAMESPACE) for one in objects]
-    stage.journal(rollback(remove, "remove KEDA", stage.cluster, {"paths": paths}))
-    applier.apply(objects, keda.NAMESPACE)
+def _install(context: LoadContext) -> None:
+    keda = clusters.addon("keda")
+    if keda is None:
+        raise NotApplicableError("KEDA is not built on this machine yet: run `make keda`, about ten minutes on 2 cores")
+    context.cluster.load_images(keda.images)
+    objects = keda.objects()
+    applier = Applier(context.rest)
+    paths = [applier.path(manifest, keda.namespace) for manifest in objects]
+    context.record_rollback(rollback(remove, "remove KEDA", context.cluster, {"paths": paths}))
+    applier.apply(objects, keda.namespace)
     for deployment in ("keda-operator", "keda-metrics-apiserver"):
-        stage.wait_ready(Workload(namespace=keda.NAMESPACE, deployment=deployment), 1, _READY_S)
-    stage.wait("external metrics are served", lambda: served(stage.rest, METRICS), _READY_S)
+        context.wait_ready(Workload(namespace=keda.namespace, deployment=deployment), 1, _READY_TIMEOUT_S)
+    context.wait("external metrics are served", lambda: is_served(context.rest, EXTERNAL_METRICS_API), _READY_TIMEOUT_S)
 
 
-def served(rest: Rest, path: str) -> bool:
-    """Whether the API has it, and answers. Raises `RestError` when that can't be told."""
+def is_served(rest: Rest, path: str) -> bool:
+    """Return whether the API server serves this path.
+
+    Raises:
+        RestError: The request failed with an error other than 404 or 503.
+    """
     try:
         rest.request("GET", path)
     except RestError as error:
@@ -84,17 +98,22 @@ def served(rest: Rest, path: str) -> bool:
     return True
 
 
-@undoes
+@rollback_action("uninstall-keda")
 def remove(cluster: Cluster | None, paths: list[str]) -> None:
-    """Remove every object of an installation, last ones first. What KEDA had to finish for others is let go before:
-    once it is gone nobody else would. Raises `RestError` after everything was tried."""
+    """Delete the objects of a KEDA installation in reverse order.
+
+    ScaledObjects are deleted first and without their finalizers, which nothing would remove once KEDA is gone.
+
+    Raises:
+        RestError: A deletion failed. The installation's other objects are still deleted.
+    """
     assert cluster is not None
-    rest = Rest.of(cluster)
-    with ExitStack() as everything:
+    rest = Rest.for_cluster(cluster)
+    with ExitStack() as deletions:
         for path in paths:
-            everything.callback(rest.delete, path)
-        found = rest.find(f"{_API}/scaledobjects", Items[Object])
-        for one in found.items if found is not None else ():
-            path = resource("keda.sh/v1alpha1/scaledobjects", one.namespace, one.name)
+            deletions.callback(rest.delete, path)
+        scaled_objects = rest.find(f"{_API}/scaledobjects", ObjectList[Object])
+        for scaled_object in scaled_objects.items if scaled_objects is not None else ():
+            path = resource_path("keda.sh/v1alpha1/scaledobjects", scaled_object.namespace, scaled_object.name)
             rest.merge(path, {"metadata": {"finalizers": None}})
             rest.delete(path)

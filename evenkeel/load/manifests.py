@@ -1,4 +1,4 @@
-"""The applications that load tests deploy, some of them with typical mistakes on purpose: fixtures/applications."""
+"""Renders the sample applications in fixtures/applications that load tests deploy, some with deliberate mistakes."""
 
 from __future__ import annotations
 
@@ -7,44 +7,47 @@ from typing import Any
 
 import yaml
 
+from evenkeel.clusters.versions import ENVOY_IMAGE, HAPROXY_IMAGE, IMAGES, locust_image
 from evenkeel.installation import content
-from evenkeel.lab.artifacts.extras import envoy, haproxy, locust
-from evenkeel.lab.artifacts.versions import IMAGES
 
-HERE = content.folder("fixtures") / "applications"
-NODE_PORTS = (30081, 30082)  # of Services made for the run
-WORDS = {
+APPLICATIONS_DIRECTORY = content.folder("fixtures") / "applications"
+NODE_PORTS = (30081, 30082)  # of the Services that a load test creates
+TEMPLATE_VARIABLES = {
     "node_port": NODE_PORTS[0],
     "agnhost": IMAGES["agnhost"],
     "consumer": IMAGES["resource-consumer"],
-    "envoy": envoy.REFERENCE,
-    "haproxy": haproxy.REFERENCE,
-    "python": locust.REFERENCE,
+    "envoy": ENVOY_IMAGE,
+    "haproxy": HAPROXY_IMAGE,
+    "python": locust_image(),
 }
 
 
-def manifest(application: str, namespace: str, **words: object) -> list[dict[str, Any]]:
-    """An application's objects, in order. What is in its folder beside the manifest becomes a ConfigMap of its name,
-    with the server of those that are Python. `words` fill the `${…}` of all files; raises `KeyError` for one that is
-    missing.
+def manifest(application: str, namespace: str, **variables: object) -> list[dict[str, Any]]:
+    """Return the Kubernetes objects of a sample application, in order.
+
+    The other files in its folder become a ConfigMap of the application's name, together with web.py if there is a
+    service.py. `variables` fill the `${…}` placeholders in all files.
+
+    Raises:
+        KeyError: A placeholder has no value.
     """
-    files = {file.name: file for file in sorted((HERE / application).iterdir()) if file.is_file()}
+    files = {file.name: file for file in sorted((APPLICATIONS_DIRECTORY / application).iterdir()) if file.is_file()}
     if "service.py" in files:
-        files["web.py"] = HERE / "web.py"
-    words = {**WORDS, "name": application, "namespace": namespace, **words}
-    texts = {name: Template(file.read_text(encoding="utf-8")).substitute(words) for name, file in files.items()}
-    objects = [dict(one) for one in yaml.safe_load_all(texts.pop(f"{application}.yaml")) if one]
+        files["web.py"] = APPLICATIONS_DIRECTORY / "web.py"
+    variables = {**TEMPLATE_VARIABLES, "name": application, "namespace": namespace, **variables}
+    texts = {name: Template(file.read_text(encoding="utf-8")).substitute(variables) for name, file in files.items()}
+    objects = [dict(document) for document in yaml.safe_load_all(texts.pop(f"{application}.yaml")) if document]
     if texts:
         objects.insert(0, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": application}, "data": texts})
     return objects
 
 
-def carelessly(deployment: dict[str, Any], service: dict[str, Any]) -> None:
-    """No readiness probe, no graceful end, and addresses published whatever becomes of them: traffic before a pod
-    serves, and until the API has forgotten it.
+def remove_rollout_safeguards(deployment: dict[str, Any], service: dict[str, Any]) -> None:
+    """Remove the readiness probe and graceful termination, and publish the addresses of pods that are not Ready.
 
-    Without the last it is a race between a kubelet that ends the pod and proxies that hear of it: with fast timings the
-    proxies won it several times over, and not one request was lost.
+    A pod then receives traffic before it serves and until it is deleted from the API. Without
+    `publishNotReadyAddresses` the kubelet races with kube-proxy, and with fast timings kube-proxy won repeatedly, so no
+    request was lost.
     """
     service["spec"]["publishNotReadyAddresses"] = True
     spec = deployment["spec"]["template"]["spec"]

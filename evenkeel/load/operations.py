@@ -1,4 +1,4 @@
-"""Compares acknowledged operations with stored ones: none may be lost or done twice. Pure."""
+"""Compares acknowledged operations with stored ones, to find those that were lost or duplicated."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import msgspec
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True):
-    """One operation as its customer saw it end (a line of the ledger of loadtests/users/orders.py)."""
+    """The outcome of one operation as its client saw it: a line of the ledger of loadtests/users/orders.py."""
 
     key: str
     acknowledged: bool
@@ -19,33 +19,40 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class LedgerError(Exception):
-    """A ledger that does not say how its operations ended."""
+    """A line of the ledger can't be decoded."""
 
 
 def read(ledger: Path) -> list[Operation]:
-    """A last line cut short by a kill is left out: its operation's end is unknown. Raises `LedgerError` for any other
-    line that can't be read: what it promised could be lost unseen."""
-    found = []
+    """Return the operations in a ledger file. An unreadable last line, as left by a killed process, is ignored.
+
+    Raises:
+        LedgerError: Another line can't be decoded, so a lost operation could go unnoticed.
+    """
+    operations = []
     lines = ledger.read_bytes().splitlines() if ledger.exists() else []
     for number, line in enumerate(lines, 1):
         try:
-            found.append(msgspec.json.decode(line, type=Operation))
+            operations.append(msgspec.json.decode(line, type=Operation))
         except msgspec.MsgspecError as error:
             if number < len(lines):
                 raise LedgerError(f"{ledger}: line {number} of {len(lines)} can't be read: {error}") from error
-    return found
+    return operations
 
 
-def account(operations: Sequence[Operation], kept: Sequence[str]) -> dict[str, float]:
-    """How many of them were lost, and so on. `kept`: the key of every operation that the store has, once for each time
-    it is there."""
-    times = Counter(kept)
-    acknowledged = [o for o in operations if o.acknowledged]
+def count_outcomes(operations: Sequence[Operation], stored_keys: Sequence[str]) -> dict[str, float]:
+    """Count the acknowledged, abandoned, retried, lost and duplicated operations, and find the slowest.
+
+    `stored_keys` has the key of each stored operation, once for every copy.
+    """
+    copies = Counter(stored_keys)
+    acknowledged = [operation for operation in operations if operation.acknowledged]
     return {
         "acknowledged": len(acknowledged),
         "given-up": len(operations) - len(acknowledged),
-        "retried": sum(o.tries > 1 for o in operations),
-        "lost": sum(not times[o.key] for o in acknowledged),
-        "doubled": sum(count > 1 for count in times.values()),
-        "longest": max((o.seconds for o in acknowledged), default=0.0),  # seconds, all tries of one together
+        "retried": sum(operation.tries > 1 for operation in operations),
+        "lost": sum(not copies[operation.key] for operation in acknowledged),
+        "doubled": sum(count > 1 for count in copies.values()),
+        "longest": max(
+            (operation.seconds for operation in acknowledged), default=0.0
+        ),  # seconds, all tries of one together
     }

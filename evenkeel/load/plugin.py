@@ -1,6 +1,6 @@
-"""The pytest fixture of the elasticity suite: runs a load test, and judges a control by its result.
+"""The pytest fixture of the elasticity suite. It runs a load test and evaluates a control with the result.
 
-Every result is attached to the test as `("evenkeel.load", {...})`, an entry of `loads[]` in run.json.
+Each result is attached to the test as `("evenkeel.load", {...})` and becomes an entry of `loads[]` in run.json.
 """
 
 from __future__ import annotations
@@ -22,34 +22,37 @@ Load = Callable[..., None]
 
 
 @pytest.fixture(scope="session")
-def loaded() -> dict[tuple[str, str], Result]:
-    """The load tests of this run: one that several controls are judged by is run once."""
+def load_results() -> dict[tuple[str, str], Result]:
+    """Return the session's results by scenario and variant, so that a load test for several controls runs once."""
     return {}
 
 
 @pytest.fixture
 def load(
     disruption: Settings,
-    loaded: dict[tuple[str, str], Result],
+    load_results: dict[tuple[str, str], Result],
     expect: Expect,
     record_property: Callable[[str, object], None],
 ) -> Load:
-    """`load("autoscaling", "ELA-01")`: every figure of this control must be within its budget; what was only observed
-    is noted. What could not be judged is raised as such."""
-    from evenkeel.audit.expect import NotApplicable, Unknown
+    """Return a function that runs a load test for a control, as in `load("autoscaling", "ELA-01")`.
+
+    Every figure of the control must be within its limit; informational figures become notes. The function raises
+    `NotApplicable` or `Unknown` if the load test has that verdict.
+    """
+    from evenkeel.audit.expect import NotApplicable, VerdictUnknown
     from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN
     from evenkeel.load import runner
-    from evenkeel.load.judging import explain
+    from evenkeel.load.evaluation import explain
 
-    def judge(name: str, control: str, variant: str = "") -> None:
-        if (name, variant) not in loaded:
-            loaded[name, variant] = runner.run(name, disruption, variant)
-        result = loaded[name, variant]
+    def run_for_control(name: str, control: str, variant: str = "") -> None:
+        if (name, variant) not in load_results:
+            load_results[name, variant] = runner.run(name, disruption, variant)
+        result = load_results[name, variant]
         record_property(PROPERTY, msgspec.to_builtins(result))
         if result.verdict == NOT_APPLICABLE:
             raise NotApplicable(result.reason)
         if result.verdict == UNKNOWN:
-            raise Unknown(f"{name}: {result.reason}")
+            raise VerdictUnknown(f"{name}: {result.reason}")
         for figure in result.figures:
             subject = f"Load test {name}, {figure.name}"
             if figure.control != control:
@@ -61,4 +64,4 @@ def load(
             else:
                 expect(subject, figure.verdict != FAIL, explain(figure), value=figure.value)
 
-    return judge
+    return run_for_control

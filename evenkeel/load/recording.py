@@ -1,7 +1,4 @@
-"""The recording of one load test, with functions to evaluate it. Pure, so that a saved recording can be judged again.
-
-All times are readings of one monotonic clock.
-"""
+"""The recording of one load test, with pure functions to query it. All times are seconds on one monotonic clock."""
 
 from __future__ import annotations
 
@@ -11,63 +8,68 @@ from itertools import pairwise
 
 import msgspec
 
-from evenkeel.chaos.observing.sight import Sight
+from evenkeel.chaos.observing.poll_history import PollHistory
 from evenkeel.load import generator
-from evenkeel.load.sampler import Look
-from evenkeel.load.seconds import Second, added
+from evenkeel.load.sampler import WorkloadSample
+from evenkeel.load.seconds import TrafficStats, sum_stats
 from evenkeel.load.traffic import Traffic
 
-MISSING_S = 2  # seconds that may be missing: the first and the last one are cut short
-BLIND_S = 5.0  # between two looks at a service; in the lab they were 1.4 s apart at the most, while it was not too busy
-LATER = float("inf")
+MAX_MISSING_S = 2  # seconds that may be missing, because the first and the last are incomplete
+MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
+END_OF_TIME = float("inf")
 
 
-class Mark(msgspec.Struct, frozen=True, kw_only=True):
-    """Something that the play did or saw."""
+class TimelineMark(msgspec.Struct, frozen=True, kw_only=True):
+    """A timestamped action or observation of a load scenario."""
 
     at: float
     kind: str  # load, acted, ready, ended
     what: str
 
 
-class Track(msgspec.Struct, kw_only=True):
-    """One service: what knocked at it, and how it looked."""
+class ServiceRecording(msgspec.Struct, kw_only=True):
+    """The recorded traffic and pod states of one service."""
 
     name: str
     workload: str = ""
     traffic: Traffic | None = None
-    seconds: list[Second] = []
+    seconds: list[TrafficStats] = []
     until: float | None = None  # when its traffic was to end; None: not recorded
-    died: str = ""  # how locust ended before that, if it did
-    looks: list[Look] = []
+    died: str = ""  # how Locust exited early, if it did
+    looks: list[WorkloadSample] = []
 
-    def during(self, start: float = 0.0, end: float = LATER) -> Second:
-        """Its traffic in all seconds that overlap, added up."""
-        return added([s for s in self.seconds if s.t + 1 > start and s.t < end])
+    def stats_between(self, start: float = 0.0, end: float = END_OF_TIME) -> TrafficStats:
+        """Return the summed traffic statistics of all seconds that overlap the period."""
+        return sum_stats([s for s in self.seconds if s.t + 1 > start and s.t < end])
 
-    def seen(self, start: float = 0.0, end: float = LATER) -> list[Look]:
-        """Looks within that the API answered."""
-        return [look for look in self.looks if start <= look.at < end and not look.trouble]
+    def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
+        """Return the workload samples in the period that were read without an error."""
+        return [sample for sample in self.looks if start <= sample.at < end and not sample.trouble]
 
-    def first(self, after: float, holds: Callable[[Look], bool]) -> float | None:
-        """When a look after an instant first showed something."""
-        return next((look.at for look in self.seen(after) if holds(look)), None)
+    def first_time(self, after: float, condition: Callable[[WorkloadSample], bool]) -> float | None:
+        """Return the time of the first sample from `after` on that meets the condition, or None."""
+        return next((sample.at for sample in self.samples_between(after) if condition(sample)), None)
 
-    def within_target(self, after: float, target_s: float) -> float | None:
-        """From when on p95 was within the target, and nothing failed, for three seconds in a row."""
+    def latency_recovery_time(self, after: float, target_s: float) -> float | None:
+        """Return the start of the first three consecutive seconds without failures and with p95 within `target_s`.
+
+        Only seconds from `after` on with successful requests count. The result is None if there are no such seconds.
+        """
         later = [s for s in self.seconds if s.t >= after and s.ok]
-        good = [s.failed == 0 and (s.quantile(0.95) or 0.0) <= target_s for s in later]
-        return next((float(s.t) for n, s in enumerate(later[:-2]) if all(good[n : n + 3])), None)
+        within_limit = [s.failed == 0 and (s.quantile(0.95) or 0.0) <= target_s for s in later]
+        return next((float(s.t) for index, s in enumerate(later[:-2]) if all(within_limit[index : index + 3])), None)
 
-    def turns(self, start: float) -> int:
-        """How often the number of replicas asked for changed its direction."""
-        sizes = [look.wanted for look in self.seen(start) if look.wanted is not None]
+    def direction_changes(self, start: float) -> int:
+        """Return how often the desired replica count changed direction after `start`."""
+        sizes = [sample.wanted for sample in self.samples_between(start) if sample.wanted is not None]
         steps = [b - a for a, b in pairwise(sizes) if b != a]
         return sum((a > 0) != (b > 0) for a, b in pairwise(steps))
 
-    def silent(self, ended: float = LATER) -> str:
-        """Why its traffic is not known to have gone on until it was to end, or until `ended` where that was not
-        recorded. Empty when it is."""
+    def traffic_gap(self, ended: float = END_OF_TIME) -> str:
+        """Return why the traffic record is incomplete, or an empty string if it is complete.
+
+        `ended` is the expected end for recordings that have no `until`.
+        """
         if self.traffic is None or not self.seconds:
             return ""
         recorded = {s.t: s.writers for s in self.seconds}
@@ -75,69 +77,79 @@ class Track(msgspec.Struct, kw_only=True):
         last = min(first + self.traffic.lasts_s, ended) if self.until is None else self.until
         due = range(first, math.floor(last))
         missing = [t for t in due if t not in recorded]
-        if len(missing) > MISSING_S or (missing and self.died):
-            why = f": {self.died}" if self.died else ""
+        if len(missing) > MAX_MISSING_S or (missing and self.died):
+            cause = f": {self.died}" if self.died else ""
             since = f"the first time {missing[0] - first} s after its start"
-            return f"locust recorded nothing in {len(missing)} of {len(due)} s, {since}{why}"
+            return f"locust recorded nothing in {len(missing)} of {len(due)} s, {since}{cause}"
         if self.died:
             return self.died
         writers = [recorded[t] for t in due if recorded.get(t, self.traffic.processes) < self.traffic.processes]
-        if len(writers) > 2 * MISSING_S:
-            of = f"{min(writers)} of {self.traffic.processes} processes of locust"
-            return f"only {of} recorded anything in {len(writers)} s"
+        if len(writers) > 2 * MAX_MISSING_S:
+            processes = f"{min(writers)} of {self.traffic.processes} processes of locust"
+            return f"only {processes} recorded anything in {len(writers)} s"
         return ""
 
-    def blind(self, start: float, end: float) -> str:
-        """Why its pods are not known to have been seen all the time; empty when they were, or were not to be seen."""
+    def sampling_gap(self, start: float, end: float) -> str:
+        """Return why the pods were not sampled throughout the period, or an empty string if there is no such gap."""
         if not self.workload or end <= start:
             return ""
-        sight = Sight(
-            what="its pods",
-            seen=[look.at for look in self.looks if not look.trouble],
-            failed=[(look.at, look.trouble) for look in self.looks if look.trouble],
+        polls = PollHistory(
+            kind="its pods",
+            succeeded=[sample.at for sample in self.looks if not sample.trouble],
+            failed=[(sample.at, sample.trouble) for sample in self.looks if sample.trouble],
         )
-        began, ended = sight.gap(start, end)
-        if ended - began <= BLIND_S:
+        began, ended = polls.longest_gap(start, end)
+        if ended - began <= MAX_SAMPLING_GAP_S:
             return ""
         since = f"starting {began - start:.1f} s in"
-        return f"{sight.what} could not be read for {ended - began:.1f} s, {since}{sight.because(ended)}"
+        return f"{polls.kind} could not be read for {ended - began:.1f} s, {since}{polls.last_error_suffix(ended)}"
 
 
 class Recording(msgspec.Struct, kw_only=True):
-    """All of one load test."""
+    """Everything that one load test recorded."""
 
-    tracks: list[Track] = []
-    marks: list[Mark] = []
-    values: dict[str, float] = {}  # what else the play measured
+    tracks: list[ServiceRecording] = []
+    marks: list[TimelineMark] = []
+    values: dict[str, float] = {}  # other measurements of the scenario
 
     @property
-    def subject(self) -> Track:
+    def subject(self) -> ServiceRecording:
+        """Return the recording of the service under test."""
         return self.tracks[0]
 
-    def track(self, name: str) -> Track:
-        return next(t for t in self.tracks if t.name == name)
+    def track(self, name: str) -> ServiceRecording:
+        """Return the recording of the service with this name."""
+        return next(track for track in self.tracks if track.name == name)
 
-    def mark(self, kind: str) -> float | None:
-        """When the first mark of this kind was made."""
-        return next((m.at for m in self.marks if m.kind == kind), None)
+    def mark_time(self, kind: str) -> float | None:
+        """Return the time of the first mark of this kind, or None."""
+        return next((mark.at for mark in self.marks if mark.kind == kind), None)
 
     @property
     def span(self) -> tuple[float, float]:
-        """From when the load was there until the play ended it."""
-        return self.mark("load") or 0.0, self.mark("ended") or LATER
+        """Return the start and end of the load period."""
+        return self.mark_time("load") or 0.0, self.mark_time("ended") or END_OF_TIME
 
     @property
-    def zero(self) -> float:
-        """What the report counts from: when the load was there, else the first that was recorded."""
-        first = [float(s.t) for t in self.tracks for s in t.seconds] or [k.at for t in self.tracks for k in t.looks]
-        return self.mark("load") or min(first, default=0.0)
+    def time_origin(self) -> float:
+        """Return the origin of the report's time axis: the start of the load, or else the first recorded time."""
+        times = [float(s.t) for track in self.tracks for s in track.seconds] or [
+            sample.at for track in self.tracks for sample in track.looks
+        ]
+        return self.mark_time("load") or min(times, default=0.0)
 
     @property
-    def doubt(self) -> str:
-        """Why nothing can be concluded: the generator was the bottleneck, or somebody stopped sending, writing down or
-        looking. Empty when something can."""
+    def inconclusive_reason(self) -> str:
+        """Return why the recording is inconclusive, or an empty string.
+
+        It is inconclusive if the generator was the bottleneck, or if the traffic record or the pod samples have gaps.
+        """
         marks = sorted(mark.at for mark in self.marks) or [0.0]
-        ended = self.mark("ended") or marks[-1]
-        doubts = [(t.name, generator.bottleneck(t.seconds)) for t in self.tracks if t.traffic is not None]
-        doubts += [(t.name, t.silent(ended) or t.blind(marks[0], marks[-1])) for t in self.tracks]
-        return next((f"{name}: {why}" for name, why in doubts if why), "")
+        ended = self.mark_time("ended") or marks[-1]
+        reasons = [
+            (track.name, generator.bottleneck(track.seconds)) for track in self.tracks if track.traffic is not None
+        ]
+        reasons += [
+            (track.name, track.traffic_gap(ended) or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
+        ]
+        return next((f"{name}: {reason}" for name, reason in reasons if reason), "")

@@ -11,152 +11,164 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.audit.application.rollout import REVISION, standing
-from evenkeel.chaos.context import rolling
-from evenkeel.chaos.faults.pods.revisions import sizes
-from evenkeel.kube.objects.access import EndpointSlice
+from evenkeel.audit.application.rollout import REVISION_LABEL, pods_counted_for_surge
+from evenkeel.chaos.context import is_rolling_out
+from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
+from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import quantity
-from evenkeel.kube.rest import Rest, resource
+from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
-from evenkeel.snapshot.views.indexes import SERVICE_NAME
+from evenkeel.snapshot.views.indexes import SERVICE_NAME_LABEL
 
 logger = logging.getLogger("evenkeel.loads")
 
-ANSWER_S = 2.0
-METRICS_EVERY_S = 1.0
+REQUEST_TIMEOUT_S = 2.0
+METRICS_INTERVAL_S = 1.0
 
 
-class Seen(msgspec.Struct, frozen=True, kw_only=True):
-    """A pod at one moment."""
+class PodSample(msgspec.Struct, frozen=True, kw_only=True):
+    """The state of one pod in a workload sample."""
 
     name: str
     ready: bool
-    leaving: bool
+    leaving: bool  # it is terminating
     revision: str = ""  # pod-template-hash
-    cpu: float | None = None  # cores, as the metrics API has them
+    cpu: float | None = None  # cores, from the metrics API
 
 
-class Look(msgspec.Struct, frozen=True, kw_only=True):
-    """One Deployment at one moment of the monotonic clock. `trouble`: why the API did not say."""
+class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
+    """The state of one Deployment at an instant of the monotonic clock. `trouble` is the error if it was unreadable."""
 
     at: float
     wanted: int | None = None  # spec.replicas
     decided: int | None = None  # the autoscaler's desiredReplicas; None without one
     generation: int = 0
-    settled: bool = False  # its controller has nothing left to do
-    pods: tuple[Seen, ...] = ()
-    asked: Mapping[str, int] | None = None  # replicas that each of its ReplicaSets is asked for, by pod-template-hash
-    serving: frozenset[str] | None = None  # pods that its Service sends to; None when not asked
+    settled: bool = False  # no rollout is in progress
+    pods: tuple[PodSample, ...] = ()
+    asked: Mapping[str, int] | None = None  # desired replicas of each ReplicaSet, by pod-template-hash
+    serving: frozenset[str] | None = None  # ready endpoints of its Service; None if they were not read
     trouble: str = ""
 
     @property
     def ready(self) -> int:
+        """Return the number of Ready pods."""
         return sum(p.ready for p in self.pods)
 
     @property
     def total(self) -> int:
-        """Pods that are not on their way out, nor about to be."""
-        return standing(Counter(p.revision for p in self.pods if not p.leaving), self.asked or {})
+        """Return the number of pods that are not terminating and not about to be scaled down."""
+        return pods_counted_for_surge(Counter(p.revision for p in self.pods if not p.leaving), self.asked or {})
 
     @property
     def cpu(self) -> float | None:
-        """Cores of all its pods; None when no metric is known."""
+        """Return the CPU cores that all pods use together, or None without metrics."""
         known = [p.cpu for p in self.pods if p.cpu is not None]
         return sum(known) if known else None
 
 
 class Workload(msgspec.Struct, frozen=True, kw_only=True):
-    """What to look at."""
+    """A Deployment to sample, and which related objects to read with it."""
 
     namespace: str
     deployment: str
     scaler: str = ""  # its HorizontalPodAutoscaler
-    rollout: bool = False  # whether to look at its ReplicaSets, and at the endpoints of the Service of its name
+    rollout: bool = False  # also read its ReplicaSets, and the endpoints of the Service of the same name
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.deployment}"
 
 
-def look(rest: Rest, workload: Workload, cores: Mapping[str, float] | None = None) -> Look:
-    """As it is now, with the CPU that its pods use. Raises `RestError`."""
-    at, space = time.monotonic(), workload.namespace
-    path = resource("apps/v1/deployments", space, workload.deployment)
-    deployment = rest.get(path, Deployment, timeout_s=ANSWER_S)
-    pods = rest.items(resource("pods", space), Pod, timeout_s=ANSWER_S)
-    decided = asked = serving = None
+def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] | None = None) -> WorkloadSample:
+    """Read the Deployment's current state. `cores` is the CPU use by pod name.
+
+    Raises:
+        RestError: An API request failed.
+    """
+    at = time.monotonic()
+    namespace = workload.namespace
+    path = resource_path("apps/v1/deployments", namespace, workload.deployment)
+    deployment = rest.get(path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
+    pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
+    hpa_replicas = replica_set_sizes = serving = None
     if workload.scaler:
-        path = resource("autoscaling/v2/horizontalpodautoscalers", space, workload.scaler)
-        decided = rest.get(path, HorizontalPodAutoscaler, timeout_s=ANSWER_S).status.desired_replicas
+        path = resource_path("autoscaling/v2/horizontalpodautoscalers", namespace, workload.scaler)
+        hpa_replicas = rest.get(path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S).status.desired_replicas
     if workload.rollout:
-        # After the pods: what makes room for one is asked for before it is made.
-        asked = sizes(rest, space, timeout_s=ANSWER_S)
-        query = {"labelSelector": f"{SERVICE_NAME}={workload.deployment}"}
-        path = resource("discovery.k8s.io/v1/endpointslices", space)
-        slices = rest.items(path, EndpointSlice, query, timeout_s=ANSWER_S)
-        serving = frozenset().union(*(one.ready for one in slices))
-    return Look(
+        # Read after the pods: an old ReplicaSet is scaled down before the replacing pod is created.
+        replica_set_sizes = replicas_by_revision(rest, namespace, timeout_s=REQUEST_TIMEOUT_S)
+        query = {"labelSelector": f"{SERVICE_NAME_LABEL}={workload.deployment}"}
+        path = resource_path("discovery.k8s.io/v1/endpointslices", namespace)
+        slices = rest.items(path, EndpointSlice, query, timeout_s=REQUEST_TIMEOUT_S)
+        serving = frozenset().union(*(endpoint_slice.ready for endpoint_slice in slices))
+    return WorkloadSample(
         at=at,
         wanted=1 if deployment.spec.replicas is None else deployment.spec.replicas,
-        decided=decided,
+        decided=hpa_replicas,
         generation=deployment.metadata.generation,
-        settled=not rolling(deployment),
-        asked=asked,
+        settled=not is_rolling_out(deployment),
+        asked=replica_set_sizes,
         serving=serving,
         pods=tuple(
-            Seen(
-                name=p.name,
-                ready=p.ready,
-                leaving=bool(p.metadata.deletion_timestamp),
-                revision=p.labels.get(REVISION, ""),
-                cpu=(cores or {}).get(p.name),
+            PodSample(
+                name=pod.name,
+                ready=pod.ready,
+                leaving=bool(pod.metadata.deletion_timestamp),
+                revision=pod.labels.get(REVISION_LABEL, ""),
+                cpu=(cores or {}).get(pod.name),
             )
-            for p in pods
-            if matches(deployment.spec.selector, p.labels) and not p.finished
+            for pod in pods
+            if matches(deployment.spec.selector, pod.labels) and not pod.finished
         ),
     )
 
 
 class Sampler:
-    """Looks at a workload every `interval_s`, in a thread, until it is stopped."""
+    """A background thread that samples a workload every `interval_s` seconds until it is stopped."""
 
     def __init__(self, rest: Rest, workload: Workload, interval_s: float) -> None:
         self.workload = workload
-        self.looks: list[Look] = []
+        self.samples: list[WorkloadSample] = []
         self._rest = rest
         self._interval = interval_s
-        self._ended = threading.Event()
+        self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._watch, name="load-sampler", daemon=True)
         self._thread.start()
 
     def stop(self) -> None:
-        self._ended.set()
+        """Stop sampling, and wait up to 10 s for the thread to end."""
+        self._stopped.set()
         self._thread.join(10)
 
     def _watch(self) -> None:
-        due, measured, cores = time.monotonic(), 0.0, dict[str, float]()
-        while not self._ended.is_set():
+        due = time.monotonic()
+        metrics_read_at = 0.0
+        cores = dict[str, float]()
+        while not self._stopped.is_set():
             at = time.monotonic()
-            if at - measured >= METRICS_EVERY_S:
-                measured, cores = at, self._cores()
+            if at - metrics_read_at >= METRICS_INTERVAL_S:
+                metrics_read_at = at
+                cores = self._read_cpu_usage()
             try:
-                self.looks.append(look(self._rest, self.workload, cores))
-            except Exception as error:  # an answer that nobody foresaw must not end the looking
+                self.samples.append(sample_workload(self._rest, self.workload, cores))
+            except Exception as error:  # an unexpected response must not end the sampling
                 logger.debug("reading %s failed", self.workload, exc_info=True)
-                self.looks.append(Look(at=at, trouble=str(error) or type(error).__name__))
+                self.samples.append(WorkloadSample(at=at, trouble=str(error) or type(error).__name__))
             due = max(due + self._interval, time.monotonic())
-            self._ended.wait(due - time.monotonic())
+            self._stopped.wait(due - time.monotonic())
 
-    def _cores(self) -> dict[str, float]:
-        """What each pod uses; nothing where the metrics API does not say it in a way that is understood."""
-        path = resource("metrics.k8s.io/v1beta1/pods", self.workload.namespace)
+    def _read_cpu_usage(self) -> dict[str, float]:
+        """Return the CPU cores in use by pod name, or an empty dict if the metrics API gives no usable response."""
+        path = resource_path("metrics.k8s.io/v1beta1/pods", self.workload.namespace)
         try:
-            found: dict[str, Any] = self._rest.get(path, dict, timeout_s=ANSWER_S)
+            pod_metrics: dict[str, Any] = self._rest.get(path, dict, timeout_s=REQUEST_TIMEOUT_S)
             return {
-                one["metadata"]["name"]: float(sum(quantity(each["usage"]["cpu"]) for each in one["containers"]))
-                for one in found["items"]
+                pod["metadata"]["name"]: float(
+                    sum(quantity(container["usage"]["cpu"]) for container in pod["containers"])
+                )
+                for pod in pod_metrics["items"]
             }
         except Exception:
             return {}

@@ -7,44 +7,45 @@ import math
 import msgspec
 
 from evenkeel.load import generator
-from evenkeel.load.recording import Track
-from evenkeel.load.seconds import Second
+from evenkeel.load.recording import ServiceRecording
+from evenkeel.load.seconds import TrafficStats
 from evenkeel.result.loads import Point, Series, Traffic
 
 
-def series(track: Track, zero: float) -> Series:
-    """One service."""
+def to_series(track: ServiceRecording, origin: float) -> Series:
+    """Return the time series of one service. Times count from `origin` on the monotonic clock."""
     return Series(
         name=track.name,
         traffic=None if track.traffic is None else msgspec.convert(track.traffic, Traffic, from_attributes=True),
-        generator=generator.judge(track.seconds),
-        errors=track.during().errors,
-        points=_points(track, zero),
+        generator=generator.summarize(track.seconds),
+        errors=track.stats_between().errors,
+        points=_points(track, origin),
     )
 
 
-def _points(track: Track, zero: float) -> list[Point]:
+def _points(track: ServiceRecording, origin: float) -> list[Point]:
     seconds = {s.t: s for s in track.seconds}
-    looks = {math.floor(look.at): look for look in track.seen()}  # the last one of each second
-    known = seconds.keys() | looks.keys()
+    samples = {math.floor(sample.at): sample for sample in track.samples_between()}  # the last one of each second
+    recorded_seconds = seconds.keys() | samples.keys()
     points = []
-    for t in range(min(known, default=0), max(known, default=-1) + 1):
-        second, look = seconds.get(t, Second(t=t)), looks.get(t)
+    for t in range(min(recorded_seconds, default=0), max(recorded_seconds, default=-1) + 1):
+        second = seconds.get(t, TrafficStats(t=t))
+        sample = samples.get(t)
         p50, p95, p99 = (_rounded(second.quantile(share)) for share in (0.5, 0.95, 0.99))
-        busiest = max((p.cpu for p in look.pods if p.cpu is not None), default=None) if look else None
+        busiest = max((p.cpu for p in sample.pods if p.cpu is not None), default=None) if sample else None
         points.append(
             Point(
-                round(t - zero, 2),
+                round(t - origin, 2),
                 round(second.asked, 1),
                 second.ok,
                 second.failed,
                 p50,
                 p95,
                 p99,
-                look.wanted if look else None,
-                look.total if look else None,
-                look.ready if look else None,
-                _rounded(look.cpu if look else None),
+                sample.wanted if sample else None,
+                sample.total if sample else None,
+                sample.ready if sample else None,
+                _rounded(sample.cpu if sample else None),
                 _rounded(busiest),
             )
         )

@@ -1,6 +1,6 @@
-"""Runs one headless locust in its own process group, with limits on time, users and rate.
+"""Runs a headless Locust in its own process group, with limits on duration, users and request rate.
 
-locust patches the whole process it runs in, so it is only ever run, never imported.
+Locust monkey-patches the process that imports it, so it only ever runs as a subprocess.
 """
 
 from __future__ import annotations
@@ -22,25 +22,29 @@ from evenkeel.clusters.cluster import Cluster
 from evenkeel.confidentiality import private_files, redact
 from evenkeel.installation import content
 from evenkeel.load import seconds
-from evenkeel.load.seconds import Second
-from evenkeel.safety.undo import undoes
+from evenkeel.load.seconds import TrafficStats
+from evenkeel.safety.rollback import rollback_action
 from evenkeel.timing.waiting import attempts
 
 LOADTESTS = content.folder("loadtests")
-HERE = ("127.0.0.1", "::1", "localhost")
-LONGEST_S, MOST_USERS, HIGHEST_RATE = 900.0, 500.0, 2000.0
+LOCAL_HOSTS = ("127.0.0.1", "::1", "localhost")
+MAX_DURATION_S = 900.0
+MAX_USERS = 500.0
+MAX_RATE = 2000.0
 START_TIMEOUT_S = 90.0  # it imports for two seconds on an idle machine
 
 
 class TrafficError(Exception):
-    """The traffic was refused or did not start; the text says why and what to do."""
+    """The traffic was refused, or Locust did not start."""
 
 
 class Traffic(msgspec.Struct, frozen=True, kw_only=True):
-    """Who knocks where, how, and how hard. `parameters` are options of the files in loadtests/, without dashes; True
-    stands for one without a value."""
+    """The settings of one Locust run: user class, load shape, host and rates.
 
-    user: str = "plain"  # a file of loadtests/users/, without .py; or the path of one's own
+    `parameters` are further options of the files in loadtests/, without dashes. True stands for a flag.
+    """
+
+    user: str = "plain"  # a file of loadtests/users/, without .py; or the path of a custom file
     shape: str = "soak"  # a file of loadtests/shapes/
     host: str
     peak: float  # requests a second
@@ -54,65 +58,78 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def lasts_s(self) -> float:
+        """Return the total duration in seconds, including warm-up and cooldown."""
         return self.warm + self.hold + self.cool
 
-    def check(self, named: str = "") -> None:
-        """Refuse what is out of bounds, or aims at a host that nobody named. Raises `TrafficError`."""
+    def check(self, allowed_url: str = "") -> None:
+        """Check the traffic against the safety limits. `allowed_url` is the URL that the user gave with --host.
+
+        Raises:
+            TrafficError: A limit is exceeded, or the host is neither local nor that of `allowed_url`.
+        """
         host = urlsplit(self.host).hostname or ""
-        if host not in HERE and host != (urlsplit(named).hostname or ""):
+        if host not in LOCAL_HOSTS and host != (urlsplit(allowed_url).hostname or ""):
             raise TrafficError(
                 f"host {redact.address(self.host)!r}: load is only sent to this machine, or to the --host that you name"
             )
-        for what, value, most in (
-            ("seconds", self.lasts_s, LONGEST_S),
-            ("users", self.peak / self.per_user, MOST_USERS),
-            ("requests a second", self.peak, HIGHEST_RATE),
+        for unit, value, limit in (
+            ("seconds", self.lasts_s, MAX_DURATION_S),
+            ("users", self.peak / self.per_user, MAX_USERS),
+            ("requests a second", self.peak, MAX_RATE),
         ):
-            if not 0 < value <= most:
-                raise TrafficError(f"{value:g} {what}: choose between 0 and {most:g}")
+            if not 0 < value <= limit:
+                raise TrafficError(f"{value:g} {unit}: choose between 0 and {limit:g}")
 
     def without_secrets(self) -> Traffic:
-        """The same as it may be written down: an address may hold a password or a token."""
+        """Return a copy that is safe to store, without passwords or tokens in its URLs."""
         parameters = {k: redact.address(v) if isinstance(v, str) else v for k, v in self.parameters.items()}
         return msgspec.structs.replace(self, host=redact.address(self.host), parameters=parameters)
 
     def command(self, record: Path) -> list[str]:
-        """The whole command line, also fit to be typed by hand. Raises `TrafficError` for an unknown user or shape."""
-        files = f"{_file('users', self.user)},{_file('shapes', self.shape)}"
-        given = {name: getattr(self, name) for name in ("peak", "base", "warm", "hold", "cool", "per_user")}
+        """Return Locust's command line, which records into the directory `record`.
+
+        Raises:
+            TrafficError: The user class or shape is unknown.
+        """
+        files = f"{_locustfile('users', self.user)},{_locustfile('shapes', self.shape)}"
+        options = {name: getattr(self, name) for name in ("peak", "base", "warm", "hold", "cool", "per_user")}
         command = [
             *(sys.executable, "-m", "locust", "-f", files, "--host", self.host),
             *("--headless", "--only-summary", "--loglevel", "WARNING", "--exit-code-on-error", "0"),
             *("--run-time", f"{self.lasts_s + 30:.0f}s", "--stop-timeout", "6", "--record", str(record)),
             *(("--processes", str(self.processes)) if self.processes > 1 else ()),
         ]
-        for name, value in {**given, **self.parameters}.items():
+        for name, value in {**options, **self.parameters}.items():
             command += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
         return command
 
 
-def _file(folder: str, name: str) -> Path:
-    own = Path(name)
-    if own.suffix == ".py" and own.is_file():
-        return own.absolute()
-    found = LOADTESTS / folder / f"{name}.py"
-    if not found.is_file():
-        known = sorted(p.stem for p in (LOADTESTS / folder).glob("[a-z]*.py"))
+def _locustfile(folder: str, name: str) -> Path:
+    custom_file = Path(name)
+    if custom_file.suffix == ".py" and custom_file.is_file():
+        return custom_file.absolute()
+    bundled_file = LOADTESTS / folder / f"{name}.py"
+    if not bundled_file.is_file():
+        choices = sorted(p.stem for p in (LOADTESTS / folder).glob("[a-z]*.py"))
         raise TrafficError(
-            f"no {name!r} in loadtests/{folder}: choose from {', '.join(known)}, or give a file of your own"
+            f"no {name!r} in loadtests/{folder}: choose from {', '.join(choices)}, or give a file of your own"
         )
-    return found
+    return bundled_file
 
 
-class Knocking:
-    """Traffic that is going on, from when this is made. Raises `TrafficError`."""
+class LocustProcess:
+    """A running Locust process. Creating the object starts it.
+
+    Raises:
+        TrafficError: The user class or shape is unknown.
+    """
 
     def __init__(self, traffic: Traffic, record: Path) -> None:
         self.traffic = traffic
         self.record = record
-        self._stopped: float | None = None  # when it was told to end
-        record.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
-        # Neither the user's locust.conf nor their LOCUST_* variables: what is measured is what stands here.
+        self._stopped: float | None = None  # when `stop` was called
+        record.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
+        # Ignore the user's locust.conf and LOCUST_* variables, so that only these settings apply.
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("LOCUST_", "LOAD_"))}
         environment |= {"PYTHONPATH": str(LOADTESTS.parent), "HOME": str(record)}
         with (record / "locust.log").open("ab") as log:
@@ -126,51 +143,57 @@ class Knocking:
                 start_new_session=True,
             )
         self.pid = self._process.pid  # of its process group too
-        self.began = psutil.Process(self.pid).create_time()  # a pid may be given again
+        self.began = psutil.Process(self.pid).create_time()  # PIDs are reused
 
     @property
     def alive(self) -> bool:
+        """Return whether the process is running."""
         return self._process.poll() is None
 
-    def wait_begun(self) -> None:
-        """Until the first second is written: locust takes some seconds to start. Raises `TrafficError`."""
+    def wait_started(self) -> None:
+        """Wait until Locust has recorded its first second.
+
+        Raises:
+            TrafficError: Locust exited, or did not start within `START_TIMEOUT_S`.
+        """
         for _ in attempts(START_TIMEOUT_S, every_s=0.1):
             if any(file.stat().st_size for file in self.record.glob("*.jsonl")):
                 return
             if not self.alive:
                 break
         self.stop()
-        said = (self.record / "locust.log").read_text(errors="replace").strip().splitlines()[-3:]
+        log_tail = (self.record / "locust.log").read_text(errors="replace").strip().splitlines()[-3:]
         raise TrafficError(
-            f"timed out after {START_TIMEOUT_S:.0f} s waiting for locust to start: {' / '.join(said) or 'no output'}"
+            f"timed out after {START_TIMEOUT_S:.0f} s waiting for locust to start: "
+            f"{' / '.join(log_tail) or 'no output'}"
         )
 
     def wait(self) -> None:
-        """Until it ends by itself; it is stopped when it doesn't."""
+        """Wait until Locust exits. Stop it if that takes 60 s longer than the traffic's duration."""
         try:
             self._process.wait(self.traffic.lasts_s + 60)
         except subprocess.TimeoutExpired:
             self.stop()
 
     def stop(self) -> None:
-        """End it now, with every process of its group."""
+        """Stop Locust and all processes of its group."""
         if self.alive:
             self._stopped = time.monotonic()
-        end_group(self.pid)
+        terminate_group(self.pid)
         self._process.wait()
 
-    def seconds(self) -> list[Second]:
-        """What happened so far."""
+    def seconds(self) -> list[TrafficStats]:
+        """Return the statistics of each second recorded so far."""
         return seconds.read(self.record)
 
-    def until(self, began: float) -> float:
-        """When it was to end, had it begun at this instant: when its time was over, or when it was told to."""
-        over = began + self.traffic.lasts_s
-        return over if self._stopped is None else min(over, self._stopped)
+    def expected_end(self, began: float) -> float:
+        """Return the expected end of traffic that started at `began`: after its duration, or when it was stopped."""
+        scheduled_end = began + self.traffic.lasts_s
+        return scheduled_end if self._stopped is None else min(scheduled_end, self._stopped)
 
     @property
-    def died(self) -> str:
-        """How it ended before anybody told it to, in words; empty when it did not, or when its time was over."""
+    def failure(self) -> str:
+        """Return how Locust failed before it was stopped, or an empty string if it did not."""
         code = self._process.poll()
         if not code or self._stopped is not None:
             return ""
@@ -179,22 +202,22 @@ class Knocking:
         )
 
 
-def end_group(pid: int, patience_s: float = 8.0) -> None:
-    """SIGTERM, then SIGKILL, to a process group that is led by `pid`."""
-    for number in (signal.SIGTERM, signal.SIGKILL):
-        with suppress(psutil.NoSuchProcess):  # of its group others may be left
+def terminate_group(pid: int, timeout_s: float = 8.0) -> None:
+    """Send SIGTERM to the process group that `pid` leads, and SIGKILL after at most `timeout_s` seconds."""
+    for stop_signal in (signal.SIGTERM, signal.SIGKILL):
+        with suppress(psutil.NoSuchProcess):  # other processes of the group may remain
             try:
-                os.killpg(pid, number)
+                os.killpg(pid, stop_signal)
             except (ProcessLookupError, PermissionError):  # macOS raises the latter if only zombies are left
                 return
-            for _ in attempts(patience_s, every_s=0.05):
+            for _ in attempts(timeout_s, every_s=0.05):
                 if psutil.Process(pid).status() == psutil.STATUS_ZOMBIE:
                     break
 
 
-@undoes
+@rollback_action("stop-load-generator")
 def stop_traffic(cluster: Cluster | None, pid: int, began: float) -> None:
-    """End locust for a run that is gone."""
+    """Stop a Locust process if it is still running. `began` is its creation time, which guards against PID reuse."""
     with suppress(psutil.NoSuchProcess):
         if abs(psutil.Process(pid).create_time() - began) < 1.0:
-            end_group(pid)
+            terminate_group(pid)

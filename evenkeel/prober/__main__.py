@@ -1,10 +1,13 @@
-"""The prober's own process: `python -m evenkeel.prober`.
+"""The entry point of the prober process: `python -m evenkeel.prober`.
 
-The configuration is the first line of standard input, the line `stop` its last one. Only a prober that is told so
-writes the end mark of its samples file and ends with exit code 0. It also ends, with exit code 3 and the reason on
-standard error, when standard input does (so it never outlives whoever started it), on SIGTERM or SIGINT, and after its
-longest duration. When the first probe is scheduled it prints one line, `probing` and when its samples file began.
-Exit code 4: a configuration it can't use. Each line between the first and the last is a new `Config.api`.
+The first line of standard input is the `Config`, each further line is a new `Config.api`, and the last line is `stop`.
+When the first probe is scheduled, the process prints `probing` and the start time of its samples file.
+
+Exit codes:
+    0: It received `stop`. Only then does it write the end marker of the samples file.
+    3: It ended early, because standard input was closed (so it never outlives its parent), on SIGTERM or SIGINT, or
+        after its maximum duration. The reason is on standard error.
+    4: The configuration is invalid.
 """
 
 from __future__ import annotations
@@ -27,58 +30,61 @@ from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.prober import api
 from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Writer
-from evenkeel.prober.schedule import Knocker, prepare
+from evenkeel.prober.schedule import ProbeScheduler, prepare
 
-FLUSH_S = 0.1
-OPEN_FILES = 10_240  # OPEN_MAX of macOS
-LEAD_S = 0.05  # the first probe is due this long after the start
-ENDED_EARLY, BAD_CONFIG = 3, 4
+FLUSH_INTERVAL_S = 0.1
+OPEN_FILES_LIMIT = 10_240  # OPEN_MAX of macOS
+START_DELAY_S = 0.05  # the first probe is due this long after the start
+ENDED_EARLY = 3
+BAD_CONFIG = 4
 
 
 async def probe(config: Config) -> str:
-    """Probe until the end; every sample is in the file when this returns. Returns why it ended, empty when it was told
-    to."""
+    """Probe all targets until stopped, and write every sample to the file.
+
+    Return the reason for ending early, or an empty string after a regular `stop`.
+    """
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[str] = loop.create_future()
 
-    def end(why: str) -> None:
+    def end(reason: str) -> None:
         if not ended.done():
-            ended.set_result(why)
+            ended.set_result(reason)
 
-    for number in (signal.SIGTERM, signal.SIGINT):
-        loop.add_signal_handler(number, end, f"ended by {number.name}")
+    for stop_signal in (signal.SIGTERM, signal.SIGINT):
+        loop.add_signal_handler(stop_signal, end, f"ended by {stop_signal.name}")
     os.set_blocking(0, False)
     loop.call_later(config.max_duration_s, end, f"its maximum duration of {config.max_duration_s:g} s was over")
 
     with contextlib.closing(Writer(Path(config.samples), config.targets)) as writer:
-        knockers = [Knocker(number, target, writer.add) for number, target in enumerate(config.targets)]
-        for knocker in knockers:
-            knocker.use(config.api)
-        loop.add_reader(0, _listen, bytearray(), knockers, end)
+        schedulers = [ProbeScheduler(number, target, writer.add) for number, target in enumerate(config.targets)]
+        for scheduler in schedulers:
+            scheduler.set_endpoint(config.api)
+        loop.add_reader(0, _read_commands, bytearray(), schedulers, end)
         gc.collect()
         gc.freeze()
-        first = time.monotonic() + LEAD_S
-        knocking = [
-            # Spread over the interval, so that targets don't all knock in the same instant.
-            asyncio.create_task(knocker.knock(first + target.interval_s * number / len(knockers)))
-            for number, (knocker, target) in enumerate(zip(knockers, config.targets, strict=True))
+        first_due = time.monotonic() + START_DELAY_S
+        tasks = [
+            # Spread over the interval, so that targets are not all probed at the same instant.
+            asyncio.create_task(scheduler.run(first_due + target.interval_s * number / len(schedulers)))
+            for number, (scheduler, target) in enumerate(zip(schedulers, config.targets, strict=True))
         ]
         sys.stdout.write(f"probing {writer.began}\n")
         sys.stdout.flush()
         while not ended.done():
-            await asyncio.wait([ended], timeout=FLUSH_S)
+            await asyncio.wait([ended], timeout=FLUSH_INTERVAL_S)
             writer.flush()
-        for task in knocking:
+        for task in tasks:
             task.cancel()
-        await asyncio.gather(*(knocker.stop() for knocker in knockers))
+        await asyncio.gather(*(scheduler.stop() for scheduler in schedulers))
         writer.flush()
         if not ended.result():
             writer.end()
     return ended.result()
 
 
-def _listen(pending: bytearray, knockers: list[Knocker], end: Callable[[str], None]) -> None:
-    """Act on the complete lines of standard input; `pending` keeps the rest."""
+def _read_commands(pending: bytearray, schedulers: list[ProbeScheduler], end: Callable[[str], None]) -> None:
+    """Handle the complete lines of standard input. `pending` keeps an incomplete last line."""
     with contextlib.suppress(BlockingIOError):  # the loop may call without anything to read
         data = os.read(0, 1 << 16)
         *lines, pending[:] = (pending + data).split(b"\n")
@@ -87,14 +93,14 @@ def _listen(pending: bytearray, knockers: list[Knocker], end: Callable[[str], No
                 end("")
                 return
             endpoint = msgspec.json.decode(line, type=Endpoint)
-            for knocker in knockers:
-                knocker.use(endpoint)
+            for scheduler in schedulers:
+                scheduler.set_endpoint(endpoint)
         if not data:
-            end("the process that had started it was gone")
+            end("its parent process exited")
 
 
-def _go_first() -> None:
-    """Its clock judges the cluster, so it goes before everything else where it may; it uses a few percent of a core."""
+def _raise_priority() -> None:
+    """Raise this process's scheduling priority if permitted, so that other work does not distort its timing."""
     with contextlib.suppress(OSError):
         os.setpriority(os.PRIO_PROCESS, 0, -10)
         if hasattr(os, "sched_setscheduler"):  # not on macOS
@@ -102,16 +108,19 @@ def _go_first() -> None:
 
 
 def _raise_file_limit() -> None:
-    """Each unanswered probe holds a socket. At macOS's default of 256, one hanging target would fail all others."""
+    """Raise the limit of open files, because each pending probe holds a socket.
+
+    At macOS's default of 256, one hanging target would make all others fail.
+    """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(OPEN_FILES, hard)
-    if 0 <= soft < wanted:
+    limit = OPEN_FILES_LIMIT if hard == resource.RLIM_INFINITY else min(OPEN_FILES_LIMIT, hard)
+    if 0 <= soft < limit:
         with contextlib.suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
 def main() -> int:
-    """Entry point; see the module's text."""
+    """Run the prober and return its exit code."""
     try:
         config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
         for target in config.targets:
@@ -119,11 +128,11 @@ def main() -> int:
     except (msgspec.MsgspecError, ValueError) as error:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
         return BAD_CONFIG
-    _go_first()
+    _raise_priority()
     _raise_file_limit()
-    why = uvloop.run(probe(config))
-    if why:
-        sys.stderr.write(f"{why}\n")
+    reason = uvloop.run(probe(config))
+    if reason:
+        sys.stderr.write(f"{reason}\n")
         return ENDED_EARLY
     return 0
 

@@ -12,8 +12,8 @@ from evenkeel.kube.tls import Tls
 
 STOP = b"stop\n"  # the last line of a prober's standard input
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
-REFERENCE = "reference"  # the kind of a target that no fault touches: what it fails in, the measuring machine did
-ONLY_WATCHED = (REFERENCE, "prometheus")  # kinds of targets that no fault has a budget for
+REFERENCE = "reference"  # a kind of target that no fault affects; its failures are the measuring machine's
+OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus")  # kinds of targets without a recovery objective
 
 
 class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -29,7 +29,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     method: str = "GET"
     headers: dict[str, str] = {}
     tls: Tls = Tls()  # by default the machine's trust store, and no client certificate
-    api: bool = False  # it is on the API server, and is reached as `Config.api` says
+    api: bool = False  # the URL is on the API server, and is reached with `Config.api`
     identity: tuple[tuple[str, str], ...] = ()  # headers that may repeat; the prober takes them from `Config.api`
     body: str = ""
     numbered: bool = True  # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
@@ -37,8 +37,8 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     interval_s: float = 0.05
     timeout_s: float = TIMEOUT_S  # a later response is a failure
     good_status: tuple[int, int] = (200, 299)
-    expect: str = ""  # a good answer's body contains this text
-    application: str = ""  # whose answers these are, such as StatefulSet shop/db; empty: those of the fault's own
+    expect: str = ""  # a successful response's body contains this text
+    application: str = ""  # the workload that responds, such as StatefulSet shop/db; empty: the fault's target
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
     from_profile: bool = False  # it must be sent, and its request may hold secrets
@@ -46,18 +46,18 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def protocol(self) -> str:
-        """The URL's scheme without TLS: http, grpc, tcp or dns."""
+        """Return the URL's scheme without TLS: http, grpc, tcp or dns."""
         scheme = urlsplit(self.url).scheme
         return {"https": "http", "grpcs": "grpc"}.get(scheme, scheme)
 
     @property
     def path(self) -> str:
-        """The URL's path, without the query."""
+        """Return the URL's path, without the query."""
         return urlsplit(self.url).path or "/"
 
     @property
     def request(self) -> str:
-        """What is sent, in a few words and without query, headers or body."""
+        """Return a short description of the request, without query, headers or body."""
         match self.protocol:
             case "tcp":
                 return "TCP request" if self.body else "TCP connect"
@@ -69,8 +69,10 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def public(self) -> Target:
-        """What may be written to disk: without headers, bodies, and a URL's user, password and query, any of which may
-        be a secret."""
+        """Return a copy that is safe to write to disk.
+
+        It has no headers or bodies, and its URL has no user, password or query, because any of them may be a secret.
+        """
         return msgspec.structs.replace(
             self,
             probe=self.probe or self.request,
@@ -84,7 +86,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class Config(msgspec.Struct, frozen=True, kw_only=True):
-    """A prober's whole job. Travels over a pipe only: it may carry a bearer token."""
+    """The targets and settings of one prober. It is only sent over a pipe, because it may contain a bearer token."""
 
     targets: list[Target]
     samples: str  # path of the file that samples are written to

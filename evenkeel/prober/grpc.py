@@ -18,22 +18,22 @@ from evenkeel.prober.config import Target
 from evenkeel.prober.transport import Address, Connection, ProtocolError, Response
 
 SERVING = b"\x00\x00\x00\x00\x02\x08\x01"  # not compressed, two bytes long: field 1 (status) is 1 (SERVING)
-MAX_SERVICE = 127  # bytes; protobuf writes such a length as one byte
-STREAM = 1
+MAX_SERVICE_NAME_BYTES = 127  # bytes; protobuf writes such a length as one byte
+STREAM_ID = 1
 GOAWAY = 7  # a frame type
 
 
-def start(target: Target, address: Address) -> H2Connection:
+def start_health_check(target: Target, address: Address) -> H2Connection:
     """Return a new HTTP/2 connection with the health check ready to be sent. The URL's path is the service's name.
 
     Raises:
         ValueError: The name is too long, or a header is not allowed in HTTP/2.
     """
     service = unquote(address.path[1:]).encode()
-    if len(service) > MAX_SERVICE:
-        raise ValueError(f"the name of a gRPC service may have at most {MAX_SERVICE} bytes")
+    if len(service) > MAX_SERVICE_NAME_BYTES:
+        raise ValueError(f"the name of a gRPC service may have at most {MAX_SERVICE_NAME_BYTES} bytes")
     message = b"\x0a" + bytes([len(service)]) + service if service else b""
-    metadata = {name.lower(): value for name, value in http.own_headers(target).items()}
+    metadata = {name.lower(): value for name, value in http.custom_headers(target).items()}
     headers = {
         ":method": "POST",
         ":scheme": "https" if address.tls else "http",
@@ -46,10 +46,10 @@ def start(target: Target, address: Address) -> H2Connection:
     connection = H2Connection()
     connection.initiate_connection()
     try:
-        connection.send_headers(STREAM, list((headers | metadata).items()))
-    except H2Error:  # whose text may hold a header's value
+        connection.send_headers(STREAM_ID, list((headers | metadata).items()))
+    except H2Error:  # its message may contain a header's value
         raise ValueError("a header is not allowed in HTTP/2") from None
-    connection.send_data(STREAM, b"\x00" + len(message).to_bytes(4) + message, end_stream=True)
+    connection.send_data(STREAM_ID, b"\x00" + len(message).to_bytes(4) + message, end_stream=True)
     return connection
 
 
@@ -57,7 +57,7 @@ class GrpcConnection(Connection):
     """Carries one health check, as a kubelet's connection does."""
 
     async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
-        connection = start(target, address)
+        connection = start_health_check(target, address)
         headers: dict[bytes, bytes] = {}
         message = b""
         while True:

@@ -14,30 +14,33 @@ from evenkeel.prober.config import Target
 from evenkeel.prober.transport import Address, Connection, ProtocolError, Response
 
 USER_AGENT = "evenkeel-prober"
-MAX_HEAD = 1 << 16  # bytes
+MAX_HEADER_BYTES = 1 << 16  # bytes
 FROM_CACHE = re.compile(
     rb"\r\n(?:age:[ \t]*0*[1-9]"
     rb"|cache-status:[^\r\n]*;[ \t]*hit(?!=\?0)"
     rb"|(?:x-cache|x-cache-status|cf-cache-status):[^\r\n]*(?<![a-z])(?:hit|stale))"
 )
-"""In a head in lower case: the answer was not made for this request. `Age` is RFC 9111's word for that (proxies also
-send `Age: 0` with what they have just fetched), `Cache-Status: …; hit` RFC 9211's, the others are older habits."""
+"""Matches lower-case response headers that indicate a cache hit.
+
+A positive `Age` is defined by RFC 9111 (proxies also send `Age: 0` with what they have just fetched), and
+`Cache-Status: …; hit` by RFC 9211. The other headers are older conventions.
+"""
 
 
-def basic(user: str, password: str) -> str:
+def basic_auth(user: str, password: str) -> str:
     """Return the Authorization header's value for basic authentication (RFC 7617)."""
     return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
 
 
-def own_headers(target: Target) -> dict[str, str]:
+def custom_headers(target: Target) -> dict[str, str]:
     """Return the target's headers, with the user and password of its URL as basic authentication."""
     parts = urlsplit(target.url)
     if parts.username is None:
         return target.headers
-    return {"Authorization": basic(unquote(parts.username), unquote(parts.password or ""))} | target.headers
+    return {"Authorization": basic_auth(unquote(parts.username), unquote(parts.password or ""))} | target.headers
 
 
-def head(target: Target, address: Address, length: int) -> h11.Request:
+def request_head(target: Target, address: Address, length: int) -> h11.Request:
     """Return the head of a request with a body of `length` bytes. The target's headers replace the default ones.
 
     Raises:
@@ -53,18 +56,20 @@ def head(target: Target, address: Address, length: int) -> h11.Request:
     }
     if length or target.method in ("POST", "PUT", "PATCH"):
         headers["Content-Length"] = str(length)
-    return _validated(target.method, address.path, (*headers.items(), *own_headers(target).items()), target.identity)
+    return _validated_request(
+        target.method, address.path, (*headers.items(), *custom_headers(target).items()), target.identity
+    )
 
 
 @lru_cache(maxsize=256)
-def _validated(
+def _validated_request(
     method: str, path: str, headers: tuple[tuple[str, str], ...], identity: tuple[tuple[str, str], ...]
 ) -> h11.Request:
     unique = {name.lower(): (name.encode(), value.encode()) for name, value in headers}
     repeatable = [(name.encode(), value.encode()) for name, value in identity]
     try:
         return h11.Request(method=method, target=path, headers=[*unique.values(), *repeatable])
-    except h11.LocalProtocolError:  # whose text holds the value
+    except h11.LocalProtocolError:  # its message contains the header's value
         raise ValueError("the method or a header has a character that HTTP does not allow there") from None
 
 
@@ -74,27 +79,27 @@ def encode(parser: h11.Connection, target: Target, address: Address, body: bytes
     Raises:
         ValueError: The method or a header is not valid HTTP.
     """
-    data = parser.send(head(target, address, len(body)))
+    data = parser.send(request_head(target, address, len(body)))
     if body:
         data += parser.send(h11.Data(body))
     return data + parser.send(h11.EndOfMessage())
 
 
 class HttpConnection(Connection):
-    """Skips informational (1xx) responses, and is reusable when both sides keep the connection alive."""
+    """An HTTP/1.1 connection. It skips 1xx responses, and is reusable if both sides keep it alive."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         super().__init__(reader, writer)
-        self._parser = h11.Connection(h11.CLIENT, MAX_HEAD)
+        self._parser = h11.Connection(h11.CLIENT, MAX_HEADER_BYTES)
 
     async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
         parser = self._parser
         self._writer.write(encode(parser, target, address, body))
-        while not isinstance(response := await self._event(), h11.Response):
+        while not isinstance(response := await self._next_event(), h11.Response):
             if parser.their_state is h11.SWITCHED_PROTOCOL:
                 raise ProtocolError("the server switched protocols")
         content = bytearray()
-        while isinstance(event := await self._event(), h11.Data):
+        while isinstance(event := await self._next_event(), h11.Data):
             content += event.data
         # Surplus bytes would be taken for the response to the next request.
         if parser.our_state is parser.their_state is h11.DONE and not parser.trailing_data[0]:
@@ -103,7 +108,7 @@ class HttpConnection(Connection):
         lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items())
         return Response(response.status_code, bytes(content), cached=FROM_CACHE.search(lines.lower()) is not None)
 
-    async def _event(self) -> object:
+    async def _next_event(self) -> object:
         try:
             while (event := self._parser.next_event()) is h11.NEED_DATA:
                 self._parser.receive_data(await self._read())

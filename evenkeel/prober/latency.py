@@ -1,4 +1,4 @@
-"""Latency quantiles of the good answers, and the time series for the reports. Pure functions."""
+"""Computes latency quantiles of successful probes, and the time series for reports."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from evenkeel.result.model import BUCKET_S, Bucket, Quantiles
 
 
 def quantile(ordered: Sequence[float], share: float) -> float:
-    """The smallest value that `share` of the (sorted, non-empty) values don't exceed."""
+    """Return the smallest value that `share` (0 to 1) of the sorted, non-empty values do not exceed."""
     return ordered[max(0, math.ceil(share * len(ordered)) - 1)]
 
 
-def latency(samples: Iterable[Sample]) -> Quantiles:
-    """Quantiles over the good ones."""
+def latency_quantiles(samples: Iterable[Sample]) -> Quantiles:
+    """Return the median, 99th percentile and maximum latency of the successful probes, in seconds."""
     ordered = sorted(round(s.latency, 6) for s in samples if s.ok)
     if not ordered:
         return Quantiles()
@@ -24,14 +24,17 @@ def latency(samples: Iterable[Sample]) -> Quantiles:
 
 
 def timeline(samples: Iterable[Sample], zero: float) -> list[Bucket]:
-    """Those that have probes; `zero` is the instant that their time counts from."""
+    """Group the samples into buckets of `BUCKET_S` seconds, counted from `zero` on the monotonic clock.
+
+    Buckets without a conclusive probe are omitted.
+    """
     buckets: dict[int, list[Sample]] = defaultdict(list)
     for sample in samples:
-        if sample.outcome.judged:
+        if sample.outcome.conclusive:
             buckets[math.floor((sample.scheduled - zero) / BUCKET_S)].append(sample)
-    found = []
-    for number, inside in sorted(buckets.items()):
-        good = [sample.latency for sample in inside if sample.ok]
-        slowest = round(max(good), 6) if good else None
-        found.append(Bucket(number * BUCKET_S, len(good), len(inside) - len(good), slowest))
-    return found
+    series = []
+    for number, bucket_samples in sorted(buckets.items()):
+        latencies = [sample.latency for sample in bucket_samples if sample.ok]
+        slowest = round(max(latencies), 6) if latencies else None
+        series.append(Bucket(number * BUCKET_S, len(latencies), len(bucket_samples) - len(latencies), slowest))
+    return series

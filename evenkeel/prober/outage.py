@@ -1,14 +1,14 @@
-"""Computes outages from samples. Pure functions: a verdict can be computed again from the samples file.
+"""Computes outages from samples. The functions are pure, so a verdict can be recomputed from the samples file.
 
-An *outage window* runs from the first failed probe's scheduled time to the scheduled time of the first of the next
-run of good ones. The target was last seen well one probe before the window and first seen well at its end, so the true
-duration lies within ± the distance between neighbouring probes: the *error bar*.
+An *outage window* runs from the scheduled time of the first failed probe to that of the first probe of the next run of
+successes. The target was last healthy one probe before the window and healthy again at its end, so the true duration is
+within ± the probe interval: the *error bar*.
 
-A *hole* is a stretch in which probes were due and none said anything about the target: it was not sent, or not written
-down; a cache answered; the prober did not run while it should have waited for the answer; or the reference target,
-which no fault touches, failed as well. The target may have been out all that time. So a hole is part of the error bar,
-together with the failed probes beside it, and there are two figures: how long the longest outage surely lasted, and how
-long it may have. Holes up to `RESOLUTION_S` are the measurement's own: the target was then as it was on both sides.
+A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
+cache responded, the prober was stalled while it waited for the response, or the reference target, which no fault
+affects, failed too. The target may have been down during a hole, so the hole and the failed probes next to it widen the
+error bar, and the longest outage has a lower and an upper bound. Gaps up to `RESOLUTION_S` are ignored: the target is
+assumed to have been as it was on both sides.
 """
 
 from __future__ import annotations
@@ -21,161 +21,181 @@ import msgspec
 
 from evenkeel.prober.sample import Outcome, Sample
 
-GOOD_RUN = 3  # this many good probes in a row end an outage: one alone may be luck
-STALL_S = 0.025  # a probe this late means that the prober did not run
-RESOLUTION_S = 0.25  # nothing shorter is looked at: busy machines hold up the prober for some hundredths of a second
+SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single one may be luck
+STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run
+RESOLUTION_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
 
 NOT_SENT = "no probe was sent"
-WHY = {
+INCONCLUSIVE_REASONS = {
     Outcome.SKIPPED: NOT_SENT,
     Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
     Outcome.NO_PROXY: "the proxy could not be used",
-    Outcome.CACHED: "answers came from a cache",
+    Outcome.CACHED: "responses came from a cache",
     Outcome.UNSEEN: "the prober did not run",
-    Outcome.TIMEOUT: "the prober did not run",  # only one that is excused
-    Outcome.ABANDONED: "the prober was stopped before the answers came",
+    Outcome.TIMEOUT: "the prober did not run",  # only for a timeout during a stall
+    Outcome.ABANDONED: "the prober was stopped before the responses arrived",
 }
-NO_ACCESS = (WHY[Outcome.UNAUTHORIZED], WHY[Outcome.NO_PROXY])
+NO_ACCESS_REASONS = (INCONCLUSIVE_REASONS[Outcome.UNAUTHORIZED], INCONCLUSIVE_REASONS[Outcome.NO_PROXY])
 REFERENCE_FAILED = "the reference target failed too"
 
 
 class Interval(msgspec.Struct, frozen=True):
-    """A stretch of time, readings of the monotonic clock."""
+    """A period of time, in seconds on the monotonic clock."""
 
     start: float
     end: float
 
     @property
     def length(self) -> float:
+        """Return the interval's length in seconds."""
         return self.end - self.start
 
 
 class Hole(Interval, frozen=True):
-    """Nobody knows how the target was."""
+    """A gap in the measurement, in which the target's state is unknown."""
 
-    why: str  # "no probe was sent", to be followed by "for 6.0 s"
+    reason: str  # "no probe was sent", to be followed by "for 6.0 s"
 
 
 class Window(Interval, frozen=True, kw_only=True):
-    """One outage."""
+    """One continuous outage of a target. Durations are in seconds."""
 
-    duration: float  # its length less the holes in it
+    duration: float  # the length minus the holes in it
     error_bar: float  # the true duration is within ± this
-    at_least: float  # it surely lasted this long
+    at_least: float  # the lower bound of the duration
     failed: int
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True):
-    """All that one target's probes say about a stretch of time."""
+    """The outage windows and measurement gaps of one target over a period. Durations are in seconds."""
 
-    requests: int  # that say something about the target
+    requests: int  # conclusive probes
     failed: int
     windows: list[Window]
     holes: list[Hole]  # longer than the measurement's resolution
-    at_most: float  # the longest outage may have lasted this long, holes included
-    doubt: Hole | None  # the longest hole in that one
+    at_most: float  # the upper bound of the longest outage, including holes
+    longest_hole: Hole | None  # the longest hole within that upper bound
 
     @property
     def longest(self) -> float:
+        """Return the duration of the longest outage window, in seconds."""
         return max((w.duration for w in self.windows), default=0.0)
 
     @property
     def total(self) -> float:
+        """Return the total duration of all outage windows, in seconds."""
         return sum(w.duration for w in self.windows)
 
     @property
     def at_least(self) -> float:
-        """The longest outage surely lasted this long."""
+        """Return the lower bound of the longest outage, in seconds."""
         return max((w.at_least for w in self.windows), default=0.0)
 
     @property
     def error_bar(self) -> float:
-        """The longest outage is within ± this."""
+        """Return the uncertainty of `longest`: the true value is within ± this many seconds."""
         return max(self.longest - self.at_least, self.at_most - self.longest, 0.0)
 
 
-def merged(intervals: Iterable[Interval]) -> list[Interval]:
-    """The same stretches of time, sorted and without overlaps."""
+def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
+    """Return the intervals sorted by start, with overlapping ones merged."""
     result: list[Interval] = []
-    for one in sorted(intervals, key=lambda i: i.start):
-        if result and one.start <= result[-1].end:
-            result[-1] = Interval(result[-1].start, max(result[-1].end, one.end))
-        elif one.length > 0:
-            result.append(one)
+    for interval in sorted(intervals, key=lambda i: i.start):
+        if result and interval.start <= result[-1].end:
+            result[-1] = Interval(result[-1].start, max(result[-1].end, interval.end))
+        elif interval.length > 0:
+            result.append(interval)
     return result
 
 
-def stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
-    """When the prober itself did not run: from when a probe was due to when it really left."""
-    return merged(
+def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
+    """Return the intervals in which the prober was not running: from when a late probe was due until it was sent.
+
+    `targets` has one sequence of samples for each target.
+    """
+    return merge_intervals(
         Interval(s.scheduled, s.started)
         for samples in targets
         for s in samples
-        if s.started - s.scheduled > STALL_S or s.outcome is Outcome.SKIPPED
+        if s.started - s.scheduled > STALL_THRESHOLD_S or s.outcome is Outcome.SKIPPED
     )
 
 
 def overlap(intervals: Iterable[Interval], start: float, end: float) -> float:
-    """Seconds of start…end that lie in any of the (merged) intervals."""
-    return sum(max(0.0, min(one.end, end) - max(one.start, start)) for one in intervals)
+    """Return the seconds between `start` and `end` that the non-overlapping intervals cover."""
+    return sum(max(0.0, min(interval.end, end) - max(interval.start, start)) for interval in intervals)
 
 
-def doubtful(samples: Sequence[Sample], windows: Iterable[Window]) -> list[Interval]:
-    """When the target may have been out: from when the last good probe before a window was sent to when the first good
-    one after it was answered. A good answer says that the target was well at some time between, not throughout."""
-    good = [s for s in samples if s.ok]
-    due = [s.scheduled for s in good]
-    found = []
+def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> list[Interval]:
+    """Return, for each window, the widest interval in which the target may have been down.
+
+    It runs from when the last successful probe before the window was sent until the first one after it finished. A
+    success only shows that the target was healthy at some moment during the probe.
+    """
+    successes = [s for s in samples if s.ok]
+    due = [s.scheduled for s in successes]
+    intervals = []
     for window in windows:
-        before, after = bisect_left(due, window.start) - 1, bisect_left(due, window.end)
-        found.append(
+        before = bisect_left(due, window.start) - 1
+        after = bisect_left(due, window.end)
+        intervals.append(
             Interval(
-                good[before].started if before >= 0 else window.start,
-                good[after].finished if after < len(good) else window.end,
+                successes[before].started if before >= 0 else window.start,
+                successes[after].finished if after < len(successes) else window.end,
             )
         )
-    return found
+    return intervals
 
 
-def silent(sample: Sample, own: Sequence[Interval] = (), reference: Sequence[Interval] = ()) -> str:
-    """Why a probe says nothing about its target; empty when it does. `own` are the prober's stalls, `reference`
-    when the reference target may have been out.
+def inconclusive_reason(
+    sample: Sample, prober_stalls: Sequence[Interval] = (), reference: Sequence[Interval] = ()
+) -> str:
+    """Return why a probe is inconclusive, or an empty string if it is conclusive.
 
-    A timeout that had less than half of its time awake is the prober's. A good answer is always the target's.
+    `prober_stalls` are the intervals in which the prober was not running, and `reference` those in which the reference
+    target may have been down. A timeout is inconclusive if the prober was stalled for more than half of it. A success
+    is always conclusive.
     """
     if sample.ok:
         return ""
-    if not sample.outcome.judged:
-        return WHY[sample.outcome]
+    if not sample.outcome.conclusive:
+        return INCONCLUSIVE_REASONS[sample.outcome]
     # A timer may send a probe a little early, so that it ends before it was due.
-    if any(out.start < sample.finished and min(sample.scheduled, sample.started) < out.end for out in reference):
+    if any(
+        interval.start < sample.finished and min(sample.scheduled, sample.started) < interval.end
+        for interval in reference
+    ):
         return REFERENCE_FAILED
-    life = sample.finished - sample.scheduled
-    if sample.outcome is Outcome.TIMEOUT and overlap(own, sample.scheduled, sample.finished) > life / 2 > 0:
-        return WHY[Outcome.TIMEOUT]
+    elapsed_s = sample.finished - sample.scheduled
+    if (
+        sample.outcome is Outcome.TIMEOUT
+        and overlap(prober_stalls, sample.scheduled, sample.finished) > elapsed_s / 2 > 0
+    ):
+        return INCONCLUSIVE_REASONS[Outcome.TIMEOUT]
     return ""
 
 
-class _Stretch:
-    """From when the target was last seen well until it was again, with failed probes or holes between."""
+class _UnhealthyPeriod:
+    """The period between two healthy states of a target, with the failed probes and holes in it."""
 
-    def __init__(self, well: float) -> None:
-        self.well = well
-        self.failed: list[list[Sample]] = [[]]  # between two of these lists it may have been well
+    def __init__(self, last_healthy: float) -> None:
+        self.last_healthy = last_healthy
+        self.failed: list[list[Sample]] = [[]]  # the target may have been healthy between two of these lists
         self.holes: list[Hole] = []
         self.end = self.at_most = 0.0
 
-    def interrupted(self, hole: Hole) -> None:
+    def add_hole(self, hole: Hole) -> None:
         self.holes.append(hole)
         self.failed.append([])
 
-    def ended(self, end: float, seen: float) -> _Stretch:
-        """`end` by the schedule; `seen`: when the probe that showed it really left."""
-        self.end, self.at_most = end, seen - self.well
+    def close(self, end: float, sent: float) -> _UnhealthyPeriod:
+        """End the period. `end` is the scheduled time of the first successful probe, and `sent` is when it was sent."""
+        self.end = end
+        self.at_most = sent - self.last_healthy
         return self
 
     def window(self) -> Window | None:
-        """None where there was nothing but holes."""
+        """Return the outage window, or None if the period has only holes."""
         parts = [part for part in self.failed if part]
         if not parts:
             return None
@@ -187,96 +207,99 @@ class _Stretch:
         return Window(start, self.end, duration=duration, error_bar=error_bar, at_least=at_least, failed=failed)
 
 
-def outage(
+def compute_outage(
     samples: Sequence[Sample],
     interval: float,
     *,
-    good_run: int = GOOD_RUN,
-    own: Sequence[Interval] = (),
+    success_threshold: int = SUCCESS_THRESHOLD,
+    prober_stalls: Sequence[Interval] = (),
     reference: Sequence[Interval] = (),
     since: float | None = None,
     until: float | None = None,
 ) -> Outage:
-    """What one target's samples, in order of schedule, come to.
+    """Compute the outage windows and holes from one target's samples, which are in order of schedule.
 
-    The target was well at `since`, and was to be probed from then `until` the prober was told to stop; where these are
-    not given, from its first probe to its last. `own` and `reference` are as for `silent`.
+    `interval` is the seconds between probes, and `success_threshold` the number of consecutive successes that end an
+    outage. The target was healthy at `since` and should have been probed until `until`; they default to one interval
+    before the first sample and after the last. `prober_stalls` and `reference` are as in `inconclusive_reason`.
     """
     if since is None:
         since = samples[0].scheduled - interval if samples else 0.0
     if until is None:
         until = samples[-1].scheduled + interval if samples else since
-    found: list[_Stretch] = []
-    current: _Stretch | None = None
-    run: list[Sample] = []  # of good ones, while the target is not known to be well
-    silence: list[str] = []  # of the probes since the last one that said something
-    well = previous = since
+    periods: list[_UnhealthyPeriod] = []
+    current: _UnhealthyPeriod | None = None
+    successes: list[Sample] = []  # consecutive ones, until the target counts as healthy
+    gap_reasons: list[str] = []  # one for each probe since the last conclusive one
+    last_healthy = previous = since
     for sample in samples:
-        if why := silent(sample, own, reference):
-            silence.append(why)
+        if reason := inconclusive_reason(sample, prober_stalls, reference):
+            gap_reasons.append(reason)
             continue
         if sample.scheduled - previous > longest_gap(interval):
-            current = current or _Stretch(well)
-            current.interrupted(_hole(previous, sample.scheduled, interval, silence))
-            run = []
-        previous, silence = sample.scheduled, []
+            current = current or _UnhealthyPeriod(last_healthy)
+            current.add_hole(_hole(previous, sample.scheduled, interval, gap_reasons))
+            successes = []
+        previous = sample.scheduled
+        gap_reasons = []
         if not sample.ok:
-            current = current or _Stretch(well)
+            current = current or _UnhealthyPeriod(last_healthy)
             last = current.failed[-1]
-            if run and last and round((sample.scheduled - last[-1].scheduled) / interval) > good_run:
-                current.failed.append([])  # with those that are missing between them, the good ones may be enough
+            if successes and last and round((sample.scheduled - last[-1].scheduled) / interval) > success_threshold:
+                current.failed.append([])  # with the missing probes, the successes may have been enough
             current.failed[-1].append(sample)
-            run = []
+            successes = []
         elif current is None:
-            well = sample.started
+            last_healthy = sample.started
         else:
-            run.append(sample)
-            if len(run) == good_run:
-                found.append(current.ended(run[0].scheduled, run[0].started))
-                current, run, well = None, [], sample.started
+            successes.append(sample)
+            if len(successes) == success_threshold:
+                periods.append(current.close(successes[0].scheduled, successes[0].started))
+                current = None
+                successes = []
+                last_healthy = sample.started
     end = previous + interval
     if until - previous > longest_gap(interval):
-        current, end = current or _Stretch(well), until
-        current.interrupted(_hole(previous, until, interval, silence))
+        current = current or _UnhealthyPeriod(last_healthy)
+        end = until
+        current.add_hole(_hole(previous, until, interval, gap_reasons))
     if current is not None:
-        found.append(current.ended(end, end))
-    windows = [window for stretch in found if (window := stretch.window()) is not None]
+        periods.append(current.close(end, end))
+    windows = [window for period in periods if (window := period.window()) is not None]
     failed = sum(window.failed for window in windows)
-    widest = max(found, key=lambda stretch: stretch.at_most, default=_Stretch(well))
+    widest = max(periods, key=lambda period: period.at_most, default=_UnhealthyPeriod(last_healthy))
     return Outage(
         requests=sum(s.ok for s in samples) + failed,
         failed=failed,
         windows=windows,
-        holes=[hole for stretch in found for hole in stretch.holes],
+        holes=[hole for period in periods for hole in period.holes],
         at_most=widest.at_most,
-        doubt=max(widest.holes, key=lambda hole: hole.length, default=None),
+        longest_hole=max(widest.holes, key=lambda hole: hole.length, default=None),
     )
 
 
 def longest_gap(interval: float) -> float:
-    """Seconds between two probes that say something, beyond which there is a hole."""
+    """Return the most seconds between two conclusive probes that do not count as a hole."""
     return max(RESOLUTION_S, 1.5 * interval) + 1e-6
 
 
-def _hole(previous: float, following: float, interval: float, silence: Sequence[str]) -> Hole:
-    """Between two probes that say something. Of those that were due and are not in the file none is known to have been
-    sent."""
-    reasons = Counter(silence)
-    reasons[NOT_SENT] += max(0, round((following - previous) / interval) - 1 - len(silence))
+def _hole(previous: float, following: float, interval: float, gap_reasons: Sequence[str]) -> Hole:
+    """Return the hole between two conclusive probes. Probes that are missing from the file count as not sent."""
+    reasons = Counter(gap_reasons)
+    reasons[NOT_SENT] += max(0, round((following - previous) / interval) - 1 - len(gap_reasons))
     return Hole(previous + interval, following, reasons.most_common(1)[0][0])
 
 
-def steady(samples: Sequence[Sample], interval: float) -> Interval | None:
-    """The newest stretch in which every probe was good and none was missing for long; None when the last one was
-    not."""
-    found: Interval | None = None
+def last_healthy_interval(samples: Sequence[Sample], interval: float) -> Interval | None:
+    """Return the latest interval without failures or holes, or None if the last conclusive probe failed."""
+    healthy: Interval | None = None
     for sample in samples:
-        if not sample.outcome.judged:
+        if not sample.outcome.conclusive:
             continue
         if not sample.ok:
-            found = None
-        elif found is None or sample.scheduled - found.end > longest_gap(interval):
-            found = Interval(sample.scheduled, sample.scheduled)
+            healthy = None
+        elif healthy is None or sample.scheduled - healthy.end > longest_gap(interval):
+            healthy = Interval(sample.scheduled, sample.scheduled)
         else:
-            found = Interval(found.start, sample.scheduled)
-    return found
+            healthy = Interval(healthy.start, sample.scheduled)
+    return healthy

@@ -15,7 +15,7 @@ from evenkeel.result.model import EPISODE_GAP_S
 
 MIN_WINDOWS = 5  # fewer are separate events, such as the fault and its rollback, unless most requests fail
 MIN_SHARE = 0.05
-MOST_REQUESTS = 0.5
+MAJORITY_SHARE = 0.5
 
 
 class PartialOutage(msgspec.Struct, frozen=True):
@@ -27,7 +27,7 @@ class PartialOutage(msgspec.Struct, frozen=True):
 
     @property
     def seconds(self) -> float:
-        """The time from the first failure to the last."""
+        """Return the seconds from the first failure to the last."""
         return self.end - self.start
 
 
@@ -46,7 +46,7 @@ def longest_partial_outage(windows: Sequence[Window], interval_s: float) -> Part
             failed += window.failed
             share = min(1.0, failed * interval_s / max(interval_s, window.end - start))
             candidate = PartialOutage(start, window.start + window.at_least, share)
-            needed = MIN_SHARE if count >= MIN_WINDOWS else MOST_REQUESTS
-            if count > 1 and share >= needed and candidate.seconds > longest.seconds:
+            required_share = MIN_SHARE if count >= MIN_WINDOWS else MAJORITY_SHARE
+            if count > 1 and share >= required_share and candidate.seconds > longest.seconds:
                 longest = candidate
     return longest

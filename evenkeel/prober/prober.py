@@ -20,21 +20,21 @@ from evenkeel.prober.config import STOP, Config
 from evenkeel.prober.sample import Recording, SamplesError, read
 
 START_TIMEOUT_S = 20.0
-STOP_WITHIN_S = 10.0  # beyond the time that its last probes may take
+STOP_TIMEOUT_S = 10.0  # in addition to the timeout of the last probes
 
 
 class ProberError(Exception):
-    """The prober did not start or ended early; the text has its last output."""
+    """The prober did not start or ended early. The message includes its last output."""
 
 
 class Prober:
-    """Runs `python -m evenkeel.prober` for as long as the block does.
+    """A context manager that runs `python -m evenkeel.prober` as a child process.
 
         with Prober(config) as prober:
             ...
         samples = prober.recording().samples
 
-    The process ends with this one even when this one is killed: it watches the pipe between them.
+    The child watches the pipe from this process, so it exits even if this process is killed.
     """
 
     def __init__(self, config: Config) -> None:
@@ -43,39 +43,44 @@ class Prober:
         self._stdin_lock = threading.Lock()
         self.path = Path(config.samples)
         self._process: subprocess.Popen[bytes] | None = None
-        self._said = tempfile.TemporaryFile()  # noqa: SIM115 lives as long as this object
-        self._began = 0.0  # its samples file
-        self._killed = "killed by SIGKILL, as the kernel does when memory runs out"
+        self._stderr = tempfile.TemporaryFile()  # noqa: SIM115 lives as long as this object
+        self._began = 0.0  # the start time in the header of its samples file
+        self._kill_reason = "killed by SIGKILL, as the kernel does when memory runs out"
 
     @property
     def pid(self) -> int | None:
-        """Of its process; None before it is started."""
+        """Return the process ID, or None before the start."""
         return None if self._process is None else self._process.pid
 
     @property
     def alive(self) -> bool:
+        """Return whether the process is running."""
         return self._process is not None and self._process.poll() is None
 
     @property
     def ended_early(self) -> str:
-        """Why it ended without having been told to, in words; empty while it runs, and when it ended as it should."""
+        """Return why the process exited without being stopped, or an empty string if it is running or was stopped."""
         code = None if self._process is None else self._process.poll()
         if not code:
             return ""
         if code == -signal.SIGKILL:
-            return self._killed
+            return self._kill_reason
         if code < 0:
             return f"killed by {signal.Signals(-code).name}"
-        return (self._last_words() or f"exit code {code}").splitlines()[-1]
+        return (self._read_stderr() or f"exit code {code}").splitlines()[-1]
 
     def start(self) -> None:
-        """Returns once the first probe is scheduled. Raises `ProberError`."""
-        self.path.parent.mkdir(mode=private_files.DIRECTORY, parents=True, exist_ok=True)
+        """Start the process, and wait until its first probe is scheduled.
+
+        Raises:
+            ProberError: The process exited, or did not start within `START_TIMEOUT_S`.
+        """
+        self.path.parent.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
         self._process = subprocess.Popen(
             [sys.executable, "-m", "evenkeel.prober"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            stderr=self._said,  # a file: a full pipe would stop the prober in the middle of an outage
+            stderr=self._stderr,  # a file: a full pipe would stop the prober in the middle of an outage
             cwd=Path(__file__).resolve().parents[2],
             start_new_session=True,  # Ctrl-C at the terminal is the runner's to handle: it still wants the samples
         )
@@ -85,13 +90,13 @@ class Prober:
             self._process.stdin.write(msgspec.json.encode(self._config) + b"\n")
             self._process.stdin.flush()
         ready, _, _ = select.select([self._process.stdout], [], [], START_TIMEOUT_S)
-        said, _, began = (self._process.stdout.readline() if ready else b"").partition(b" ")
-        if said != b"probing":
+        status, _, began = (self._process.stdout.readline() if ready else b"").partition(b" ")
+        if status != b"probing":
             self._process.kill()
             code = self._process.wait()
             raise ProberError(
                 f"the prober did not start within {START_TIMEOUT_S:.0f} s (exit code {code}): "
-                f"{self._last_words()[-500:] or 'no output'}"
+                f"{self._read_stderr()[-500:] or 'no output'}"
             )
         self._began = float(began)
 
@@ -105,36 +110,38 @@ class Prober:
                 stdin.flush()
 
     def stop(self) -> None:
-        """Ends the prober after its last probes were answered or timed out; harmless when it has ended already."""
+        """Stop the process once its pending probes have finished or timed out. Do nothing if it has already exited."""
         if self._process is None:
             return
-        patience = max((t.timeout_s for t in self._config.targets), default=1.0) + STOP_WITHIN_S
-        if not self._stdin_lock.acquire(timeout=patience):
-            self._killed = f"it did not read its input for {patience:g} s and was killed"
+        timeout_s = max((t.timeout_s for t in self._config.targets), default=1.0) + STOP_TIMEOUT_S
+        if not self._stdin_lock.acquire(timeout=timeout_s):
+            self._kill_reason = f"it did not read its input for {timeout_s:g} s and was killed"
             self._process.kill()
             self._stdin_lock.acquire()
         self._endpoint = None  # no update may follow
         self._stdin_lock.release()
         try:
-            self._process.communicate(STOP if self.alive else None, timeout=patience)
+            self._process.communicate(STOP if self.alive else None, timeout=timeout_s)
         except subprocess.TimeoutExpired:
-            self._killed = f"it did not stop within {patience:g} s and was killed"
+            self._kill_reason = f"it did not stop within {timeout_s:g} s and was killed"
             self._process.kill()
             self._process.communicate()
 
     def recording(self) -> Recording:
-        """What is in the file by now; may be asked while the prober still runs (then up to 0.1 s behind).
+        """Read the samples recorded so far. While the prober runs, they are up to 0.1 s behind.
 
-        Raises `SamplesError` when the file is not the one that this prober writes, or was changed; `OSError`.
+        Raises:
+            SamplesError: The file was modified, or was not written by this prober.
+            OSError: The file can't be read.
         """
         recording = read(self.path)
         if recording.began != self._began:
             raise SamplesError(f"{self.path}: this file was not written by this prober")
         return recording
 
-    def _last_words(self) -> str:
-        self._said.seek(0)
-        return self._said.read().decode(errors="replace").strip()
+    def _read_stderr(self) -> str:
+        self._stderr.seek(0)
+        return self._stderr.read().decode(errors="replace").strip()
 
     def __enter__(self) -> Prober:
         self.start()

@@ -19,7 +19,7 @@ from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome
 
 MAX_RESPONSE = 4 << 20
-"""The most bytes that are read of one response. An endless one would take the memory and time of all other probes."""
+"""The maximum size of a response in bytes. An endless response would use up the memory and time of all other probes."""
 
 _PROTOCOLS = {"http": "http", "https": "http", "grpc": "grpc", "grpcs": "grpc", "tcp": "tcp"}
 _PORTS = {"http": 80, "https": 443, "grpcs": 443}
@@ -44,12 +44,12 @@ class Address(msgspec.Struct, frozen=True):
 
     @property
     def authority(self) -> str:
-        """The value of the Host header: IPv6 in brackets, and without the default port (RFC 9110, section 4.2.3)."""
+        """Return the Host header: IPv6 in brackets, and without the default port (RFC 9110, section 4.2.3)."""
         host = f"[{self.host}]" if ":" in self.host else self.host
         return host if self.port == (443 if self.tls else 80) else f"{host}:{self.port}"
 
 
-def address_of(url: str) -> Address:
+def parse_address(url: str) -> Address:
     """Split an http, https, grpc, grpcs or tcp URL.
 
     Raises:
@@ -59,8 +59,10 @@ def address_of(url: str) -> Address:
         parts = urlsplit(url)
         host = (parts.hostname or "").encode("idna").decode()
         port = parts.port or _PORTS.get(parts.scheme)
-    except ValueError:  # whose text may hold a part of the password
-        parts, host, port = urlsplit(""), "", None
+    except ValueError:  # its message may contain a part of the password
+        parts = urlsplit("")
+        host = ""
+        port = None
     if parts.scheme not in _PROTOCOLS or not host or not port:
         raise ValueError(
             f"{redact.address(url)!r} can't be probed; write http(s)://host/path, grpc(s)://host:port or tcp://host:port"
@@ -101,7 +103,7 @@ class Response(msgspec.Struct, frozen=True):
 
     status: int = 200
     body: bytes = b""
-    cached: bool = False  # its headers say that it was not made for this request
+    cached: bool = False  # its headers indicate a cache hit
     serving: bool = True  # False: a gRPC health check returned anything but SERVING
 
 
@@ -109,13 +111,14 @@ class Connection(ABC):
     """An open connection that carries one request at a time."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._reader, self._writer = reader, writer
+        self._reader = reader
+        self._writer = writer
         self._reusable = False
         self._received = 0
 
     @property
     def usable(self) -> bool:
-        """Whether it can carry another request."""
+        """Return whether the connection can carry another request."""
         return self._reusable and not self._reader.at_eof() and not self._writer.is_closing()
 
     def drop(self) -> None:
@@ -147,7 +150,7 @@ class Connection(ABC):
 
 
 class TcpConnection(Connection):
-    """Only connects, or sends the body and reads until the expected text or the end of the connection."""
+    """A TCP probe: it only connects, or sends the body and reads until the expected text or the end of the stream."""
 
     async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
         expected = target.expect.encode()
@@ -176,6 +179,6 @@ _OUTCOMES: dict[type[Exception], Outcome] = {
 }
 
 
-def outcome_of(error: Exception) -> Outcome:
+def classify_error(error: Exception) -> Outcome:
     """Return the kind of failure that an exception of a probe stands for."""
     return next((outcome for kind, outcome in _OUTCOMES.items() if isinstance(error, kind)), Outcome.OTHER)

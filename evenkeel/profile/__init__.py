@@ -1,12 +1,12 @@
-"""What one kind of cluster must be like: the fields of a profile, and how one is read."""
+"""Profiles: the thresholds, recovery objectives and scope that apply to one kind of cluster."""
 
 from __future__ import annotations
 
-from evenkeel.profile.fields import Application, Disruption, ErrorRatio, Nodes, Power, Profile, Scope, among
-from evenkeel.profile.reading import DEFAULT, ProfileError, load, names, of
+from evenkeel.profile.fields import Application, Disruption, ErrorRatio, Nodes, Power, Profile, Scope, matches_any_glob
+from evenkeel.profile.reading import DEFAULT_PROFILE, ProfileError, built_in_names, from_dict, load
 
 __all__ = [
-    "DEFAULT",
+    "DEFAULT_PROFILE",
     "Application",
     "Disruption",
     "ErrorRatio",
@@ -15,8 +15,8 @@ __all__ = [
     "Profile",
     "ProfileError",
     "Scope",
-    "among",
+    "built_in_names",
+    "from_dict",
     "load",
-    "names",
-    "of",
+    "matches_any_glob",
 ]

@@ -1,4 +1,4 @@
-"""A profile's fields, each with its meaning."""
+"""The schema of a profile: its sections and fields, with their defaults."""
 
 from __future__ import annotations
 
@@ -17,48 +17,51 @@ from evenkeel.confidentiality import redact
 from evenkeel.profile import stock
 from evenkeel.result.matrix import Scenario
 
-Count = Annotated[int, Meta(ge=0)]
-Amount = Annotated[float, Meta(ge=0)]
-Positive = Annotated[float, Meta(gt=0)]
-Policy = Literal["authentication", "rate-limit", "timeout", "retry", "circuit-breaking"]
-Alert = Literal["node", "etcd-leader", "errors", "autoscaler-at-max"]
+NonNegativeInt = Annotated[int, Meta(ge=0)]
+NonNegativeFloat = Annotated[float, Meta(ge=0)]
+PositiveFloat = Annotated[float, Meta(gt=0)]
+GatewayPolicy = Literal["authentication", "rate-limit", "timeout", "retry", "circuit-breaking"]
+AlertSubject = Literal["node", "etcd-leader", "errors", "autoscaler-at-max"]
 Component = Literal["apiserver", "etcd", "controller-manager", "scheduler", "kubelet"]
 ServiceName = Annotated[str, Meta(pattern=r"^[a-z0-9-]+/[a-z0-9-]+$")]
-Inside = Literal["service", "headless", "node-port", "dns"]
+InClusterProbeKind = Literal["service", "headless", "node-port", "dns"]
 
 
 class Section(Struct, frozen=True, forbid_unknown_fields=True):
-    """Values that belong together. One that isn't given has its default."""
+    """A group of related profile settings. Omitted keys have their defaults, and unknown keys are errors."""
 
 
 class Scope(Section, frozen=True, dict=True):
-    """Globs of namespaces. Application, access and lifecycle controls judge what is included and not excluded."""
+    """The namespaces, as globs, that application, access and lifecycle controls check."""
 
     include: tuple[str, ...] = ("*",)
     exclude: tuple[str, ...] | None = None
-    """Unless given: `system` of a cluster, and nothing of manifests."""
+    """The namespaces to skip. The default is `system` for a cluster, and none for manifests."""
     system: tuple[str, ...] = ("kube-system", "kube-public", "kube-node-lease")
-    """Namespaces that a cluster brings with it."""
+    """The namespaces that are part of every cluster."""
 
     @cached_property
     def includes(self) -> Callable[[str], bool]:
-        """Whether a namespace is in scope, worked out once for each that is asked for."""
+        """A cached predicate that returns whether a namespace is in scope."""
         excluded = self.system if self.exclude is None else self.exclude
-        return cache(lambda name: not name or (among(name, self.include) and not among(name, excluded)))
+        return cache(
+            lambda name: not name or (matches_any_glob(name, self.include) and not matches_any_glob(name, excluded))
+        )
 
-    def brought(self, namespace: str) -> bool:
-        """Whether a cluster brings it with it, and workloads in it."""
-        return among(namespace, self.system)
+    def is_system(self, namespace: str) -> bool:
+        """Return whether the namespace and its workloads are part of the cluster itself."""
+        return matches_any_glob(namespace, self.system)
 
 
 class Disruption(Section, frozen=True):
-    """What faults may touch, beside the lab, which may always be broken. Contexts and namespaces are globs."""
+    """The contexts and namespaces, as globs, that faults may disrupt. The lab may always be disrupted."""
 
     contexts: tuple[str, ...] = ()
     namespaces: tuple[str, ...] = ()
     beyond: tuple[str, ...] = ()
-    """Ids of faults that may take more than one failure's worth: a quorum, the whole cluster, the last replica.
-    Whatever else preflight would refuse of their victims' loss is let go."""
+    """The ids of faults that may exceed a single failure: break a quorum, the whole cluster or the last replica.
+    Preflight also drops its other objections to the loss of their targets.
+    """
     accept_outage: tuple[str, ...] = ()
     """Globs of namespace/name: Services and workloads whose last Ready pod a fault may hit."""
 
@@ -66,8 +69,8 @@ class Disruption(Section, frozen=True):
 class Stop(Section, frozen=True):
     """Conditions that roll a fault back at once. So does a condition that cannot be evaluated."""
 
-    outage_s: Positive | None = None
-    """Seconds that any probed target may be out."""
+    outage_s: PositiveFloat | None = None
+    """The longest outage of any probed target, in seconds."""
     queries: tuple[str, ...] = ()
     """PromQL expressions, written as for an alerting rule."""
     alerts: tuple[str, ...] = ()
@@ -75,26 +78,29 @@ class Stop(Section, frozen=True):
 
 
 class Power(Section, frozen=True):
-    """Commands that switch one node, run without a shell. {name}, {address}, {zone}, {id} and {path} are the node's;
-    {path} is its provider id without the scheme, and {id} the last part of that."""
+    """The commands that control a node's power. They run without a shell.
+
+    The placeholders {name}, {address}, {zone}, {id} and {path} describe the node. {path} is its provider id without the
+    scheme, and {id} is the last part of that.
+    """
 
     switch_off: str = ""
-    """Takes its power at once, without asking its system."""
+    """The command that cuts the power at once, without a graceful shutdown."""
     switch_on: str = ""
     state: str = ""
-    """Prints whether it has power: running, on, poweredOn, or something else."""
+    """The command that prints the power state. "running", "on" and "poweredOn" mean that the node has power."""
     reboot_from_inside: bool = False
     """Whether a node may be rebooted by its own kernel, without warning, where no commands are given. It must boot
     again by itself."""
 
     def __post_init__(self) -> None:
-        given = (self.switch_off, self.switch_on, self.state)
-        if any(given) and not all(given):
+        commands = (self.switch_off, self.switch_on, self.state)
+        if any(commands) and not all(commands):
             raise ValueError("switch_off, switch_on and state belong together: give all three commands, or none")
 
 
 class Nodes(Section, frozen=True):
-    """How nodes of a cluster known by its kubeconfig are reached and switched; what isn't given is found out."""
+    """How to run commands on nodes and control their power. Omitted settings are detected."""
 
     shell: Literal["auto", "container", "pod", "ssh", "none"] = "auto"
     """How commands are run on nodes. auto: by the container engine if the nodes are containers on this machine, else by
@@ -103,12 +109,12 @@ class Nodes(Section, frozen=True):
     """Seconds from the rollback until a node that was deleted must have a Ready replacement. 0: three times the
     experiment's `healthy_within_s`."""
     ssh: str = ""
-    """What a command of root's can follow, such as: ssh admin@{address} sudo"""
+    """The command prefix that runs a command as root on a node, such as: ssh admin@{address} sudo"""
     power: Power = Power()
 
 
 class ErrorRatio(Section, frozen=True):
-    """A rule as alerts have it: the share of failed requests, from two selectors of counters in Prometheus."""
+    """An error ratio in Prometheus, defined by two counter selectors, and its threshold."""
 
     name: str
     failed: str
@@ -116,9 +122,9 @@ class ErrorRatio(Section, frozen=True):
     all: str
     """Selector of the counters of all requests."""
     target: str = ""
-    """The kind of probed target (app) whose requests these counters see, to compare with."""
-    max_ratio: Positive = 0.01
-    """Share that may fail when all is well."""
+    """The kind of probe target, such as "app", whose measured failures are compared with these counters."""
+    max_ratio: PositiveFloat = 0.01
+    """The fraction of requests that may fail in normal operation."""
 
 
 class Secret(Section, frozen=True):
@@ -156,12 +162,12 @@ class Server(Section, frozen=True):
     cert_file: str = ""
     """A client certificate."""
     key_file: str = ""
-    """Its key, unless that is in `cert_file`."""
+    """The client certificate's private key, unless `cert_file` contains it."""
     insecure_skip_verify: bool = False
     headers: Mapping[Annotated[str, Meta(pattern=r"^[A-Za-z0-9_.-]+$")], str | Secret] = {}
     bearer_token: Secret | None = None
     username: str = ""
-    """For basic authentication."""
+    """The user name for basic authentication."""
     password: Secret | None = None
 
     def __post_init__(self) -> None:
@@ -174,7 +180,7 @@ class Server(Section, frozen=True):
         """Tracebacks show arguments, and the URL or a header may hold a secret."""
         return f"{type(self).__name__}(url={redact.address(self.url)!r})"
 
-    def at(self, url: str | None) -> Self:
+    def with_url(self, url: str | None) -> Self:
         """Return the same settings for another URL, or unchanged if `url` is empty."""
         return replace(self, url=url or self.url)
 
@@ -188,27 +194,27 @@ class Probe(Server, frozen=True):
     is given."""
 
     type: Literal["http", "grpc", "tcp"] | None = None
-    """By default that of `url`, else http."""
+    """The protocol. The default is the scheme of `url`, or http without a URL."""
     port: int | str | None = None
     """Number or name of the Service's port; required if it has several."""
     service_proxy: Literal["http", "https"] | None = None
-    """Send it through the API server, which speaks this to the pods."""
+    """If set, requests go through the API server's service proxy, which uses this scheme to reach the pods."""
     server_name: str = ""
     """The name in the server's certificate, if that is not the host of `url`."""
     method: Annotated[str, Meta(pattern=r"^[A-Z]*$")] = ""
-    """By default GET."""
+    """The HTTP method. The default is GET."""
     path: Annotated[str, Meta(pattern=r"^(/[^#\s]*)?$")] = ""
-    """With the query; by default /."""
+    """The HTTP path, including any query. The default is /."""
     body: str | Secret = ""
     grpc_service: str = ""
     """The service whose health is checked; by default the whole server."""
     expect_status: int | str | None = None
     """A status, or a range such as 200-399; by default 200-299."""
     expect_text: str = ""
-    """The response's body must contain it."""
+    """Text that the response body must contain."""
     timeout_s: Annotated[float, Meta(ge=0.01, le=10)] = 1.0
     rate: Annotated[float, Meta(ge=2, le=10)] = 10.0
-    """Requests a second from each client."""
+    """The requests per second from each client."""
 
     def __post_init__(self) -> None:
         """Refuse every key that would have no effect."""
@@ -219,25 +225,25 @@ class Probe(Server, frozen=True):
             self._refuse("port path grpc_service service_proxy", "beside url, which is the whole address")
         else:
             self._refuse("ca_file cert_file server_name insecure_skip_verify", "without url: there is no TLS inside")
-        foreign = {
+        unsupported_keys = {
             "http": "grpc_service",
             "grpc": "method path expect_status service_proxy body expect_text",
             "tcp": "method path expect_status service_proxy grpc_service headers bearer_token username",
         }
-        self._refuse(foreign[self.protocol], f"with type {self.protocol}")
+        self._refuse(unsupported_keys[self.protocol], f"with type {self.protocol}")
         if sum(map(bool, (self.bearer_token, self.username, "authorization" in map(str.lower, self.headers)))) > 1:
             raise ValueError("give only one of bearer_token, username and an Authorization header")
         low, high = self.statuses
         if not 200 <= low <= high <= 599:
             raise ValueError("expect_status must be a status from 200 to 599, or a range such as 200-399")
 
-    def _refuse(self, keys: str, where: str) -> None:
-        if given := [key for key in keys.split() if getattr(self, key)]:
-            raise ValueError(f"{', '.join(given)} can't be used {where}")
+    def _refuse(self, keys: str, context: str) -> None:
+        if present := [key for key in keys.split() if getattr(self, key)]:
+            raise ValueError(f"{', '.join(present)} can't be used {context}")
 
     @property
     def protocol(self) -> str:
-        """One of http, grpc and tcp."""
+        """The effective protocol: "http", "grpc" or "tcp"."""
         if not self.url:
             return self.type or "http"
         return next((name for name in ("grpc", "tcp") if self.url.lower().startswith(name)), "http")
@@ -260,7 +266,7 @@ class MonitoringServer(Server, frozen=True):
     """How to connect to Prometheus or Grafana."""
 
     tenant: str = ""
-    """Sent as X-Scope-OrgID."""
+    """The tenant id, which is sent in the X-Scope-OrgID header."""
 
 
 class PrometheusServer(MonitoringServer, frozen=True):
@@ -276,190 +282,194 @@ class PrometheusServer(MonitoringServer, frozen=True):
 
 
 class Corroboration(Section, frozen=True):
-    """What Prometheus is asked after a fault."""
+    """The checks against Prometheus after a fault."""
 
     errors: tuple[ErrorRatio, ...] = (
         ErrorRatio(
             name="API", failed='apiserver_request_total{code=~"5.."}', all="apiserver_request_total", max_ratio=0.05
         ),
     )
-    """Shares of failed requests that must be back under their thresholds."""
-    patience_s: Amount = 10
-    """How much longer than two scrapes a recovery that it doesn't show yet is waited for."""
+    """The error ratios that must be below their thresholds again."""
+    patience_s: NonNegativeFloat = 10
+    """The seconds, in addition to two scrape intervals, to wait for Prometheus to show a recovery."""
 
 
 class Etcd(Section, frozen=True):
-    """Bounds for etcd."""
+    """The thresholds for etcd."""
 
-    max_applied_lag: Count = 1000
-    """Raft entries a member may be behind in applying."""
-    max_database_ratio: Positive = 0.8
+    max_applied_lag: NonNegativeInt = 1000
+    """The number of Raft entries by which a member may lag in applying them."""
+    max_database_ratio: PositiveFloat = 0.8
     """Share of the quota that the database may take."""
-    max_fragmentation: Positive = 0.5
+    max_fragmentation: PositiveFloat = 0.5
     """Share of the database file that may be unused."""
-    max_fsync_p99_s: Positive = 0.010
-    """Seconds of WAL fsync, 99th percentile."""
-    min_samples: Count = 1000
-    """Disk writes seen before a percentile is judged."""
-    max_leader_changes_per_day: Positive = 12
-    max_backup_age_h: Positive = 24
-    """Hours since the last good backup."""
-    max_commit_p99_s: Positive = 0.025
-    """Seconds of backend commit, 99th percentile."""
+    max_fsync_p99_s: PositiveFloat = 0.010
+    """The limit for the 99th percentile of WAL fsync duration, in seconds."""
+    min_samples: NonNegativeInt = 1000
+    """The number of observed disk writes that is needed to evaluate a percentile."""
+    max_leader_changes_per_day: PositiveFloat = 12
+    max_backup_age_h: PositiveFloat = 24
+    """The maximum age of the last successful backup, in hours."""
+    max_commit_p99_s: PositiveFloat = 0.025
+    """The limit for the 99th percentile of backend commit duration, in seconds."""
 
 
 class Application(Section, frozen=True):
-    """Bounds for what users run. Times are seconds."""
+    """The thresholds for workloads. Times are in seconds."""
 
-    start_allowance_s: Amount = 20
+    start_allowance_s: NonNegativeFloat = 20
     """The soonest a liveness or startup probe may kill a container that is still starting."""
-    min_exec_period_s: Amount = 5
-    """Exec probes start a process each time."""
-    min_ready_s: Amount = 1
-    """Of being Ready before a rollout counts a pod."""
-    deregister_s: Amount = 1
-    """How long a pod must go on serving after SIGTERM, until no proxy sends to it any more."""
-    drain_s: Amount = 5
-    """To finish open requests after that."""
-    max_toleration_s: Amount | None = None
-    """Of a dead node until its pods are replaced; the recovery budget where not given."""
-    max_at_ceiling_s: Positive = 900
-    """An autoscaler may be held at its maximum."""
-    max_restarts_per_day: Positive = 5
-    recent_s: Positive = 86_400
-    """Crashes longer ago than this are history."""
-    max_backoff_limit: Count = 10
-    """Retries of a Job."""
+    min_exec_period_s: NonNegativeFloat = 5
+    """The shortest period of an exec probe, which starts a process each time."""
+    min_ready_s: NonNegativeFloat = 1
+    """The minimum time that a pod must be Ready before a rollout counts it as available."""
+    deregister_s: NonNegativeFloat = 1
+    """How long a pod must keep serving after SIGTERM, until all proxies have removed its endpoint."""
+    drain_s: NonNegativeFloat = 5
+    """The time that a pod needs to finish open requests after `deregister_s`."""
+    max_toleration_s: NonNegativeFloat | None = None
+    """The longest time that pods may stay bound to a failed node. The default is the recovery objective."""
+    max_at_ceiling_s: PositiveFloat = 900
+    """The longest time that an autoscaler may stay at its maximum replica count."""
+    max_restarts_per_day: PositiveFloat = 5
+    recent_s: PositiveFloat = 86_400
+    """Container crashes older than this are ignored."""
+    max_backoff_limit: NonNegativeInt = 10
+    """The highest allowed backoffLimit of a Job."""
     critical: tuple[str, ...] = ()
-    """Globs of namespace/name. Empty: what is reached from outside the cluster."""
+    """The critical workloads, as globs of namespace/name. If empty, those reachable from outside are critical."""
 
 
 class Access(Section, frozen=True):
-    """Bounds for how traffic reaches pods. Times are seconds."""
+    """The thresholds for how traffic reaches pods. Times are in seconds."""
 
-    settle_s: Amount = 10
-    """What changed less long ago may not be in every endpoint list yet: no verdict on it."""
+    settle_s: NonNegativeFloat = 10
+    """The time that a change may take to reach all EndpointSlices. More recent changes are not evaluated."""
     node_ports_health_checked: bool = False
-    """What sends to node ports checks each node first, so one without endpoints is spared."""
+    """Whether the load balancer in front of NodePorts health-checks nodes and skips those without endpoints."""
     entries: tuple[str, ...] = ()
     """Globs of namespace/name: Services and workloads that may be exposed beside the gateway."""
     gateways: tuple[str, ...] = ()
     """Globs of namespace/name: workloads that are gateways, beside those known by image."""
-    gateway_policies: tuple[Policy, ...] = get_args(Policy)
-    """What every route through a gateway must have."""
-    max_dns_s: Positive = 0.5
-    """For an answer of the cluster's DNS, asked over TCP through the API."""
-    min_registry_members: Count = 3
-    """Of a registry that keeps a quorum."""
+    gateway_policies: tuple[GatewayPolicy, ...] = get_args(GatewayPolicy)
+    """The traffic policies that every route through a gateway must have."""
+    max_dns_s: PositiveFloat = 0.5
+    """The longest response time of cluster DNS, queried over TCP through the API server."""
+    min_registry_members: NonNegativeInt = 3
+    """The minimum member count of a service registry that needs a quorum."""
 
 
 class Mesh(Section, frozen=True):
-    """Bounds for a service mesh."""
+    """The thresholds for a service mesh."""
 
     root_namespace: str = "istio-system"
-    """Where what holds for the whole mesh stands."""
+    """The namespace that holds mesh-wide configuration."""
     mtls: Literal["mesh", "namespace"] = "mesh"
-    """namespace: each namespace answers for its own mutual TLS."""
-    requests_per_endpoint_s: Positive = 2
-    """A second at each endpoint, at the least: how fast consecutive errors add up."""
-    max_retry_attempts: Count = 3
-    """Of one request, by one route."""
+    """Where mutual TLS must be enforced: for the whole mesh, or by each namespace."""
+    requests_per_endpoint_s: PositiveFloat = 2
+    """The lowest request rate per endpoint and second, which decides how fast consecutive errors add up."""
+    max_retry_attempts: NonNegativeInt = 3
+    """The maximum number of retries that a route may make for one request."""
 
 
 class Serverless(Section, frozen=True):
-    """Bounds for what is scaled by its requests."""
+    """The settings for services that scale with their request load."""
 
     scale_to_zero: tuple[str, ...] = ()
     """Globs of namespace/name: services that may have no pod at all between requests."""
 
 
 class Lifecycle(Section, frozen=True):
-    """Bounds for what delivers, observes and feeds applications. Times are seconds."""
+    """The thresholds for delivery, observability and backing services. Times are in seconds."""
 
     required: tuple[Literal["logging", "monitoring", "tracing", "gitops"], ...] = ()
     """Systems that must be there: without them their controls fail instead of not applying."""
     moving_revisions: tuple[str, ...] = ("", "HEAD", "main", "master", "trunk", "develop", "refs/heads/*")
-    """Globs of Git revisions that change by themselves, so that nobody decides what is delivered."""
-    min_hub_replicas: Count = 3
-    """Of the controllers of a multi-cluster hub."""
+    """Globs of mutable Git revisions, which deploy new content without anyone choosing it."""
+    min_hub_replicas: NonNegativeInt = 3
+    """The minimum replica count of the controllers of a multi-cluster hub."""
     approvals: tuple[str, ...] = ()
-    """Globs of namespace/name: applications whose delivery waits for someone's consent."""
-    controller_cores: Positive = 0.5
+    """The applications whose deployment needs a manual approval, as globs of namespace/name."""
+    controller_cores: PositiveFloat = 0.5
     """CPU that KubeVela's controller may use for up to `controller_applications`."""
-    controller_memory: Positive = 200e6
-    """And bytes of memory."""
-    controller_applications: Positive = 100
-    """Applications those bounds are for; for more of them they grow in proportion."""
+    controller_memory: PositiveFloat = 200e6
+    """The bytes of memory that KubeVela's controller may use for up to `controller_applications`."""
+    controller_applications: PositiveFloat = 100
+    """The number of Applications that the controller's limits are for. With more, the limits grow in proportion."""
     cluster_keys: tuple[str, ...] = ("*kubeconfig*",)
-    """Globs of Secrets that open a whole cluster."""
+    """Globs of the names of Secrets that hold credentials for a whole cluster."""
     hot_reload: tuple[str, ...] = ()
     """Globs of namespace/name: ConfigMaps whose changes must arrive without a restart."""
-    min_prometheus: Count = 2
-    min_alertmanagers: Count = 3
-    alerts: tuple[Alert, ...] = get_args(Alert)
-    """What must be alerted on. etcd's is left out where the control plane is hidden."""
+    min_prometheus: NonNegativeInt = 2
+    min_alertmanagers: NonNegativeInt = 3
+    alerts: tuple[AlertSubject, ...] = get_args(AlertSubject)
+    """The subjects that need an alert. The etcd alert is not required if the control plane is hidden."""
     monitored: tuple[Component, ...] = get_args(Component)
     """Components that must be scraped; those of a hidden control plane are left out."""
-    min_quorum: Count = 3
-    """Members of what elects leaders or votes: odd, too."""
-    min_replication: Count = 3
-    """Copies of every message."""
-    min_in_sync: Count = 2
+    min_quorum: NonNegativeInt = 3
+    """The minimum member count of a system that needs a quorum. The count must also be odd."""
+    min_replication: NonNegativeInt = 3
+    """The minimum number of replicas of each message."""
+    min_in_sync: NonNegativeInt = 2
     """Copies that must exist before a message is acknowledged."""
-    stuck_s: Positive = 600
-    """Since its deletion was asked for: then it is stuck."""
+    stuck_s: PositiveFloat = 600
+    """The time after its deletion request at which an object that still exists counts as stuck."""
 
-    def approved(self, name: str) -> bool:
-        """Whether the delivery of `namespace/name` waits for someone's consent."""
-        return among(name, self.approvals)
+    def requires_approval(self, name: str) -> bool:
+        """Return whether deploying the application `namespace/name` needs a manual approval."""
+        return matches_any_glob(name, self.approvals)
 
 
 class Profile(Section, frozen=True):
-    """One kind of cluster. Times are seconds."""
+    """The thresholds, recovery objectives and scope for one kind of cluster. Times are in seconds."""
 
     name: str
     extends: str | None = None
-    """The built-in profile whose values hold where this one is silent. Default: the one detected for the cluster."""
+    """The built-in profile that supplies omitted values. The default is the one detected for the cluster."""
     description: str = ""
 
     control_plane: Literal["visible", "hidden"] = "visible"
-    """hidden: the provider runs it, and its nodes and pods can't be seen."""
-    min_control_planes: Count = 3
-    min_api_servers: Count = 2
-    min_etcd_members: Count = 3
-    min_workers: Count = 2
-    min_zones: Count = 2
-    min_replicas: Count = 2
-    min_endpoints: Count = 2
-    min_nodes_per_service: Count = 2
+    """"hidden" if the provider manages the control plane, so that its nodes and pods are not visible."""
+    min_control_planes: NonNegativeInt = 3
+    min_api_servers: NonNegativeInt = 2
+    min_etcd_members: NonNegativeInt = 3
+    min_workers: NonNegativeInt = 2
+    min_zones: NonNegativeInt = 2
+    min_replicas: NonNegativeInt = 2
+    min_endpoints: NonNegativeInt = 2
+    min_nodes_per_service: NonNegativeInt = 2
     """Nodes that replicas must be spread over."""
 
-    recovery_budget_s: Positive = 5.0
-    """The longest outage where `budgets` is silent."""
-    budgets: Mapping[str, Mapping[str, Amount]] = {}
-    """Seconds by fault and target: {F-10: {api-write: 4}}. Target * is the rest."""
+    recovery_budget_s: PositiveFloat = 5.0
+    """The default recovery objective: the longest allowed outage where `budgets` has no entry."""
+    budgets: Mapping[str, Mapping[str, NonNegativeFloat]] = {}
+    """The recovery objectives in seconds, by fault and target: {F-10: {api-write: 4}}. * means any other target."""
     stock_timings: bool = True
-    """Whether recovery steps without a figure in `budgets` may take as long as Kubernetes' default settings make them:
-    30 s for a leader takeover, 450 s to replace the pods of a dead node. If false, they get `recovery_budget_s`."""
+    """Whether recovery steps without an entry in `budgets` may take as long as Kubernetes' default settings need.
+
+    That is 30 s for a leader takeover and 450 s to replace the pods of a failed node. If false, they get
+    `recovery_budget_s`. `evenkeel.profile.stock` has the limits and their sources.
+    """
 
     survive: Sequence[Scenario] | None = None
-    """Losses that the cluster must survive within its budgets. Unless given: all; in manifests, which don't show
-    whether there are zones, all but a zone's."""
+    """The failure scenarios that the cluster must survive within its recovery objectives. The default is all of them,
+    except the zone failure for manifests, which do not show whether there are zones.
+    """
 
     test_every_days: Annotated[int, Meta(gt=0, le=3_650)] | None = None
-    """After how many days the next test is due. The report says the date."""
+    """The number of days until the next test is due. The report shows the date."""
 
-    max_lease_transitions_per_day: Positive = 12
-    abandoned_lease_s: Positive = 86_400
-    """An add-on's Lease older than this, whose holder is gone, was left behind."""
-    access_detection_s: Amount = 0
-    """What the access layer adds before it leaves a dead node's endpoints alone."""
-    max_webhook_timeout_s: Positive = 10
+    max_lease_transitions_per_day: PositiveFloat = 12
+    abandoned_lease_s: PositiveFloat = 86_400
+    """The age after which an add-on's Lease counts as abandoned if its holder no longer exists."""
+    access_detection_s: NonNegativeFloat = 0
+    """The time that the access layer needs to stop sending traffic to a failed node."""
+    max_webhook_timeout_s: PositiveFloat = 10
     tenants_have_node_pools: bool = False
     """Whether each namespace must be tied to nodes."""
     statements: Mapping[str, str] = {}
-    """By control id: proof, from a person, of what no audit can see."""
-    min_certificate_days: Positive = 30
+    """Attestations by control id: a person's statement of something that an audit cannot observe."""
+    min_certificate_days: PositiveFloat = 30
     etcd: Etcd = Etcd()
     application: Application = Application()
     access: Access = Access()
@@ -469,8 +479,8 @@ class Profile(Section, frozen=True):
     scope: Scope = Scope()
     disruption: Disruption = Disruption()
     stop: Stop = Stop()
-    inside: tuple[Inside, ...] = get_args(Inside)
-    """What pods of Evenkeel probe inside the cluster during a fault. Empty: there are no such pods."""
+    inside: tuple[InClusterProbeKind, ...] = get_args(InClusterProbeKind)
+    """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""
     probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
     """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
     nodes: Nodes = Nodes()
@@ -482,60 +492,65 @@ class Profile(Section, frozen=True):
 
     def objective(self, fault: str, target: str) -> float:
         """Return the seconds that `budgets` has for a fault and target, else `recovery_budget_s`."""
-        of_fault = self.budgets.get(fault, {})
-        return float(of_fault.get(target, of_fault.get("*", self.recovery_budget_s)))
+        by_target = self.budgets.get(fault, {})
+        return float(by_target.get(target, by_target.get("*", self.recovery_budget_s)))
 
     def budget(self, fault: str, target: str) -> float:
         """Return the seconds allowed for an outage or recovery step: the objective, or what `stock_timings` allows."""
-        if self._has_figure(fault, target):
+        if self._has_objective(fault, target):
             return self.objective(fault, target)
         return max(self.recovery_budget_s, self._stock_limit_s(fault, target))
 
     def budget_by_default(self, fault: str, target: str) -> str:
         """Return which setting decides the limit for a fault and target; empty where `budgets` has a figure."""
-        if self._has_figure(fault, target):
+        if self._has_objective(fault, target):
             return ""
         is_stock = self._stock_limit_s(fault, target) > self.recovery_budget_s
         setting = "stock_timings" if is_stock else "recovery_budget_s"
         return f"{setting}: the profile has no budgets.{fault}.{target}"
 
-    def _has_figure(self, fault: str, target: str) -> bool:
+    def _has_objective(self, fault: str, target: str) -> bool:
         return bool(self.budgets.get(fault, {}).keys() & {target, "*"})
 
     def _stock_limit_s(self, fault: str, step: str) -> float:
-        return stock.LIMITS_S.get(fault, {}).get(step, 0.0) if self.stock_timings else 0.0
+        return stock.RECOVERY_LIMITS_S.get(fault, {}).get(step, 0.0) if self.stock_timings else 0.0
 
-    def survives(self, loss: Scenario) -> bool:
-        """Whether the cluster must survive it."""
-        return self.survive is None or loss in self.survive
+    def must_survive(self, scenario: Scenario) -> bool:
+        """Return whether the cluster must survive `scenario`."""
+        return self.survive is None or scenario in self.survive
 
     def with_prometheus_url(self, url: str | None) -> Profile:
         """Return the profile with another URL for Prometheus, or unchanged if `url` is empty."""
-        return replace(self, prometheus=self.prometheus.at(url))
+        return replace(self, prometheus=self.prometheus.with_url(url))
 
     def for_manifests(self) -> Profile:
-        """The same for manifests: whoever hands over those of kube-system wants them judged."""
-        given, survive = self.scope, self.survive
-        if given.exclude is None:
-            given = replace(given, exclude=())
+        """Return the profile with the defaults for manifests: no namespace is excluded, and no zone must be
+        survived.
+        """
+        scope = self.scope
+        survive = self.survive
+        if scope.exclude is None:
+            scope = replace(scope, exclude=())
         if survive is None:
-            survive = [loss for loss in Scenario if loss is not Scenario.ZONE]
-        return replace(self, scope=given, survive=survive)
+            survive = [scenario for scenario in Scenario if scenario is not Scenario.ZONE]
+        return replace(self, scope=scope, survive=survive)
 
     def for_namespace(self, namespace: str) -> Profile:
         """Return the profile with exactly this namespace in scope, or unchanged if `namespace` is empty."""
         return replace(self, scope=replace(self.scope, include=(namespace,), exclude=())) if namespace else self
 
     def in_scope(self, namespace: str) -> bool:
-        """Whether a namespace's objects are applications to be judged. Cluster-scoped objects (empty) are."""
+        """Return whether the namespace's objects are checked as applications. Cluster-scoped objects ("") are."""
         return self.scope.includes(namespace)
 
     def may_disrupt(self, context: str, namespace: str = "") -> bool:
-        """Whether faults may touch a context and, where given, a namespace of it."""
+        """Return whether faults may disrupt the kubeconfig context and, if given, the namespace."""
         allowed = self.disruption
-        return among(context, allowed.contexts) and (not namespace or among(namespace, allowed.namespaces))
+        return matches_any_glob(context, allowed.contexts) and (
+            not namespace or matches_any_glob(namespace, allowed.namespaces)
+        )
 
 
-def among(name: str, globs: Iterable[str]) -> bool:
-    """Whether one of the globs means a name."""
+def matches_any_glob(name: str, globs: Iterable[str]) -> bool:
+    """Return whether `name` matches one of the case-sensitive glob patterns."""
     return any(fnmatchcase(name, glob) for glob in globs)

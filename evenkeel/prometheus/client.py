@@ -1,11 +1,13 @@
 """The client for Prometheus: queries, alerting rules, scrape targets, and raw samples with their scrape times.
 
-`metric[10m]` asked as an instant query gives the samples as they are stored. A range query would fill gaps of up to
-five minutes with the last value it finds, and put all of them on a grid of its own.
+Every PromQL query is sent by prometheus-api-client, over a session from `transport`. Raw samples are read by an instant
+query of `metric[10m]`. A range query would fill gaps of up to five minutes with the last value, and would align all
+samples to its own step.
 """
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -22,16 +24,16 @@ if TYPE_CHECKING:
 
     from evenkeel.kube.client import Client
 
-TOKEN = "PROMETHEUS_TOKEN"  # the variable's name
+TOKEN_VARIABLE = "PROMETHEUS_TOKEN"
 TIMEOUT_S = 5.0  # the library's own default is to wait for ever
 
 
 class PrometheusError(Exception):
-    """No answer, or one that is no Prometheus'; the text names the address (never a password) and what it said."""
+    """A request failed or its response was invalid. The message names the address, never a password."""
 
 
-class Clock(msgspec.Struct, frozen=True):
-    """How far the server's clock is ahead of this machine's, and how well that is known."""
+class ClockOffset(msgspec.Struct, frozen=True):
+    """The seconds by which the server's clock is ahead of the local one, and the uncertainty in seconds."""
 
     ahead_s: float
     error_s: float
@@ -69,11 +71,12 @@ class Prometheus:
         from evenkeel.prometheus import transport
 
         try:
-            self.address, self._session = transport.open_session(config, TOKEN, cluster)
+            self.address, self._session = transport.open_session(config, TOKEN_VARIABLE, cluster)
         except transport.ConfigError as error:
             raise PrometheusError(f"can't connect to Prometheus: {error}") from error
         self._timeout_s = timeout_s
-        self._session.hooks["response"].append(self._reject_partial)
+        self._session.hooks["response"].extend([self._reject_partial, self._record_result_type])
+        self._last_query = threading.local()
         self._connection: Any = PrometheusConnect(url=self.address, session=self._session, timeout=timeout_s)
         del self._session.adapters[self.address]  # the library mounts its own adapter over ours
 
@@ -84,18 +87,20 @@ class Prometheus:
             PrometheusError: The request failed, the response is partial, or the result has another type.
         """
         with self._translating_errors(query):
-            data = self._get("query", {"query": query})
-            kind, result = data["resultType"], data["result"]
-            if kind == "scalar":
+            result = self._query(query)
+            result_type = self._last_query.result_type
+            if result_type == "scalar":
                 return [InstantSample({}, float(result[1]))]
-            if kind != "vector" or any("histogram" in element for element in result):
+            if result_type != "vector" or any("histogram" in element for element in result):
                 raise PrometheusError(f"{query} must return a scalar or an instant vector of numbers")
             return [InstantSample(dict(element["metric"]), float(element["value"][1])) for element in result]
 
     def alert_rules(self) -> list[AlertRule]:
         """Return the alerting rules of all groups. Several rules may have the same name."""
         with self._translating_errors("the list of rules"):
-            groups = self._get("rules", {"type": "alert"})["groups"]
+            url = f"{self.address}/api/v1/rules"  # the library has no method for this endpoint
+            response = self._session.get(url, params={"type": "alert"}, timeout=self._timeout_s)
+            groups = response.json()["data"]["groups"]
             rules = [rule for group in groups for rule in group["rules"] if rule["type"] == "alerting"]
             return [
                 AlertRule(rule["name"], rule.get("health") or "unknown", rule["state"] == "firing") for rule in rules
@@ -111,54 +116,65 @@ class Prometheus:
         with self._translating_errors("the list of metrics"):
             return msgspec.convert(self._connection.get_label_values("__name__"), list[str])
 
-    def clock(self) -> Clock:
-        """Compare clocks; also how to find out whether there is a Prometheus at all. Raises `PrometheusError`."""
+    def clock(self) -> ClockOffset:
+        """Measure the server's clock offset. This also checks that the server is a Prometheus.
+
+        Raises:
+            PrometheusError: The request failed, or the response is not a Prometheus result.
+        """
         before = time.time()
-        said = self._query("time()")
+        result = self._query("time()")
         after = time.time()
         try:
-            there = float(said[1])
+            server_time = float(result[1])
         except (LookupError, TypeError, ValueError) as error:
-            raise PrometheusError(f"{self.address} answers, but not as a Prometheus does") from error
-        return Clock(ahead_s=there - (before + after) / 2, error_s=(after - before) / 2)
+            raise PrometheusError(
+                f"{self.address} responded, but not with the Prometheus API; check the URL"
+            ) from error
+        return ClockOffset(ahead_s=server_time - (before + after) / 2, error_s=(after - before) / 2)
 
     def samples(self, selector: str, at: float, over_s: float) -> list[Series]:
-        """What was stored for a selector in the `over_s` seconds before `at`, by the server's clock.
+        """Return the raw samples of `selector` in the `over_s` seconds before `at` (Unix time on the server).
 
-        Raises `PrometheusError`.
+        Raises:
+            PrometheusError: The request failed, or `selector` is not a series selector.
         """
-        found = self._query(f"{selector}[{max(1, round(over_s))}s]", at)
+        result = self._query(f"{selector}[{max(1, round(over_s))}s]", at)
         try:
             return [
                 Series(
-                    labels={k: v for k, v in one["metric"].items() if k != "__name__"},
-                    times=[float(t) for t, _ in one["values"]],
-                    values=[float(v) for _, v in one["values"]],
+                    labels={k: v for k, v in series["metric"].items() if k != "__name__"},
+                    times=[float(t) for t, _ in series["values"]],
+                    values=[float(v) for _, v in series["values"]],
                 )
-                for one in found
+                for series in result
             ]
         except (LookupError, TypeError, ValueError, AttributeError) as error:
-            raise PrometheusError(f"{self.address}: {selector} is not a selector of samples") from error
+            raise PrometheusError(f"{self.address}: {selector} is not a series selector") from error
 
     def value(self, query: str, at: float) -> float | None:
-        """The one value of an expression; None when it has none. Raises `PrometheusError`."""
-        found = self._query(query, at)
+        """Evaluate `query` at Unix time `at` and return its first value, or None if the result is empty.
+
+        Raises:
+            PrometheusError: The request failed, or the result is not an instant vector.
+        """
+        result = self._query(query, at)
         try:
-            return float(found[0]["value"][1]) if found else None
+            return float(result[0]["value"][1]) if result else None
         except (LookupError, TypeError, ValueError) as error:
-            raise PrometheusError(f"{self.address}: {query} gives no single value") from error
+            raise PrometheusError(f"{self.address}: {query} does not return a single value") from error
 
     def _query(self, query: str, at: float | None = None) -> Any:
         with self._translating_errors(query):
             return self._connection.custom_query(query, params={} if at is None else {"time": f"{at:.3f}"})
 
-    def _get(self, endpoint: str, parameters: dict[str, str]) -> Any:
-        """Return a response's `data`. The library has no call for rules, and drops the type of a query's result."""
-        response = self._session.get(f"{self.address}/api/v1/{endpoint}", params=parameters, timeout=self._timeout_s)
-        return response.json()["data"]
+    def _record_result_type(self, response: Response, **_: Any) -> None:
+        """Keep a query's `resultType` for the calling thread, because the library returns only the `result`."""
+        if response.url.partition("?")[0].endswith("/api/v1/query"):
+            self._last_query.result_type = msgspec.json.decode(response.content, type=_QueryResponse).data.result_type
 
     def _reject_partial(self, response: Response, **_: Any) -> None:
-        """A server that can't reach some of its storage still responds with 200, and with the series it has."""
+        """Raise for a partial response. A server that can't reach some of its storage still responds with 200."""
         envelope = msgspec.json.decode(response.content, type=_Envelope)
         # Some versions list hints about a query's style as warnings. Those results are complete.
         warnings = [warning for warning in envelope.warnings or () if not warning.startswith("PromQL info:")]
@@ -184,12 +200,22 @@ class Prometheus:
             raise PrometheusError(f"{self.address} refused {request}: {error}{hint}") from error
         except RequestException as error:
             reason = transport.describe(error, "prometheus")
-            raise PrometheusError(f"no answer from {self.address}: {reason}") from error
+            raise PrometheusError(f"no response from {self.address}: {reason}") from error
         except (msgspec.MsgspecError, ValueError, LookupError, TypeError, RecursionError) as error:
-            raise PrometheusError(f"{self.address} answers, but not as a Prometheus does") from error
+            raise PrometheusError(
+                f"{self.address} responded, but not with the Prometheus API; check the URL"
+            ) from error
 
 
 class _Envelope(msgspec.Struct, rename="camel"):
     status: str = "success"
     warnings: list[str] | None = None
     is_partial: bool = False  # VictoriaMetrics
+
+
+class _QueryData(msgspec.Struct, rename="camel"):
+    result_type: str = ""
+
+
+class _QueryResponse(msgspec.Struct):
+    data: _QueryData

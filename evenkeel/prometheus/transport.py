@@ -58,9 +58,11 @@ def open_session(config: MonitoringServer, token_variable: str, cluster: Client 
     adapter: BaseAdapter
     if cluster is not None and path_below(cluster.host, address) is not None:
         _reject_own_credentials(config)
-        adapter, default_token = _ClusterAdapter(cluster), ""
+        adapter = _ClusterAdapter(cluster)
+        default_token = ""
     else:
-        adapter, default_token = _DirectAdapter(_tls_context(config)), os.environ.get(token_variable, "").strip()
+        adapter = _DirectAdapter(_tls_context(config))
+        default_token = os.environ.get(token_variable, "").strip()
         session.proxies = {} if _is_loopback(address) else get_environ_proxies(address)
     session.mount("http", adapter)  # a prefix of both schemes
     _headers(config, default_token)  # a missing secret is reported now, not during a fault
@@ -70,8 +72,11 @@ def open_session(config: MonitoringServer, token_variable: str, cluster: Client 
 
 def path_below(server: str, url: str) -> str | None:
     """Return the path and query of `url` relative to `server`, or None if the URL is not below that server."""
-    base, other = parse_url(server), parse_url(url)  # which resolves `..`
-    origins = {(one.scheme, one.host, one.port or DEFAULT_PORTS.get(one.scheme or "")) for one in (base, other)}
+    base = parse_url(server)
+    other = parse_url(url)  # which resolves `..`
+    origins = {
+        (parsed.scheme, parsed.host, parsed.port or DEFAULT_PORTS.get(parsed.scheme or "")) for parsed in (base, other)
+    }
     prefix = (base.path or "").rstrip("/")
     if len(origins) > 1 or not other.request_uri.startswith(f"{prefix}/"):
         return None
@@ -148,7 +153,8 @@ def _tls_context(config: MonitoringServer) -> ssl.SSLContext:
     if not config.ca_file:
         context.load_default_certs()
     if config.cert_file:
-        certificate, key = Path(config.cert_file), Path(config.key_file or config.cert_file)
+        certificate = Path(config.cert_file)
+        key = Path(config.key_file or config.cert_file)
         try:
             context.load_cert_chain(certificate.expanduser(), key.expanduser(), password="")  # never prompt
         except OSError as error:
@@ -254,7 +260,7 @@ class _ClusterAdapter(BaseAdapter):
         if path is None:
             raise requests.ConnectionError("the URL is not below the API server's")
         headers = {**request.headers, "Accept-Encoding": "gzip"}  # the only encoding that `Client` decodes
-        send = partial(self._cluster.ask, request.method, path, headers, (timeout, timeout), request.body)
+        send = partial(self._cluster.request, request.method, path, headers, (timeout, timeout), request.body)
         try:
             try:
                 received = send()
@@ -265,7 +271,9 @@ class _ClusterAdapter(BaseAdapter):
         except (HTTPError, ClusterError, LimitError) as error:
             raise requests.ConnectionError(str(error)) from error
         response = requests.Response()
-        response.status_code, response.url, response.request = received.status, request.url, request
+        response.status_code = received.status
+        response.url = request.url
+        response.request = request
         response.headers.update(received.headers)
         response.raw = io.BytesIO(received.body)
         return response

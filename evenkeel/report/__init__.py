@@ -1,1 +1,1 @@
-"""The reports of a run: one renderer per format, all made from run.json. Knows nothing of audits or faults."""
+"""Renders run.json in each report format. This package does not depend on audits or faults."""

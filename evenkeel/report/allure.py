@@ -1,8 +1,10 @@
-"""Allure results (the format that Allure 2 and 3 both read), made from run.json.
+"""Builds Allure results, in the format that Allure 2 and 3 both read, from the result model.
 
-`fail` is failed, `unknown` is broken (trouble with the environment), `waived`, `advice` and `not-applicable` are
-skipped. The phases, targets and checks of a fault are its steps. Why these and not allure-pytest's own results:
-docs/decisions/0005-reports-from-one-model.md.
+`render` writes a whole run.json as a results directory. `evenkeel.report.allure_plugin` adds the same content to the
+results of `pytest --alluredir`.
+
+The verdict `fail` is failed and `unknown` is broken (a problem of the environment); `waived`, `advice` and
+`not-applicable` are skipped. The phases, targets and checks of a fault are its steps.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ from attr import asdict
 
 from evenkeel.report import wording
 from evenkeel.report.markdown import prose
-from evenkeel.result.model import Control, Experiment, Run, Target, Verdict, moment
+from evenkeel.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
 
 STATUS = {
     Verdict.PASS: Status.PASSED,
@@ -31,107 +33,165 @@ STATUS = {
 SEVERITY = {"critical": "blocker", "high": "critical", "medium": "normal", "low": "minor", "info": "trivial"}
 CATEGORIES = [
     {"name": "Controls and faults that failed", "matchedStatuses": [Status.FAILED]},
-    {"name": "Could not be judged", "matchedStatuses": [Status.BROKEN]},
+    {"name": "Could not be evaluated", "matchedStatuses": [Status.BROKEN]},
     {"name": "Waived", "matchedStatuses": [Status.SKIPPED], "messageRegex": "waived: .*"},
     {"name": "Not applicable", "matchedStatuses": [Status.SKIPPED], "messageRegex": "not applicable: .*"},
 ]
-MOST_FINDINGS = 200
-_OURS = uuid.uuid5(uuid.NAMESPACE_DNS, "evenkeel.dev")
+MAX_FINDINGS = 200
+_UUID_NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "evenkeel.dev")
 
 
 def render(run: Run) -> dict[str, bytes]:
-    """The files of a results directory, by name. Ids depend on the run and the control alone: rendering again replaces,
-    and `historyId` joins the same control of different runs."""
-    files = {
-        "environment.properties": _environment(run).encode("ascii"),
-        "categories.json": msgspec.json.encode(CATEGORIES),
-    }
-    results = [_control(run, control) for control in run.controls]
-    results += [_experiment(run, experiment) for experiment in run.experiments]
-    for n, result in enumerate(results):
+    """Return the files of a results directory, by name.
+
+    Ids depend only on the run and the control, so rendering again replaces the files. `historyId` links the results of
+    one control across runs.
+    """
+    files = metadata_files(run)
+    results = [control_result(run, control) for control in run.controls]
+    results += [_experiment_result(run, experiment) for experiment in run.experiments]
+    for index, result in enumerate(results):
         name = wording.printable(result.fullName)
-        result.uuid = str(uuid.uuid5(_OURS, f"{run.id} {n} {name}"))
-        result.historyId = result.testCaseId = uuid.uuid5(_OURS, f"{wording.printable(run.cluster.label)} {name}").hex
+        result.uuid = str(uuid.uuid5(_UUID_NAMESPACE, f"{run.id} {index} {name}"))
+        result.historyId = result.testCaseId = uuid.uuid5(
+            _UUID_NAMESPACE, f"{wording.printable(run.cluster.label)} {name}"
+        ).hex
         content = asdict(result, filter=lambda _, value: value or value is False or value == 0)
-        files[f"{result.uuid}-result.json"] = msgspec.json.encode(wording.readable(content))
+        files[f"{result.uuid}-result.json"] = msgspec.json.encode(wording.printable_json(content))
     return files
 
 
-def _result(run: Run, verdict: Verdict, message: str, labels: dict[str, str], **more: Any) -> Any:
+def metadata_files(run: Run) -> dict[str, bytes]:
+    """Return the files that describe the run's environment and Allure's categories, by name."""
+    return {
+        "environment.properties": _environment(run).encode("ascii"),
+        "categories.json": msgspec.json.encode(CATEGORIES),
+    }
+
+
+def measurement_step(measurement: Experiment | Load) -> Any:
+    """Return an experiment or a load test as an Allure `TestStepResult`. A fault's phases are its nested steps."""
+    name = f"{measurement.title or measurement.name}: {measurement.target}"
+    step = _step(name, STATUS[measurement.verdict], measurement.started, measurement.finished)
+    if measurement.verdict is not Verdict.PASS:
+        step.statusDetails = StatusDetails(
+            message=f"{wording.verdict_label(measurement.verdict)}: {measurement.reason}"
+        )
+    if isinstance(measurement, Experiment):
+        step.name = f"{measurement.fault} {name}"
+        step.steps = _steps(measurement)
+    return step
+
+
+def _result(run: Run, verdict: Verdict, message: str, labels: dict[str, str], **fields: Any) -> Any:
     labels |= {"suite": f"evenkeel {labels['epic'].lower()}", "framework": "evenkeel", "host": run.cluster.label}
-    details = StatusDetails(message=f"{wording.word(verdict)}: {message}", trace=more.pop("trace", ""))
+    details = StatusDetails(message=f"{wording.verdict_label(verdict)}: {message}", trace=fields.pop("trace", ""))
     return TestResult(
         status=STATUS[verdict],
         statusDetails=None if verdict is Verdict.PASS else details,
         stage="finished",
         labels=[Label(name=name, value=value) for name, value in labels.items() if value],
-        **more,
+        **fields,
     )
 
 
-def _control(run: Run, control: Control) -> Any:
-    c = control
-    start = moment(run.started)  # a control's own start is not recorded: only its duration says something
-    labels = {"epic": "Audit", "feature": wording.layer(c.layer), "layer": c.layer, "tag": c.id}
-    about = {"Why": c.why, "Judged": c.how, "Remedy": c.remedy, "Source": c.source}
+def control_result(run: Run, control: Control) -> Any:
+    """Return a control as an Allure `TestResult` with its labels, description and findings."""
+    start = parse_timestamp(run.started)  # a control's own start is not recorded: only its duration is meaningful
+    labels = {"epic": "Audit", "feature": wording.layer_title(control.layer), "layer": control.layer, "tag": control.id}
+    labels |= {"family": control.id.partition("-")[0], "source": control.source}
+    sections = {
+        "Why": control.why,
+        "How it is checked": control.how,
+        "Remedy": control.remedy,
+        "Source": control.source,
+    }
     return _result(
         run,
-        c.verdict,
-        c.reason or wording.count(len(c.findings), "finding"),
-        {**labels, "severity": SEVERITY.get(c.severity, "normal")},
-        name=f"{c.id} {c.title}",
-        fullName=f"evenkeel.{c.layer}.{c.id}",
-        trace="\n".join(wording.listed(c.findings, MOST_FINDINGS)),
+        control.verdict,
+        control.reason or wording.count(len(control.findings), "finding"),
+        {**labels, "severity": SEVERITY.get(control.severity, "normal")},
+        name=f"{control.id} {control.title}",
+        fullName=f"evenkeel.{control.layer}.{control.id}",
+        trace="\n".join(wording.finding_lines(control.findings, MAX_FINDINGS)),
         start=_ms(start),
-        stop=_ms(start + timedelta(seconds=c.duration_s)),
-        description="\n\n".join(f"**{name}:** {prose(said)}" for name, said in about.items() if said),
+        stop=_ms(start + timedelta(seconds=control.duration_s)),
+        description="\n\n".join(f"**{name}:** {prose(text)}" for name, text in sections.items() if text),
     )
 
 
-def _experiment(run: Run, experiment: Experiment) -> Any:
-    e = experiment
-    labels = {"epic": "Faults", "feature": e.fault, "layer": "recovery", "tag": e.fault or "experiment"}
-    parameters = {"target": e.target, "driver": e.driver, "timings": run.timings, "simulated": str(e.simulated).lower()}
-    start = e.started or run.started
+def _experiment_result(run: Run, experiment: Experiment) -> Any:
+    labels = {
+        "epic": "Faults",
+        "feature": experiment.fault,
+        "layer": "recovery",
+        "tag": experiment.fault or "experiment",
+    }
+    parameters = {
+        "target": experiment.target,
+        "driver": experiment.driver,
+        "timings": run.timings,
+        "simulated": str(experiment.simulated).lower(),
+    }
+    start = experiment.started or run.started
     return _result(
         run,
-        e.verdict,
-        wording.outcome(e),
+        experiment.verdict,
+        wording.outcome(experiment),
         {**labels, "severity": "critical"},
-        name=f"{e.fault} {e.title or e.name}",
-        fullName=f"evenkeel.experiment.{e.name}.{e.target}",
+        name=f"{experiment.fault} {experiment.title or experiment.name}",
+        fullName=f"evenkeel.experiment.{experiment.name}.{experiment.target}",
         start=_at(start),
-        stop=_at(e.finished or start),
-        steps=_steps(e),
+        stop=_at(experiment.finished or start),
+        steps=_steps(experiment),
         parameters=[Parameter(name=name, value=value) for name, value in parameters.items() if value],
     )
 
 
 def _steps(experiment: Experiment) -> list[Any]:
-    e = experiment
     steps = []
-    if e.injected:
-        steps.append(_step(f"Injected: {e.title or e.name} on {e.target}", Status.PASSED, e.injected, e.proven))
-    if e.proof.what:
-        shown = f"{e.proof.what}: {wording.plain(e.proof.before)} → {wording.plain(e.proof.after)}"
-        steps.append(_step(f"Proof: {shown}", Status.PASSED if e.proof.proven else Status.BROKEN, e.proven))
+    if experiment.injected:
+        steps.append(
+            _step(
+                f"Injected: {experiment.title or experiment.name} on {experiment.target}",
+                Status.PASSED,
+                experiment.injected,
+                experiment.proven,
+            )
+        )
+    if experiment.proof.what:
+        proof = experiment.proof
+        change = f"{proof.what}: {wording.format_value(proof.before)} → {wording.format_value(proof.after)}"
+        steps.append(
+            _step(f"Proof: {change}", Status.PASSED if experiment.proof.proven else Status.BROKEN, experiment.proven)
+        )
     steps += [
-        _step(f"{p.kind.capitalize()} after {wording.duration(p.since_injection_s)}: {p.what}", Status.PASSED, p.at)
-        for p in e.phases
+        _step(
+            f"{phase.kind.capitalize()} after {wording.duration(phase.since_injection_s)}: {phase.what}",
+            Status.PASSED,
+            phase.at,
+        )
+        for phase in experiment.phases
     ]
-    if e.healed:
-        steps.append(_step("Healed", Status.PASSED, e.healed, e.healthy))
-    if e.healthy:
-        steps.append(_step("Healthy again", Status.PASSED, e.healthy))
-    steps += [_step(_outage(target), STATUS[target.verdict], e.injected, e.finished) for target in e.targets]
-    steps += [_step(f"{c.name}: {c.message}", STATUS[c.verdict], e.healthy, e.finished) for c in e.checks]
+    if experiment.healed:
+        steps.append(_step("Rolled back", Status.PASSED, experiment.healed, experiment.healthy))
+    if experiment.healthy:
+        steps.append(_step("Healthy again", Status.PASSED, experiment.healthy))
+    steps += [
+        _step(_outage(target), STATUS[target.verdict], experiment.injected, experiment.finished)
+        for target in experiment.targets
+    ]
+    steps += [
+        _step(f"{check.name}: {check.message}", STATUS[check.verdict], experiment.healthy, experiment.finished)
+        for check in experiment.checks
+    ]
     return steps
 
 
 def _outage(target: Target) -> str:
     return (
         f"{target.name}: longest outage {wording.longest_outage(target)}"
-        f" ± {wording.duration(target.error_bar_s)}{wording.allowance(target)};"
+        f" ± {wording.duration(target.error_bar_s)}{wording.limit_suffix(target)};"
         f" {target.failed} of {target.requests} requests failed"
     )
 
@@ -141,7 +201,7 @@ def _step(name: str, status: str, start: str | None, stop: str | None = None) ->
 
 
 def _environment(run: Run) -> str:
-    """Java properties, in ASCII."""
+    """Return the facts about the run as Java properties in ASCII."""
     facts = {
         "Run": run.id,
         "Cluster": run.cluster.label,
@@ -158,8 +218,8 @@ def _environment(run: Run) -> str:
 
 
 def _at(text: str | None) -> int | None:
-    return None if text is None else _ms(moment(text))
+    return None if text is None else _ms(parse_timestamp(text))
 
 
-def _ms(at: datetime) -> int:
-    return round(at.timestamp() * 1000)
+def _ms(time: datetime) -> int:
+    return round(time.timestamp() * 1000)

@@ -1,4 +1,4 @@
-"""The axes of the pictures, and the shapes that are drawn along them."""
+"""Axes and SVG path helpers for the charts."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import Any
 import msgspec
 
 Span = tuple[float, float, float | None]
-"""From where to where something has which height; None: nobody knows."""
+"""A horizontal segment as (left, right, height). The height is None where it is unknown."""
 
 
 class Linear(msgspec.Struct, frozen=True):
-    """Maps first…last to left…right; what lies outside is put on the nearer edge."""
+    """A linear scale from the values `first`…`last` to the coordinates `left`…`right`."""
 
     first: float
     last: float
@@ -21,80 +21,89 @@ class Linear(msgspec.Struct, frozen=True):
     right: float
 
     def at(self, value: float) -> float:
+        """Return the coordinate of `value`, clamped to the scale."""
         share = (value - self.first) / ((self.last - self.first) or 1.0)
         return self.left + min(max(share, 0.0), 1.0) * (self.right - self.left)
 
 
-def log_share(value: float, lowest: float, highest: float) -> float:
-    """How far a value is from lowest (0) to highest (1) on a logarithmic scale, kept within."""
+def log_fraction(value: float, lowest: float, highest: float) -> float:
+    """Return the position of `value` on a logarithmic scale, from 0 at `lowest` to 1 at `highest`, clamped."""
     if value <= lowest:
         return 0.0
     return min(math.log(value / lowest) / math.log(highest / lowest), 1.0)
 
 
-def ticks(first: float, last: float, most: int) -> list[float]:
-    """At most `most` round numbers from first to last, a step of 1, 2 or 5 times a power of ten apart."""
+def ticks(first: float, last: float, max_steps: int) -> list[float]:
+    """Return round numbers from `first` to `last`, at most `max_steps` steps of 1, 2 or 5 times a power of ten."""
     span = last - first
-    if span <= 0 or most < 1:
+    if span <= 0 or max_steps < 1:
         return []
-    power = 10.0 ** math.floor(math.log10(span / most))
-    step = next(power * m for m in (1, 2, 5, 10, 20) if span / (power * m) <= most)
+    power = 10.0 ** math.floor(math.log10(span / max_steps))
+    step = next(power * m for m in (1, 2, 5, 10, 20) if span / (power * m) <= max_steps)
     return [n * step for n in range(math.ceil(first / step - 1e-9), math.floor(last / step + 1e-9) + 1)]
 
 
-def spread(wanted: Sequence[float], gap: float, left: float, right: float) -> list[float]:
-    """Places for labels, near where each is wanted (ascending), at least `gap` apart, in order, within left…right. Too
-    many for the room: they overlap evenly.
+def spread_labels(preferred: Sequence[float], gap: float, left: float, right: float) -> list[float]:
+    """Return label positions near the ascending `preferred` ones, at least `gap` apart, within `left`…`right`.
+
+    If the labels do not fit, they overlap evenly.
     """
-    if len(wanted) > 1:
-        gap = min(gap, (right - left) / (len(wanted) - 1))
-    places: list[float] = []
-    for place in wanted:
-        places.append(max(place, places[-1] + gap if places else left))
-    for k in reversed(range(len(places))):
-        places[k] = min(places[k], right)
-        right = places[k] - gap
-    return places
+    if len(preferred) > 1:
+        gap = min(gap, (right - left) / (len(preferred) - 1))
+    positions: list[float] = []
+    for position in preferred:
+        positions.append(max(position, positions[-1] + gap if positions else left))
+    for k in reversed(range(len(positions))):
+        positions[k] = min(positions[k], right)
+        right = positions[k] - gap
+    return positions
 
 
-def labelled(moments: Sequence[Any], x: Linear) -> Iterable[tuple[float, Any]]:
-    """Moments, each with the place of its numbered mark."""
-    return zip(spread([x.at(moment.t_s) for moment in moments], 21, x.left, x.right), moments, strict=True)
+def position_markers(events: Sequence[Any], x: Linear) -> Iterable[tuple[float, Any]]:
+    """Pair each event with the x coordinate of its numbered marker."""
+    return zip(spread_labels([x.at(event.t_s) for event in events], 21, x.left, x.right), events, strict=True)
 
 
-def n(value: float) -> str:
-    """A coordinate, to a tenth."""
+def format_coord(value: float) -> str:
+    """Format a coordinate with at most one decimal."""
     return f"{value:.1f}".removesuffix(".0")
 
 
-def line(spans: Iterable[Span], *, base: float | None = None, smooth: bool = False) -> str:
-    """A path along these heights, in steps or `smooth`, with a gap where they are not known. With a `base` it is an
-    area that goes down to there.
+def line_path(spans: Iterable[Span], *, base: float | None = None, smooth: bool = False) -> str:
+    """Return an SVG path along `spans`, stepped or `smooth`, with gaps where the height is unknown.
+
+    With `base`, the path is an area that is closed at that y coordinate.
     """
-    stretches: list[list[tuple[float, float, float]]] = []
+    segments: list[list[tuple[float, float, float]]] = []
     end = -math.inf
     for left, right, y in spans:
         if y is not None:
             if left - end > 1:
-                stretches.append([])
-            stretches[-1].append((left, right, y))
+                segments.append([])
+            segments[-1].append((left, right, y))
             end = right
-    moves = []
-    for stretch in stretches:
-        left, _, height = stretch[0]
-        moves.append(f"M{n(left)} {n(height)}" if base is None else f"M{n(left)} {n(base)}V{n(height)}")
-        for left, right, y in stretch:
+    commands = []
+    for segment in segments:
+        left, _, height = segment[0]
+        commands.append(
+            f"M{format_coord(left)} {format_coord(height)}"
+            if base is None
+            else f"M{format_coord(left)} {format_coord(base)}V{format_coord(height)}"
+        )
+        for left, right, y in segment:
             if smooth:
-                moves.append(f"L{n((left + right) / 2)} {n(y)}")
-            elif n(y) != n(height):
-                moves.append(f"H{n(left)}V{n(y)}")
+                commands.append(f"L{format_coord((left + right) / 2)} {format_coord(y)}")
+            elif format_coord(y) != format_coord(height):
+                commands.append(f"H{format_coord(left)}V{format_coord(y)}")
                 height = y
-        moves.append(f"H{n(stretch[-1][1])}" + ("" if base is None else f"V{n(base)}Z"))
-    return "".join(moves)
+        commands.append(f"H{format_coord(segment[-1][1])}" + ("" if base is None else f"V{format_coord(base)}Z"))
+    return "".join(commands)
 
 
-def bars(boxes: Iterable[tuple[float, float, float, float]]) -> str:
-    """A path of boxes: left, right, top, bottom. None is too thin to be seen."""
+def bars_path(boxes: Iterable[tuple[float, float, float, float]]) -> str:
+    """Return an SVG path of rectangles given as (left, right, top, bottom). Each is at least 2 units wide."""
     return "".join(
-        f"M{n(left)} {n(bottom)}V{n(top)}H{n(max(right, left + 2))}V{n(bottom)}Z" for left, right, top, bottom in boxes
+        f"M{format_coord(left)} {format_coord(bottom)}V{format_coord(top)}"
+        f"H{format_coord(max(right, left + 2))}V{format_coord(bottom)}Z"
+        for left, right, top, bottom in boxes
     )

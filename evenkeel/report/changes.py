@@ -1,6 +1,6 @@
-"""What changed from one run to another: what a loss costs a service, verdicts of controls, findings that came and went.
+"""Finds the differences between two runs in failure matrix cells, control verdicts and findings.
 
-Controls are matched by id, findings by object and field, never by messages.
+Controls are matched by id and findings by object and field, never by message.
 """
 
 from __future__ import annotations
@@ -11,113 +11,121 @@ from collections.abc import Iterable, Iterator
 from msgspec import Struct
 
 from evenkeel.result.matrix import Cell, Effect, Row
-from evenkeel.result.model import Change, Control, Earlier, Finding, Run, Verdict
+from evenkeel.result.model import Change, Control, Finding, Run, RunDiff, Verdict
 
-KINDS = ("worse", "better", "new", "gone")
-HARM = {Verdict.WAIVED: 1, Verdict.UNKNOWN: 2, Verdict.FAIL: 3}  # the others do none
+CHANGE_KINDS = ("worse", "better", "new", "gone")
+VERDICT_RANK = {Verdict.WAIVED: 1, Verdict.UNKNOWN: 2, Verdict.FAIL: 3}  # all other verdicts rank 0
 
 
 class ControlChange(Struct, frozen=True, kw_only=True):
-    """A control with another verdict, or one that only one of the runs judged."""
+    """A control whose verdict changed, or that only one of the runs evaluated."""
 
-    kind: str  # one of `KINDS`
+    kind: str  # one of `CHANGE_KINDS`
     control: str
     title: str
     verdicts: tuple[Verdict | None, Verdict | None]
 
 
 class FindingChange(Struct, frozen=True, kw_only=True):
-    """A finding of only one of the runs, by a control that both could judge."""
+    """A finding that only one of the runs has, of a control that both evaluated."""
 
     kind: str  # "new", "gone"
     control: str
     finding: Finding
 
 
-def since(one: Run, other: Run) -> Earlier:
-    """What is worse and better in `other`. A control that only one of them judged is neither."""
-    found = of_controls(one, other)
-    judged = {control.id for control in other.controls}
-    return Earlier(
-        run=one.id,
-        started=one.started,
-        losses=list(of_losses(one, other)),
-        worse=[each.control for each in found if each.kind == "worse"],
-        better=[each.control for each in found if each.kind == "better"],
-        failed=[control.id for control in one.controls if control.verdict is Verdict.FAIL and control.id in judged],
+def diff_runs(old_run: Run, new_run: Run) -> RunDiff:
+    """Return what became worse or better in `new_run`. Controls that only one run evaluated are ignored."""
+    control_diffs = control_changes(old_run, new_run)
+    evaluated_ids = {control.id for control in new_run.controls}
+    return RunDiff(
+        run=old_run.id,
+        started=old_run.started,
+        losses=list(matrix_changes(old_run, new_run)),
+        worse=[change.control for change in control_diffs if change.kind == "worse"],
+        better=[change.control for change in control_diffs if change.kind == "better"],
+        failed=[
+            control.id
+            for control in old_run.controls
+            if control.verdict is Verdict.FAIL and control.id in evaluated_ids
+        ],
     )
 
 
-def of_losses(one: Run, other: Run) -> Iterator[Change]:
-    """Of the services that both runs know. Seconds alone are no change: each estimate is a little different."""
-    known = {row.name: row for row in _rows(one)}
-    for row in _rows(other):
-        before = known.get(row.name)
+def matrix_changes(old_run: Run, new_run: Run) -> Iterator[Change]:
+    """Yield the changed cells of services that are in both runs.
+
+    A different duration alone is not a change, because estimates vary slightly from run to run.
+    """
+    old_rows = {row.name: row for row in _rows(old_run)}
+    for row in _rows(new_run):
+        before = old_rows.get(row.name)
         if before is None:
             continue
         if bool(row.down) != bool(before.down):
             yield Change(service=row.name, worse=bool(row.down))
             continue
-        costs = {cell.loss: _cost(cell) for cell in before.cells}
+        old_ranks = {cell.loss: _impact_rank(cell) for cell in before.cells}
         for cell in row.cells:
-            if _cost(cell) != costs.get(cell.loss, _cost(cell)):
-                yield Change(service=row.name, loss=cell.loss, worse=_cost(cell) > costs[cell.loss])
+            if _impact_rank(cell) != old_ranks.get(cell.loss, _impact_rank(cell)):
+                yield Change(service=row.name, loss=cell.loss, worse=_impact_rank(cell) > old_ranks[cell.loss])
 
 
 def _rows(run: Run) -> list[Row]:
     return run.matrix.rows if run.matrix is not None else []
 
 
-def _cost(cell: Cell) -> tuple[bool, int, bool]:
-    """Orders cells by how much they hurt: first whether it is more than allowed."""
+def _impact_rank(cell: Cell) -> tuple[bool, int, bool]:
+    """Return a key that sorts cells by impact, first by whether they exceed their limit."""
     return cell.over, list(Effect).index(cell.effect), not cell.possible
 
 
-def of_controls(one: Run, other: Run) -> list[ControlChange]:
-    """In the order of the runs."""
-    found = []
-    for before, after in _pairs(one, other):
-        known = after or before
-        if known is not None and (kind := _kind(before, after)):
+def control_changes(old_run: Run, new_run: Run) -> list[ControlChange]:
+    """Return the controls that changed, appeared or disappeared, in run order."""
+    changes = []
+    for before, after in _control_pairs(old_run, new_run):
+        control = after or before
+        if control is not None and (kind := _change_kind(before, after)):
             verdicts = before.verdict if before else None, after.verdict if after else None
-            found.append(ControlChange(kind=kind, control=known.id, title=known.title, verdicts=verdicts))
-    return found
+            changes.append(ControlChange(kind=kind, control=control.id, title=control.title, verdicts=verdicts))
+    return changes
 
 
-def of_findings(one: Run, other: Run) -> list[FindingChange]:
-    """In the order of the runs. Where either run could not judge a control, nobody knows what came or went."""
-    found = []
-    for before, after in _pairs(one, other):
+def finding_changes(old_run: Run, new_run: Run) -> list[FindingChange]:
+    """Return the findings that appeared or disappeared, except for controls that are unknown in either run."""
+    changes = []
+    for before, after in _control_pairs(old_run, new_run):
         if before is None or after is None or Verdict.UNKNOWN in (before.verdict, after.verdict):
             continue
-        for kind, seen, known in (("new", after, before), ("gone", before, after)):
-            found += [
+        for kind, present_in, absent_from in (("new", after, before), ("gone", before, after)):
+            changes += [
                 FindingChange(kind=kind, control=after.id, finding=finding)
-                for finding in _missing(seen.findings, known.findings)
+                for finding in _unmatched(present_in.findings, absent_from.findings)
             ]
-    return found
+    return changes
 
 
-def _pairs(one: Run, other: Run) -> Iterator[tuple[Control | None, Control | None]]:
-    before, after = ({control.id: control for control in run.controls} for run in (one, other))
+def _control_pairs(old_run: Run, new_run: Run) -> Iterator[tuple[Control | None, Control | None]]:
+    before, after = ({control.id: control for control in run.controls} for run in (old_run, new_run))
     return ((before.get(name), after.get(name)) for name in before | after)
 
 
-def _kind(before: Control | None, after: Control | None) -> str:
-    """Empty when nothing changed. What can't be judged any more is worse, even if it failed before."""
+def _change_kind(before: Control | None, after: Control | None) -> str:
+    """Return the kind of change, or an empty string. Becoming unknown is worse, even after a failure."""
     if before is None or after is None:
         return "new" if before is None else "gone"
-    then, now = HARM.get(before.verdict, 0), HARM.get(after.verdict, 0)
-    if then == now:
+    old_rank = VERDICT_RANK.get(before.verdict, 0)
+    new_rank = VERDICT_RANK.get(after.verdict, 0)
+    if old_rank == new_rank:
         return ""
-    return "worse" if now > then or after.verdict is Verdict.UNKNOWN else "better"
+    return "worse" if new_rank > old_rank or after.verdict is Verdict.UNKNOWN else "better"
 
 
-def _missing(findings: Iterable[Finding], known: Iterable[Finding]) -> Iterator[Finding]:
-    """Those that are not among the known ones; a field may have several."""
-    left = Counter((finding.object, finding.path) for finding in known)
+def _unmatched(findings: Iterable[Finding], others: Iterable[Finding]) -> Iterator[Finding]:
+    """Yield the findings without a counterpart in `others`. One field may have several findings."""
+    remaining = Counter((finding.object, finding.path) for finding in others)
     for finding in findings:
         key = finding.object, finding.path
-        left[key] -= 1
-        if left[key] < 0:
+        remaining[key] -= 1
+        if remaining[key] < 0:
             yield finding

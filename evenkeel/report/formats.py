@@ -1,5 +1,8 @@
-"""The report formats and their files. To add a format, write a renderer and add a line here: to `FORMATS` what every
-run gets, to `EXCHANGED` what somebody has to ask for."""
+"""The registry of report formats and their file names.
+
+To add a format, write a renderer and register it in `FORMATS` (written for every run) or in `EXPORT_FORMATS` (written
+on request).
+"""
 
 from __future__ import annotations
 
@@ -8,47 +11,48 @@ from pathlib import Path
 
 from evenkeel.report import allure, html, junit, markdown, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
-from evenkeel.report.runs import DIRECTORY, write_whole
+from evenkeel.report.runs import DIRECTORY_MODE, write_atomically
 from evenkeel.result.model import Run
 
-Write = Callable[[Run, Path, str], Path]
-"""Writes a run's report into a directory. The text is the SHA-256 of its run.json."""
+Writer = Callable[[Run, Path, str], Path]
+"""A function that writes a run's report into a directory. Its last argument is the SHA-256 of run.json."""
 
 
-def _page(run: Run, directory: Path, digest: str) -> Path:
-    return write_whole(directory / "report.html", html.render(run, digest).encode())
+def _write_html(run: Run, directory: Path, digest: str) -> Path:
+    return write_atomically(directory / "report.html", html.render(run, digest).encode())
 
 
-def _file(name: str, render: Callable[[Run], str]) -> Write:
-    return lambda run, directory, _: write_whole(directory / name, render(run).encode())
+def _file_writer(name: str, render: Callable[[Run], str]) -> Writer:
+    return lambda run, directory, _: write_atomically(directory / name, render(run).encode())
 
 
-def _directory(name: str, render: Callable[[Run], dict[str, bytes]], stale: str) -> Write:
-    """A directory of files; those that match `stale`, of an earlier rendering, go."""
+def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], stale: str) -> Writer:
+    """Return a writer for a directory of files. It deletes outdated files that match the glob `stale`."""
 
     def write(run: Run, directory: Path, _: str) -> Path:
-        into, files = directory / name, render(run)
-        into.mkdir(mode=DIRECTORY, exist_ok=True)
-        for old in into.glob(stale):
+        target = directory / name
+        files = render(run)
+        target.mkdir(mode=DIRECTORY_MODE, exist_ok=True)
+        for old in target.glob(stale):
             if old.name not in files:
                 old.unlink()
         for file, content in files.items():
-            write_whole(into / file, content)
-        return into
+            write_atomically(target / file, content)
+        return target
 
     return write
 
 
-FORMATS: dict[str, Write] = {
-    "html": _page,
-    "junit": _file("junit.xml", junit.render),
-    "markdown": _file("summary.md", markdown.render),
-    "allure": _directory("allure-results", allure.render, "*-result.json"),
-    "svg": _directory("faults", timeline.render, "*.svg"),
+FORMATS: dict[str, Writer] = {
+    "html": _write_html,
+    "junit": _file_writer("junit.xml", junit.render),
+    "markdown": _file_writer("summary.md", markdown.render),
+    "allure": _directory_writer("allure-results", allure.render, "*-result.json"),
+    "svg": _directory_writer("faults", timeline.render, "*.svg"),
 }
-EXCHANGED: dict[str, Write] = {
-    "sarif": _file("evenkeel.sarif", sarif.render),
-    "openreports": _file("openreports.yaml", openreports.render),
-    "openmetrics": _file("evenkeel.prom", openmetrics.render),
-    "csv": _file("results.csv", csv.render),
+EXPORT_FORMATS: dict[str, Writer] = {
+    "sarif": _file_writer("evenkeel.sarif", sarif.render),
+    "openreports": _file_writer("openreports.yaml", openreports.render),
+    "openmetrics": _file_writer("evenkeel.prom", openmetrics.render),
+    "csv": _file_writer("results.csv", csv.render),
 }

@@ -1,7 +1,7 @@
-"""The HTML report: one file that needs no other files, no network, and no script to be read.
+"""The HTML report: a single file that is readable without other files, a network or JavaScript.
 
-The page's policy (Content-Security-Policy) allows exactly its own style and script, by their hashes; every value from
-the cluster goes through jinja2's autoescape or JSON that can't end its script element.
+Its Content-Security-Policy allows only its own style and script, by hash. Every value from the cluster is escaped by
+Jinja, or encoded as JSON that cannot close its script element.
 """
 
 from __future__ import annotations
@@ -15,103 +15,107 @@ from typing import Any
 import msgspec
 from markupsafe import Markup
 
-from evenkeel.report import curves, page, screen, timeline, wording
-from evenkeel.result.model import Control, Proof, Run, Tally, Verdict, moment
+from evenkeel.report import load_chart, overview, page, timeline, wording
+from evenkeel.result.model import Control, Proof, Run, Verdict, VerdictCounts, parse_timestamp
 
 STYLES = ("colours.css", "timeline.css", "curves.css", "report.css", "matrix.css")
 SCRIPTS = ("matrix.js", "report.js")
-SHOWN = 25  # findings of a control that stand in the page as markup; the script shows the others on demand
-MANY = 12  # faults that passed and are still listed in the summary; more of them are folded away
-AT_ONCE = 12  # services that are seen before somebody asks for all
-STATEMENT = re.compile(r"\b(S\d)-(\d+)\b")
-LONGEST_VALUE = 300  # characters of a finding's value; run.json has it whole
+INLINE_FINDINGS = 25  # per control; the script renders further findings on demand
+MAX_LISTED_PASSES = 12  # if more faults passed, the summary collapses them
+INITIAL_SERVICES = 12  # rows of the matrix that are visible before it is expanded
+REQUIREMENT_ID = re.compile(r"\b(S\d)-(\d+)\b")
+MAX_VALUE_LENGTH = 300  # characters; run.json has a finding's complete value
 
 
 def render(run: Run, digest: str = "") -> str:
-    """The page. Pure: the same run gives the same bytes. `digest`: the SHA-256 of its run.json."""
+    """Return the HTML page. The output is deterministic. `digest` is the SHA-256 of the run's run.json."""
     statements = tomllib.loads((page.TEMPLATES / "statements.toml").read_text("utf-8"))
     controls = sorted(run.controls, key=wording.worst_first)
 
-    def spelled(source: str) -> str:
-        """With what its statements say: `S0-11` alone tells nobody which requirement that is."""
-        return STATEMENT.sub(lambda found: _spelled(found, statements), source)
+    def expand_source(source: str) -> str:
+        """Add the text of each requirement to its id, such as `S0-11`."""
+        return REQUIREMENT_ID.sub(lambda match: _expand_requirement(match, statements), source)
 
     faults = list(enumerate(run.experiments, 1))
-    passed = [(number, one) for number, one in faults if one.verdict is Verdict.PASS]
-    folded = passed if len(passed) > MANY else []  # among dozens that passed the few that did not would be lost
-    return page.page(
+    passed = [(number, experiment) for number, experiment in faults if experiment.verdict is Verdict.PASS]
+    folded = passed if len(passed) > MAX_LISTED_PASSES else []  # keeps the few failures visible
+    return page.render_page(
         "report.html.j2",
         STYLES,
         SCRIPTS,
         run=run,
         controls=controls,
-        layers=[(name, Tally.of(c.verdict for c in those)) for name, those in wording.layers(controls).items()],
+        layers=[
+            (name, VerdictCounts.from_verdicts(c.verdict for c in members))
+            for name, members in wording.group_by_layer(controls).items()
+        ],
         experiments=[(e, timeline.draw(e), timeline.events(e)) for e in run.experiments],
         listed=[fault for fault in faults if fault not in folded],
         folded=folded,
-        loads=[(load, curves.draw(load)) for load in run.loads],
-        screen=screen.of(run),
-        at_once=AT_ONCE,
+        loads=[(load, load_chart.draw(load)) for load in run.loads],
+        overview=overview.build(run),
+        initial_services=INITIAL_SERVICES,
         digest=digest,
-        mended=_mended(run),
-        due=_due(run),
-        findings=_data(controls),
-        profile=_flat(run.profile.values),
-        shown=SHOWN,
+        fixed=_count_fixed(run),
+        due=_next_test_date(run),
+        findings=_findings_json(controls),
+        profile=_flatten(run.profile.values),
+        inline_findings=INLINE_FINDINGS,
         documents=statements["documents"],
         severities=[s for s in wording.SEVERITIES if any(c.severity == s for c in run.controls)],
-        spelled=spelled,
-        value=value,
-        evidence=_evidence,
-        applied=screen.applied,
-        yaml=screen.as_yaml,
+        expand_source=expand_source,
+        display_value=display_value,
+        proof_rows=_proof_rows,
+        patch_command=overview.patch_command,
+        yaml=overview.as_yaml,
     )
 
 
-def _spelled(found: re.Match[str], known: dict[str, dict[str, str]]) -> str:
-    text = known.get(found[1], {}).get(found[2])
-    return f"{text} ({found[0]})" if text else found[0]
+def _expand_requirement(match: re.Match[str], statements: dict[str, dict[str, str]]) -> str:
+    text = statements.get(match[1], {}).get(match[2])
+    return f"{text} ({match[0]})" if text else match[0]
 
 
-def _mended(run: Run) -> int:
-    """Controls that failed in the earlier run and pass now."""
+def _count_fixed(run: Run) -> int:
+    """Return the number of controls that failed in the earlier run and pass now."""
     passed = {control.id for control in run.controls if control.verdict is Verdict.PASS}
     return len(passed.intersection(run.earlier.failed)) if run.earlier is not None else 0
 
 
-def _due(run: Run) -> str:
-    """The day of the next test; "" where the profile does not say how often there is one."""
+def _next_test_date(run: Run) -> str:
+    """Return the date on which the next test is due; empty if the profile has no `test_every_days`."""
     days = run.profile.values.get("test_every_days")
-    return f"{moment(run.started).date() + timedelta(days=days):%Y-%m-%d}" if isinstance(days, int) else ""
+    return f"{parse_timestamp(run.started).date() + timedelta(days=days):%Y-%m-%d}" if isinstance(days, int) else ""
 
 
-def value(found: Any) -> str:
-    """A JSON value for reading: shortened when it is very long, and `null` said as such."""
-    text = "null" if found is None else wording.plain(found)
-    return text if len(text) <= LONGEST_VALUE else text[: LONGEST_VALUE - 1] + "…"
+def display_value(json_value: Any) -> str:
+    """Format a JSON value for the page. Long values are truncated, and None is shown as `null`."""
+    text = "null" if json_value is None else wording.format_value(json_value)
+    return text if len(text) <= MAX_VALUE_LENGTH else text[: MAX_VALUE_LENGTH - 1] + "…"
 
 
-def _evidence(proof: Proof) -> list[tuple[str, Any, Any]]:
-    """What was looked at, before and after; one row a key where there were several."""
-    before, after = proof.before, proof.after
+def _proof_rows(proof: Proof) -> list[tuple[str, Any, Any]]:
+    """Return (name, before, after) for each value that a proof compared."""
+    before = proof.before
+    after = proof.after
     if isinstance(before, dict) and isinstance(after, dict):
         return [(str(key), before.get(key), after.get(key)) for key in {**before, **after}]
     return [(proof.what, before, after)]
 
 
-def _flat(values: dict[str, Any], prefix: str = "") -> list[tuple[str, str]]:
-    """A profile's values as dotted names and text."""
+def _flatten(values: dict[str, Any], prefix: str = "") -> list[tuple[str, str]]:
+    """Return nested profile values as pairs of dotted key and text."""
     rows = []
-    for key, each in values.items():
-        if isinstance(each, dict) and each:
-            rows += _flat(each, f"{prefix}{key}.")
+    for key, item in values.items():
+        if isinstance(item, dict) and item:
+            rows += _flatten(item, f"{prefix}{key}.")
         else:
-            rows.append((f"{prefix}{key}", value(each)))
+            rows.append((f"{prefix}{key}", display_value(item)))
     return rows
 
 
-def _data(controls: Sequence[Control]) -> Markup:
-    """The findings of controls that have more than the page shows, for the script: texts once, rows of indices."""
+def _findings_json(controls: Sequence[Control]) -> Markup:
+    """Return the findings that the script renders on demand, as a string table and rows of indexes into it."""
     texts: dict[str, int] = {}
 
     def index(text: str) -> int:
@@ -119,11 +123,21 @@ def _data(controls: Sequence[Control]) -> Markup:
 
     rows = {
         n: [
-            [index(part) for part in (f.object, wording.place(f), f.path, value(f.value), f.message, wording.waiver(f))]
+            [
+                index(part)
+                for part in (
+                    f.object,
+                    wording.file_location(f),
+                    f.path,
+                    display_value(f.value),
+                    f.message,
+                    wording.describe_waiver(f),
+                )
+            ]
             for f in control.findings
         ]
         for n, control in enumerate(controls)
-        if len(control.findings) > SHOWN
+        if len(control.findings) > INLINE_FINDINGS
     }
     raw = msgspec.json.encode({"texts": list(texts), "rows": rows}).decode()
     for character in "<>&\u2028\u2029":

@@ -1,4 +1,4 @@
-"""The summary for a CI job's page: GitHub-flavoured Markdown, short, with everything that did not pass."""
+"""A short summary of everything that did not pass, in GitHub-flavoured Markdown for a CI job's page."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import jinja2
 from markupsafe import Markup
 
 from evenkeel.report import matrix, page, wording
-from evenkeel.result.model import Run, Tally, Verdict
+from evenkeel.result.model import Run, Verdict, VerdictCounts
 
-SIGNS = {
+ICONS = {
     Verdict.PASS: "✅",
     Verdict.FAIL: "❌",
     Verdict.UNKNOWN: "❔",
@@ -19,21 +19,21 @@ SIGNS = {
     Verdict.ADVICE: "💡",
     Verdict.NOT_APPLICABLE: "➖",
 }
-MOST_FINDINGS = 20
-MOST_SERVICES = 40
-MOST_FIXES = 5
+MAX_FINDINGS = 20
+MAX_SERVICES = 40
+MAX_FIXES = 5
 
-# Markup, mentions, references to issues, emoji, formulas; then bare addresses, which become links by themselves.
-_ACTIVE = re.compile(r"[\\`*_\[\]<>#|~&@$]|:(?=//|\w+:)|(?<=www)\.", re.IGNORECASE)
+# Markup, mentions, references to issues, emoji, formulas; then bare URLs, which GitHub turns into links.
+_SPECIAL_CHARACTERS = re.compile(r"[\\`*_\[\]<>#|~&@$]|:(?=//|\w+:)|(?<=www)\.", re.IGNORECASE)
 
-_CODE = re.compile("&#96;(.+?)&#96;")  # backticks, escaped
+_ESCAPED_CODE = re.compile("&#96;(.+?)&#96;")  # backticks, escaped
 
 
 def render(run: Run) -> str:
-    """The page. Every name is escaped: none becomes a link, a mention or markup."""
+    """Return the summary. Names are escaped, so none becomes a link, a mention or markup."""
     cluster = run.cluster
     rows = matrix.worst_first(run.matrix.rows if run.matrix is not None else [])
-    written = (
+    document = (
         _environment()
         .get_template("summary.md.j2")
         .render(
@@ -43,39 +43,42 @@ def render(run: Run) -> str:
                 "Nodes": len(cluster.nodes),
                 "Profile": run.profile.name,
                 "Timings": run.timings,
-                "Started": wording.clock(run.started),
+                "Started": wording.format_time(run.started),
                 "Run": run.id,
             },
             rows=rows,
-            losses=matrix.columns(rows),
-            fixes=matrix.fixes(rows, run.controls)[:MOST_FIXES],
-            layers=[(name, Tally.of(c.verdict for c in those)) for name, those in wording.layers(run.controls).items()],
+            scenarios=matrix.columns(rows),
+            fixes=matrix.fixes(rows, run.controls)[:MAX_FIXES],
+            layers=[
+                (name, VerdictCounts.from_verdicts(c.verdict for c in members))
+                for name, members in wording.group_by_layer(run.controls).items()
+            ],
             passed=[control for control in run.controls if control.verdict is Verdict.PASS],
-            signs=SIGNS,
-            most=MOST_FINDINGS,
-            services=MOST_SERVICES,
+            icons=ICONS,
+            max_findings=MAX_FINDINGS,
+            max_services=MAX_SERVICES,
         )
     )
-    return re.sub(r"\n{3,}", "\n\n", written).strip() + "\n"
+    return re.sub(r"\n{3,}", "\n\n", document).strip() + "\n"
 
 
 @cache
 def _environment() -> jinja2.Environment:
-    """Takes what this module has escaped for markup that needs no more escaping."""
-    made = page.environment().overlay(finalize=_written)
-    made.filters = made.filters | {"prose": prose}
-    return made
+    """Return a Jinja environment that escapes strings for Markdown instead of HTML."""
+    environment = page.environment().overlay(finalize=_finalize)
+    environment.filters = environment.filters | {"prose": prose}
+    return environment
 
 
-def _written(value: object) -> object:
-    return Markup(escaped(value)) if type(value) is str else value
+def _finalize(value: object) -> object:
+    return Markup(escape_markdown(value)) if type(value) is str else value
 
 
-def escaped(text: str) -> str:
-    """Text as Markdown that shows exactly this text, on one line."""
-    return _ACTIVE.sub(lambda found: f"&#{ord(found[0])};", wording.one_line(text))
+def escape_markdown(text: str) -> str:
+    """Return Markdown that displays `text` literally, on one line."""
+    return _SPECIAL_CHARACTERS.sub(lambda match: f"&#{ord(match[0])};", wording.one_line(text))
 
 
 def prose(text: str) -> Markup:
-    """The same, but `code` is shown as code. It is found after everything was escaped, so that no name can end it."""
-    return Markup(_CODE.sub(r"<code>\1</code>", escaped(text)))
+    """Escape `text` and render its backticks as inline code. Escaping comes first, so no name can close the element."""
+    return Markup(_ESCAPED_CODE.sub(r"<code>\1</code>", escape_markdown(text)))

@@ -1,4 +1,4 @@
-"""What pages and pictures are made with: the templates in reports/templates, and the words that they use."""
+"""The Jinja environment for HTML pages and SVG charts, with the templates in reports/templates and their filters."""
 
 from __future__ import annotations
 
@@ -12,74 +12,114 @@ from markupsafe import Markup, escape
 
 from evenkeel.installation import content
 from evenkeel.report import axis, matrix, wording
-from evenkeel.result.probed import probed
+from evenkeel.result.probe_summary import describe_probes
 
 TEMPLATES = content.folder("reports") / "templates"
-WORDS = (
-    *(wording.advice, wording.advised, wording.against_budget, wording.allowed, wording.checked, wording.clock),
-    *(wording.count, wording.counting, wording.decisive, wording.duration, wording.elapsed, wording.found),
-    *(wording.headline, wording.layer, wording.measured, wording.outcome, wording.place, wording.since),
-    *(wording.unproven, wording.waiver, wording.word, wording.without_marks, wording.wrong),
-    *(matrix.brief, matrix.cell, matrix.cells, matrix.changes, matrix.effect, matrix.lasts, matrix.sentence),
+FILTERS = (
+    *(
+        wording.advice_summary,
+        wording.advice_findings,
+        wording.worst_outage,
+        wording.metric_limit,
+        wording.checked_objects,
+        wording.format_time,
+    ),
+    *(
+        wording.count,
+        wording.blocking_findings,
+        wording.deciding_reason,
+        wording.duration,
+        wording.elapsed,
+        wording.describe_finding,
+    ),
+    *(
+        wording.headline,
+        wording.layer_title,
+        wording.metric_value,
+        wording.outcome,
+        wording.file_location,
+        wording.describe_diff,
+    ),
+    *(
+        wording.within_error_bar,
+        wording.describe_waiver,
+        wording.verdict_label,
+        wording.strip_backticks,
+        wording.failed_or_unknown,
+    ),
+    *(
+        matrix.format_names,
+        matrix.format_cell,
+        matrix.cells,
+        matrix.what_if_changes,
+        matrix.format_effect,
+        matrix.format_duration,
+        matrix.describe_cell,
+    ),
 )
-"""Functions that templates use as filters."""
+"""Functions that templates use as filters, under their own names."""
 
 
 @cache
 def environment() -> jinja2.Environment:
-    """Every value is escaped, and a name that is missing is an error."""
-    made = jinja2.Environment(
+    """Return the shared environment. It escapes every value and treats undefined names as errors."""
+    jinja = jinja2.Environment(
         loader=jinja2.FileSystemLoader(TEMPLATES),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
-        finalize=_written,
+        finalize=_finalize,
     )
-    made.filters |= {function.__name__: function for function in WORDS}
-    made.filters |= {
+    jinja.filters |= {function.__name__: function for function in FILTERS}
+    jinja.filters |= {
         "longest_outage": wording.longest_outage,
         "footnote": matrix.footnote,
-        "losses": matrix.headline,
-        "probed": probed,
+        "matrix_headline": matrix.headline,
+        "describe_probes": describe_probes,
         "prose": prose,
-        "sign": matrix.SIGNS.__getitem__,
+        "symbol": matrix.SYMBOLS.__getitem__,
         "title": matrix.TITLES.__getitem__,
     }
-    made.globals |= {"axis": axis.Linear, "labelled": axis.labelled, "ticks": axis.ticks, "verdicts": wording.VERDICTS}
-    return made
+    jinja.globals |= {
+        "axis": axis.Linear,
+        "position_markers": axis.position_markers,
+        "ticks": axis.ticks,
+        "verdicts": wording.VERDICTS,
+    }
+    return jinja
 
 
-def _written(value: object) -> object:
-    """Numbers with a fraction are coordinates."""
+def _finalize(value: object) -> object:
+    """Format floats as coordinates and escape unprintable characters in strings."""
     if type(value) is float:
-        return axis.n(value)
+        return axis.format_coord(value)
     return wording.printable(value) if type(value) is str else value
 
 
 def prose(text: str) -> Markup:
-    """A text for people, with its `code` as such. It is found after everything was escaped: what a cluster says stays
-    text."""
-    return Markup(wording.CODE.sub(r"<code>\1</code>", str(escape(wording.printable(text)))))
+    """Escape `text` and render its backticks as inline code. Escaping comes first, so cluster data stays text."""
+    return Markup(wording.INLINE_CODE.sub(r"<code>\1</code>", str(escape(wording.printable(text)))))
 
 
-def fill(template: str, **values: object) -> Markup:
-    """A part of a page, such as a picture: an SVG element that the page's style sheet gives its colours."""
+def render_fragment(template: str, **values: object) -> Markup:
+    """Render a part of a page, such as an SVG chart that takes its colours from the page's style sheet."""
     return Markup(environment().get_template(template).render(values))
 
 
-def page(template: str, styles: Iterable[str], scripts: Iterable[str] = (), **values: object) -> str:
-    """A page that needs no other file. Its policy allows exactly these styles and scripts, by their hashes."""
-    style, script = joined(styles), joined(scripts)
-    own = {"style": style, "script": script, "style_hash": _digest(style), "script_hash": _digest(script)}
-    return environment().get_template(template).render(own, **values)
+def render_page(template: str, styles: Iterable[str], scripts: Iterable[str] = (), **values: object) -> str:
+    """Render a self-contained page whose Content-Security-Policy allows only the given styles and scripts."""
+    style = concatenate_assets(styles)
+    script = concatenate_assets(scripts)
+    assets = {"style": style, "script": script, "style_hash": _csp_hash(style), "script_hash": _csp_hash(script)}
+    return environment().get_template(template).render(assets, **values)
 
 
-def joined(names: Iterable[str]) -> Markup:
-    """Styles, or scripts, as one text."""
+def concatenate_assets(names: Iterable[str]) -> Markup:
+    """Return the content of the named style sheets or scripts as one text."""
     return Markup("".join((TEMPLATES / name).read_text() for name in names))
 
 
-def _digest(text: str) -> str:
-    """As a Content-Security-Policy names a style or script."""
+def _csp_hash(text: str) -> str:
+    """Return the hash by which a Content-Security-Policy identifies a style or script."""
     return "sha256-" + base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()

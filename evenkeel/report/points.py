@@ -1,4 +1,4 @@
-"""What one run says about each thing that has a history: losses, faults, recoveries, controls and findings."""
+"""Extracts the results that are tracked across runs: matrix cells, faults, recovery times, controls and findings."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from evenkeel.report.wording import VERDICTS
 from evenkeel.result.matrix import Cell, Effect, Scenario
 from evenkeel.result.model import Control, Experiment, Finding, Run, Verdict
 
-NOW = "now"  # in the place of a loss: whether a service is down without any
+NOW = "now"  # a pseudo-scenario: whether the service is down without any disruption
 
 
 class Kind(StrEnum):
-    """What has a history."""
+    """The kind of result that is tracked across runs."""
 
     LOSS = "loss"
     FAULT = "fault"
@@ -27,9 +27,12 @@ class Kind(StrEnum):
     FINDING = "finding"
 
 
-class Thing(Struct, frozen=True, order=True):
-    """The same in every run: `shop/cart` and `node`, `F-10 master-power-cut` and `api-write out`, `APP-01` and an
-    object with its field."""
+class Subject(Struct, frozen=True, order=True):
+    """The identity of a tracked result, which is stable across runs.
+
+    Examples of `name` and `part`: `shop/cart` and `node`; `F-10 master-power-cut` and `api-write out`; `APP-01` and an
+    object with its field.
+    """
 
     kind: Kind
     name: str
@@ -37,101 +40,107 @@ class Thing(Struct, frozen=True, order=True):
 
 
 class Point(Struct, frozen=True, kw_only=True):
-    """One thing in one run. `title` is for people; `budget_s`: how long a recovery may take."""
+    """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
 
-    thing: Thing
+    subject: Subject
     verdict: Verdict
     seconds: float | None = None
     budget_s: float | None = None
     title: str = ""
 
 
-def of(run: Run) -> list[Point]:
-    """In the order of the run. Of several points for one thing the worst counts."""
-    found: dict[Thing, Point] = {}
-    for point in (*_losses(run), *_faults(run), *_controls(run.controls)):
-        known = found.get(point.thing)
-        if known is None or VERDICTS.index(point.verdict) < VERDICTS.index(known.verdict):
-            found[point.thing] = point
-    return list(found.values())
+def extract(run: Run) -> list[Point]:
+    """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
+    by_subject: dict[Subject, Point] = {}
+    for point in (*_matrix_points(run), *_fault_points(run), *_control_points(run.controls)):
+        previous = by_subject.get(point.subject)
+        if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
+            by_subject[point.subject] = point
+    return list(by_subject.values())
 
 
-def together(runs: Iterable[Sequence[Point]]) -> list[Point]:
-    """Several runs as if they were one, oldest first: what was said last of each thing, the mean of each recovery."""
-    found: dict[Thing, Point] = {}
-    times: dict[Thing, list[float]] = defaultdict(list)
+def merge(runs: Iterable[Sequence[Point]]) -> list[Point]:
+    """Merge the points of several runs, given oldest first: the latest of each subject, with mean recovery times."""
+    by_subject: dict[Subject, Point] = {}
+    times: dict[Subject, list[float]] = defaultdict(list)
     for run in runs:
-        judged = {p.thing.name for p in run if p.thing.kind is Kind.CONTROL and p.verdict is not Verdict.UNKNOWN}
-        for thing in [thing for thing in found if thing.kind is Kind.FINDING and thing.name in judged]:
-            del found[thing]  # it is there again if this run has it too
+        evaluated_controls = {
+            p.subject.name for p in run if p.subject.kind is Kind.CONTROL and p.verdict is not Verdict.UNKNOWN
+        }
+        for subject in [
+            subject for subject in by_subject if subject.kind is Kind.FINDING and subject.name in evaluated_controls
+        ]:
+            del by_subject[subject]  # added again below if this run still has the finding
         for point in run:
-            found[point.thing] = point
-            if point.thing.kind is Kind.RECOVERY and point.seconds is not None:
-                times[point.thing].append(point.seconds)
-    for thing, seconds in times.items():
-        found[thing] = structs.replace(found[thing], seconds=mean(seconds))
-    return list(found.values())
+            by_subject[point.subject] = point
+            if point.subject.kind is Kind.RECOVERY and point.seconds is not None:
+                times[point.subject].append(point.seconds)
+    for subject, seconds in times.items():
+        by_subject[subject] = structs.replace(by_subject[subject], seconds=mean(seconds))
+    return list(by_subject.values())
 
 
-def _losses(run: Run) -> Iterator[Point]:
+def _matrix_points(run: Run) -> Iterator[Point]:
     for row in run.matrix.rows if run.matrix else ():
         down = Verdict.FAIL if row.down else Verdict.PASS
-        yield Point(thing=Thing(Kind.LOSS, row.name, NOW), verdict=down, title=row.down)
+        yield Point(subject=Subject(Kind.LOSS, row.name, NOW), verdict=down, title=row.down)
         for cell in row.cells:
-            thing = Thing(Kind.LOSS, row.name, cell.loss.value)
-            yield Point(thing=thing, verdict=_survived(cell), seconds=cell.seconds, title=matrix.cell(cell))
+            subject = Subject(Kind.LOSS, row.name, cell.loss.value)
+            yield Point(
+                subject=subject, verdict=_cell_verdict(cell), seconds=cell.seconds, title=matrix.format_cell(cell)
+            )
 
 
-def _survived(cell: Cell) -> Verdict:
+def _cell_verdict(cell: Cell) -> Verdict:
     if cell.effect is Effect.UNKNOWN:
         return Verdict.UNKNOWN
     return Verdict.FAIL if cell.over else Verdict.PASS
 
 
-def fault(experiment: Experiment) -> str:
-    """What a fault is called in every run."""
+def fault_name(experiment: Experiment) -> str:
+    """Return the name of an experiment's fault that is stable across runs."""
     return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant)))
 
 
-def _faults(run: Run) -> Iterator[Point]:
-    times: dict[Thing, list[float]] = defaultdict(list)
-    budgets: dict[Thing, float | None] = {}
+def _fault_points(run: Run) -> Iterator[Point]:
+    times: dict[Subject, list[float]] = defaultdict(list)
+    limits_s: dict[Subject, float | None] = {}
     for experiment in run.experiments:
-        name = fault(experiment)
-        yield Point(thing=Thing(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
+        name = fault_name(experiment)
+        yield Point(subject=Subject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
         if not experiment.proof.proven:
-            continue  # what was measured is the recovery from something else, or from nothing
-        for (kind, what), figure in comparison.figures(experiment, run).items():
-            if figure.cut_short:
+            continue  # the measurements cannot be attributed to an unverified fault
+        for (kind, label), timing in comparison.timings(experiment, run).items():
+            if timing.cut_short:
                 continue  # it shows when the fault was rolled back, not how long a recovery takes
-            if kind != "step" and figure.seconds is not None and figure.verdict is not Verdict.UNKNOWN:
-                thing = Thing(Kind.RECOVERY, name, what)
-                times[thing].append(figure.seconds)
-                budgets[thing] = figure.budget_s
-    for thing, seconds in times.items():
-        yield Point(thing=thing, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=budgets[thing])
+            if kind != "step" and timing.seconds is not None and timing.verdict is not Verdict.UNKNOWN:
+                subject = Subject(Kind.RECOVERY, name, label)
+                times[subject].append(timing.seconds)
+                limits_s[subject] = timing.budget_s
+    for subject, seconds in times.items():
+        yield Point(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
 
 
-def _controls(controls: Iterable[Control]) -> Iterator[Point]:
+def _control_points(controls: Iterable[Control]) -> Iterator[Point]:
     for control in controls:
-        yield Point(thing=Thing(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title)
+        yield Point(subject=Subject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title)
         if control.verdict is Verdict.UNKNOWN:
             continue
         for finding in control.findings:
             if not finding.advice:
                 yield Point(
-                    thing=_finding(control, finding),
+                    subject=_finding_subject(control, finding),
                     verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
                     title=finding.message,
                 )
 
 
-def _finding(control: Control, finding: Finding) -> Thing:
-    return Thing(Kind.FINDING, control.id, f"{finding.object} {finding.path}".strip())
+def _finding_subject(control: Control, finding: Finding) -> Subject:
+    return Subject(Kind.FINDING, control.id, f"{finding.object} {finding.path}".strip())
 
 
-class Waived(Struct, frozen=True, order=True, kw_only=True):
-    """A known weakness that somebody answers for, and how many findings it covers."""
+class WaiverSummary(Struct, frozen=True, order=True, kw_only=True):
+    """A waiver of one control, with the number of findings that it covers."""
 
     expires: str  # empty: never
     control: str
@@ -141,11 +150,11 @@ class Waived(Struct, frozen=True, order=True, kw_only=True):
     findings: int
 
 
-def waived(run: Run) -> list[Waived]:
-    """What ends first comes first."""
+def waivers(run: Run) -> list[WaiverSummary]:
+    """Return the waivers that were applied in a run, sorted by expiry date."""
     covered = Counter((c.id, c.title, f.waiver) for c in run.controls for f in c.findings if f.waiver is not None)
     return sorted(
-        Waived(
+        WaiverSummary(
             expires="" if waiver.expires.startswith("9999") else waiver.expires,
             control=control,
             title=title,
@@ -157,9 +166,11 @@ def waived(run: Run) -> list[Waived]:
     )
 
 
-def owners(run: Run) -> dict[Thing, str]:
-    """Who answers for what is found, as far as the objects' labels and annotations say."""
-    found = {_finding(control, each): each.owner for control in run.controls for each in control.findings}
+def owners(run: Run) -> dict[Subject, str]:
+    """Return the owner of each finding and matrix cell, according to the objects' labels and annotations."""
+    by_subject = {
+        _finding_subject(control, finding): finding.owner for control in run.controls for finding in control.findings
+    }
     for row in run.matrix.rows if run.matrix else ():
-        found |= {Thing(Kind.LOSS, row.name, part): row.owner for part in (NOW, *Scenario)}
-    return found
+        by_subject |= {Subject(Kind.LOSS, row.name, part): row.owner for part in (NOW, *Scenario)}
+    return by_subject

@@ -1,8 +1,8 @@
-"""The directories of runs: `reports/runs/<id>/run.json` and its reports; `latest` points to the newest.
+"""Manages run directories: `reports/runs/<id>/` holds run.json and its reports, and `latest` links to the newest.
 
-Only their owner can read them, whatever the umask says: a report names what a cluster runs and where it is weak.
+Only their owner can read them, regardless of the umask, because a report reveals a cluster's workloads and weaknesses.
 
-The base directory is `$EVENKEEL_RUNS` when set, else `reports/runs` of the checkout, else of the working directory.
+The base directory is `$EVENKEEL_RUNS` if set, or else `reports/runs` in the checkout or the working directory.
 """
 
 from __future__ import annotations
@@ -18,27 +18,27 @@ from typing import TypeVar
 
 import msgspec
 
-from evenkeel.confidentiality.private_files import DIRECTORY as DIRECTORY
-from evenkeel.confidentiality.private_files import FILE
+from evenkeel.confidentiality.private_files import DIRECTORY_MODE as DIRECTORY_MODE
+from evenkeel.confidentiality.private_files import FILE_MODE
 from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import ANSWER_MIB, MIB
+from evenkeel.inputs.limits import MIB, RESPONSE_MIB
 from evenkeel.result.model import Cluster, Matrix, Run, State, Summary, encode
 
 BASE_VARIABLE = "EVENKEEL_RUNS"
 LATEST = "latest"
 RUN_FILE = "run.json"
-MOST_LOOKED_AT = 200  # runs beside one, to find the one before it
+MAX_RUNS_SEARCHED = 200  # how many sibling runs are searched for a comparable one
 _ID = re.compile(r"\d{8}T\d{6}Z-[0-9a-f]{4}")
 
 
 class NoRunError(Exception):
-    """There is no readable run where one was looked for; the text says where and what to do."""
+    """A run was not found or cannot be read."""
 
 
 def base_directory() -> Path:
-    """Where new runs are put."""
-    if given := os.environ.get(BASE_VARIABLE):
-        return Path(given).expanduser().absolute()
+    """Return the directory in which new runs are created."""
+    if configured := os.environ.get(BASE_VARIABLE):
+        return Path(configured).expanduser().absolute()
     checkout = Path(__file__).resolve().parents[2]
     if (checkout / "pyproject.toml").is_file() and os.access(checkout, os.W_OK):
         return checkout / "reports" / "runs"
@@ -46,55 +46,58 @@ def base_directory() -> Path:
 
 
 def new_id(at: datetime | None = None) -> str:
-    """Sorts by time; the random end keeps two runs of one second apart."""
+    """Return a run id that sorts by time. A random suffix distinguishes runs of the same second."""
     return f"{(at or datetime.now(UTC)).astimezone(UTC):%Y%m%dT%H%M%SZ}-{secrets.token_hex(2)}"
 
 
 def new_run_directory(base: Path | None = None) -> Path:
-    """Make the directory of a new run. `OSError` when the base can't be written."""
+    """Create and return the directory of a new run.
+
+    Raises:
+        OSError: The base directory is not writable.
+    """
     base = base or base_directory()
     while True:
         directory = base / new_id()
         with suppress(FileExistsError):
-            directory.mkdir(mode=DIRECTORY, parents=True)
+            directory.mkdir(mode=DIRECTORY_MODE, parents=True)
             return directory
 
 
-def kept(directory: Path) -> bool:
-    """Whether it is one of those that Evenkeel names. What lies beside another one is none of its business."""
+def is_run_directory(directory: Path) -> bool:
+    """Return whether the directory's name is a run id. Evenkeel ignores the siblings of any other directory."""
     return _ID.fullmatch(directory.absolute().name) is not None
 
 
-def id_of(directory: Path) -> str:
-    """The directory's name when it is a run id, else a new id: any directory may be named for a run."""
-    return directory.absolute().name if kept(directory) else new_id()
+def id_for_directory(directory: Path) -> str:
+    """Return the directory's name if it is a run id, or else a new id."""
+    return directory.absolute().name if is_run_directory(directory) else new_id()
 
 
-def point_latest(directory: Path) -> None:
-    """Let `latest`, beside the directory, point to it, in one step. Only where runs are kept: a directory that the
-    user named by hand gets nothing put beside it, and a `latest` that is no symlink is left alone."""
+def update_latest_link(directory: Path) -> None:
+    """Atomically point the `latest` symlink next to `directory` at it.
+
+    Nothing happens if the user chose the directory's name, or if `latest` exists and is not a symlink.
+    """
     directory = directory.absolute()
     latest = directory.parent / LATEST
-    if not kept(directory) or (latest.exists() and not latest.is_symlink()):
+    if not is_run_directory(directory) or (latest.exists() and not latest.is_symlink()):
         return
-    new = directory.parent / f".{LATEST}-{secrets.token_hex(4)}"
-    new.symlink_to(directory.name)
-    new.replace(latest)
+    temporary_link = directory.parent / f".{LATEST}-{secrets.token_hex(4)}"
+    temporary_link.symlink_to(directory.name)
+    temporary_link.replace(latest)
 
 
 def write_run(run: Run, directory: Path, *, durable: bool = False) -> Path:
-    """Replace run.json in one step: a reader, or a kill, sees the old one or the new one whole.
-
-    durable: also survive a loss of power of this machine (fsync).
-    """
-    return write_whole(directory / RUN_FILE, encode(run), durable=durable)
+    """Replace run.json atomically and return its path. With `durable`, the content is also synced to disk."""
+    return write_atomically(directory / RUN_FILE, encode(run), durable=durable)
 
 
-def write_whole(path: Path, content: bytes, *, durable: bool = False) -> Path:
-    """Write a file for its owner alone, so that it is never seen half written."""
+def write_atomically(path: Path, content: bytes, *, durable: bool = False) -> Path:
+    """Atomically write a file that only its owner can read, and return its path."""
     partial = path.with_name(f".{path.name}.{os.getpid()}.partial")
     try:
-        with os.fdopen(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, FILE), "wb") as file:
+        with os.fdopen(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, FILE_MODE), "wb") as file:
             file.write(content)
             if durable:
                 file.flush()
@@ -106,25 +109,29 @@ def write_whole(path: Path, content: bytes, *, durable: bool = False) -> Path:
     return path
 
 
-def share(path: Path) -> None:
-    """Let others read a file, or a directory with all that is in it, as far as the umask allows."""
+def apply_umask(path: Path) -> None:
+    """Give a file or a directory tree the permissions that the umask allows, so that others may read it."""
     mask = os.umask(0)
-    os.umask(mask)  # there is no other way to ask for it
-    for each in (path, *path.rglob("*")):
-        each.chmod((0o777 if each.is_dir() else 0o666) & ~mask)
+    os.umask(mask)  # the umask can only be read by setting it
+    for entry in (path, *path.rglob("*")):
+        entry.chmod((0o777 if entry.is_dir() else 0o666) & ~mask)
 
 
-def find_run_file(where: Path | None = None) -> Path:
-    """The run.json meant by a path: a file, a run's directory, a directory of runs, or (None) the latest run."""
-    where = where or base_directory()
-    for candidate in (where, where / RUN_FILE, where / LATEST / RUN_FILE):
+def find_run_file(location: Path | None = None) -> Path:
+    """Return the run.json for a file, a run's directory or a directory of runs. The default is the latest run.
+
+    Raises:
+        NoRunError: There is no run.json at that location.
+    """
+    location = location or base_directory()
+    for candidate in (location, location / RUN_FILE, location / LATEST / RUN_FILE):
         if candidate.is_file():
             return candidate.resolve()
-    raise NoRunError(f"{where}: no {RUN_FILE} found; give a run's directory or its {RUN_FILE}")
+    raise NoRunError(f"{location}: no {RUN_FILE} found; give a run's directory or its {RUN_FILE}")
 
 
-class Head(msgspec.Struct):
-    """A run without its controls, faults and load tests, which are most of the file."""
+class RunHeader(msgspec.Struct):
+    """A run without its controls, experiments and load tests, which make up most of the file."""
 
     started: str
     state: State = State.RUNNING
@@ -134,32 +141,48 @@ class Head(msgspec.Struct):
     summary: Summary = Summary()
 
 
-T = TypeVar("T", Run, Head)
+T = TypeVar("T", Run, RunHeader)
 
 
 def read_run(file: Path) -> Run:
-    """Read a run.json. `NoRunError` when it can't be read or is no run, with the reason."""
-    return decoded(content(file), file, Run)
+    """Read a run.json.
+
+    Raises:
+        NoRunError: The file cannot be read or is not a run.
+    """
+    return decode_run(read_file(file), file, Run)
 
 
-def read_head(file: Path) -> Head:
-    """Likewise, but sooner."""
-    return decoded(content(file), file, Head)
+def read_header(file: Path) -> RunHeader:
+    """Read only the header of a run.json, which is faster than `read_run`.
+
+    Raises:
+        NoRunError: The file cannot be read or is not a run.
+    """
+    return decode_run(read_file(file), file, RunHeader)
 
 
-def content(file: Path) -> bytes:
-    """Of one of a run's files. Raises `NoRunError`."""
+def read_file(file: Path) -> bytes:
+    """Return the content of one of a run's files.
+
+    Raises:
+        NoRunError: The file cannot be read or is too large.
+    """
     try:
-        found = bounded_file.read_found(file, ANSWER_MIB.value * MIB)
+        raw = bounded_file.read_regular_file(file, RESPONSE_MIB.value * MIB)
     except OSError as error:
         raise NoRunError(f"{file}: {error.strerror or error}") from error
-    if found is None:
-        raise NoRunError(str(ANSWER_MIB.passed(f"{file} is larger than")))
-    return found
+    if raw is None:
+        raise NoRunError(str(RESPONSE_MIB.exceeded(f"{file} is larger than")))
+    return raw
 
 
-def decoded(content: bytes, name: object, kind: type[T]) -> T:
-    """Raises `NoRunError`."""
+def decode_run(content: bytes, name: object, kind: type[T]) -> T:
+    """Decode run.json as `kind`. `name` identifies the file in error messages.
+
+    Raises:
+        NoRunError: The content is not JSON or does not match the schema.
+    """
     try:
         return msgspec.json.decode(content, type=kind)
     except msgspec.ValidationError as error:
@@ -168,42 +191,44 @@ def decoded(content: bytes, name: object, kind: type[T]) -> T:
         raise NoRunError(f"{name}: not JSON: {error}") from error
 
 
-def samples(run: Run, directory: Path) -> list[str]:
-    """The files with the raw measurements of its faults, as far as they are still there. A run.json may name any file:
-    only those beside it count."""
-    beside = {file.name for file in directory.iterdir() if file.is_file() and not file.is_symlink()}
-    return sorted(beside & {target.samples for one in run.experiments for target in one.targets})
+def sample_files(run: Run, directory: Path) -> list[str]:
+    """Return the names of the run's raw measurement files that still exist.
+
+    Only regular files in `directory` count, because run.json could name any path.
+    """
+    existing = {file.name for file in directory.iterdir() if file.is_file() and not file.is_symlink()}
+    return sorted(existing & {target.samples for experiment in run.experiments for target in experiment.targets})
 
 
-def earlier(file: Path, run: Run) -> Run | None:
-    """The newest run beside this one that can be compared with it. `file` is its run.json."""
+def find_previous_run(file: Path, run: Run) -> Run | None:
+    """Return the newest comparable run stored next to `run`, whose run.json is `file`; None if there is none."""
     file = file.absolute()
-    inside = file.name == RUN_FILE
-    beside = file.parent.parent.glob(f"*/{RUN_FILE}") if inside else file.parent.glob("*.json")
-    for each in sorted(beside, key=_when, reverse=True)[:MOST_LOOKED_AT]:
+    in_run_directory = file.name == RUN_FILE
+    siblings = file.parent.parent.glob(f"*/{RUN_FILE}") if in_run_directory else file.parent.glob("*.json")
+    for sibling in sorted(siblings, key=_time_key, reverse=True)[:MAX_RUNS_SEARCHED]:
         with suppress(NoRunError):
-            if comparable(read_head(each), run):
-                return read_run(each)
+            if comparable(read_header(sibling), run):
+                return read_run(sibling)
     return None
 
 
-def _when(file: Path) -> str:
-    """Sorts by time: a run's id, else when its file was written."""
-    if kept(file.parent):
+def _time_key(file: Path) -> str:
+    """Return a key that sorts runs by time: the run id, or else the file's modification time."""
+    if is_run_directory(file.parent):
         return file.parent.name
     return f"{datetime.fromtimestamp(file.stat().st_mtime, UTC):%Y%m%dT%H%M%SZ}"
 
 
-def comparable(before: Run | Head, run: Run) -> bool:
-    """Whether a run ended, began before this one, and was of the same cluster or manifests, with the same timings."""
-    same = (before.cluster.provider, before.cluster.label, before.timings)
+def comparable(before: Run | RunHeader, run: Run) -> bool:
+    """Return whether `before` is a finished, earlier run of the same cluster or manifests with the same timings."""
+    identity = (before.cluster.provider, before.cluster.label, before.timings)
     return (
         before.state is State.FINISHED
         and before.started < run.started
-        and same == (run.cluster.provider, run.cluster.label, run.timings)
+        and identity == (run.cluster.provider, run.cluster.label, run.timings)
     )
 
 
 def digest(file: Path) -> str:
-    """The SHA-256 of a run.json, by which a report can be told to be made from it."""
+    """Return the SHA-256 of a run.json, which ties a report to the file that it was rendered from."""
     return hashlib.sha256(file.read_bytes()).hexdigest()

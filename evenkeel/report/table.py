@@ -1,22 +1,25 @@
-"""Tables as text. Of their columns so many hold words, which begin at the left; figures end at the right."""
+"""Formats text tables. The first `text_columns` columns are left-aligned, and the others are right-aligned."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 
-def plain(head: Sequence[str], rows: Sequence[Sequence[str]], left: int) -> list[str]:
-    """Lines for a terminal: columns padded with spaces."""
-    widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
+def plain(header: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int) -> list[str]:
+    """Return the lines of a table whose columns are padded with spaces."""
+    widths = [max(map(len, column)) for column in zip(header, *rows, strict=True)]
     return [
         "  ".join(
-            cell.ljust(width) if n < left else cell.rjust(width)
+            cell.ljust(width) if n < text_columns else cell.rjust(width)
             for n, (cell, width) in enumerate(zip(row, widths, strict=True))
         ).rstrip()
-        for row in (head, *rows)
+        for row in (header, *rows)
     ]
 
 
-def markdown(head: Sequence[str], rows: Sequence[Sequence[str]], left: int) -> list[str]:
-    """GitHub-flavoured."""
-    return [f"| {' | '.join(cells)} |" for cells in (head, ["---"] * left + ["--:"] * (len(head) - left), *rows)]
+def markdown(header: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int) -> list[str]:
+    """Return the lines of a GitHub-flavoured Markdown table."""
+    return [
+        f"| {' | '.join(cells)} |"
+        for cells in (header, ["---"] * text_columns + ["--:"] * (len(header) - text_columns), *rows)
+    ]

@@ -1,4 +1,4 @@
-"""The picture of one fault: each target's probes in buckets of 250 ms, the fault, and the steps of the recovery."""
+"""The chart of a fault: each target's probes in 250 ms buckets, the fault period and the recovery steps."""
 
 from __future__ import annotations
 
@@ -8,19 +8,21 @@ import msgspec
 from markupsafe import Markup
 
 from evenkeel.report import wording
-from evenkeel.report.axis import Linear, bars, line, log_share
-from evenkeel.report.page import fill, joined
+from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction
+from evenkeel.report.page import concatenate_assets, render_fragment
 from evenkeel.result.model import Experiment, Run, Target
 
-LEFT, RIGHT = 150.0, 862.0  # the plot; names stand left of it, results right
-LANE = 34.0  # a lane's height
-FASTEST, SLOWEST = 0.001, 10.0  # latency scale, seconds
-BUCKET = 0.25
-MARGIN = 5.0  # seconds shown before the injection and after the last moment, at most
+LEFT = 150.0
+RIGHT = 862.0  # edges of the plot area; names are on its left, results on its right
+LANE_HEIGHT = 34.0
+MIN_LATENCY_S = 0.001  # the ends of the latency scale
+MAX_LATENCY_S = 10.0
+BUCKET_S = 0.25
+MARGIN_S = 5.0  # the most that is shown before the injection and after the last event
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
-    """A moment of a fault, in seconds since the injection."""
+    """An event of an experiment. `t_s` is in seconds since the injection."""
 
     t_s: float
     kind: str  # injected, proven, detected, acted, recovered, healed, healthy
@@ -28,65 +30,78 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def events(experiment: Experiment) -> list[Event]:
-    """Everything that has a time, in order; the number of each on the picture is its place here, from 1."""
+    """Return the experiment's events in chronological order. The chart numbers them in this order, from 1."""
     e = experiment
-    known = [
+    milestones = [
         ("injected", e.injected, e.title or e.name),
         ("proven", e.proven, e.proof.what),
-        ("healed", e.healed, "the fault was undone"),
+        ("healed", e.healed, "the fault was rolled back"),
         ("healthy", e.healthy, "the cluster is healthy again"),
     ]
-    found = [
-        Event(t_s=since, kind=kind, what=what)
-        for kind, at, what in known
-        if (since := wording.elapsed(e.injected, at)) is not None
+    timeline = [
+        Event(t_s=offset_s, kind=kind, what=what)
+        for kind, at, what in milestones
+        if (offset_s := wording.elapsed(e.injected, at)) is not None
     ]
-    found += [Event(t_s=p.since_injection_s, kind=p.kind, what=p.what) for p in e.phases]
-    return sorted(found, key=lambda event: event.t_s)
+    timeline += [Event(t_s=p.since_injection_s, kind=p.kind, what=p.what) for p in e.phases]
+    return sorted(timeline, key=lambda event: event.t_s)
 
 
 def draw(experiment: Experiment) -> Markup:
-    """The SVG element; empty when nothing was injected or nothing was probed."""
+    """Return the chart as an SVG element; empty if nothing was injected or probed."""
     lanes = [target for target in experiment.targets if target.timeline]
     if experiment.injected is None or not lanes:
         return Markup()
-    moments = events(experiment)
-    first = max(min(target.timeline[0].t_s for target in lanes), -MARGIN)
-    last = min(max(target.timeline[-1].t_s for target in lanes) + BUCKET, moments[-1].t_s + MARGIN)
+    timeline_events = events(experiment)
+    first = max(min(target.timeline[0].t_s for target in lanes), -MARGIN_S)
+    last = min(max(target.timeline[-1].t_s for target in lanes) + BUCKET_S, timeline_events[-1].t_s + MARGIN_S)
     x = Linear(first, max(last, first + 1.0), LEFT, RIGHT)
-    drawn = [(target, _latency(target, x), _failures(target, x)) for target in lanes]
-    return fill("_timeline.svg.j2", e=experiment, lanes=drawn, moments=moments, x=x)
+    drawn = [(target, _latency_path(target, x), _failures_path(target, x)) for target in lanes]
+    return render_fragment("_timeline.svg.j2", e=experiment, lanes=drawn, events=timeline_events, x=x)
 
 
-def _latency(target: Target, x: Linear) -> str:
-    """A step a bucket, as high as its slowest good probe; gaps where none was good."""
-    return line(
+def _latency_path(target: Target, x: Linear) -> str:
+    """Return an SVG area with the slowest successful probe of each bucket, and gaps where none succeeded."""
+    return line_path(
         (
-            (x.at(b.t_s), x.at(b.t_s + BUCKET), round(LANE - 2 - (LANE - 5) * log_share(slowest, FASTEST, SLOWEST)))
+            (
+                x.at(b.t_s),
+                x.at(b.t_s + BUCKET_S),
+                round(LANE_HEIGHT - 2 - (LANE_HEIGHT - 5) * log_fraction(slowest, MIN_LATENCY_S, MAX_LATENCY_S)),
+            )
             for b in target.timeline
             if b.ok and (slowest := b.max_latency_s) is not None and x.first <= b.t_s < x.last
         ),
-        base=LANE,
+        base=LANE_HEIGHT,
     )
 
 
-def _failures(target: Target, x: Linear) -> str:
-    """A bar a bucket with failures, as high as their share of its probes."""
-    return bars(
-        (x.at(b.t_s), x.at(b.t_s + BUCKET), LANE - (LANE - 2) * b.failed / (b.ok + b.failed), LANE)
+def _failures_path(target: Target, x: Linear) -> str:
+    """Return an SVG path with a bar for each bucket, as high as its share of failed probes."""
+    return bars_path(
+        (
+            x.at(b.t_s),
+            x.at(b.t_s + BUCKET_S),
+            LANE_HEIGHT - (LANE_HEIGHT - 2) * b.failed / (b.ok + b.failed),
+            LANE_HEIGHT,
+        )
         for b in target.timeline
         if b.failed and x.first <= b.t_s < x.last
     )
 
 
 def render(run: Run) -> dict[str, bytes]:
-    """The picture of each fault that was injected as a file of its own, by its name, for documents and as an attachment
-    of other reports. It follows the reader's light or dark scheme."""
-    style = joined(("colours.css", "timeline.css"))
+    """Return a standalone SVG file for each injected fault, by file name, for documents and attachments.
+
+    The files follow the viewer's light or dark colour scheme.
+    """
+    style = concatenate_assets(("colours.css", "timeline.css"))
     files = {}
-    for n, experiment in enumerate(run.experiments, start=1):
-        if drawn := draw(experiment):
+    for number, experiment in enumerate(run.experiments, start=1):
+        if chart := draw(experiment):
             name = re.sub(r"[^A-Za-z0-9]+", "-", f"{experiment.fault} {experiment.name}").strip("-").lower()
-            whole = fill("fault.svg.j2", e=experiment, run=run, picture=drawn, moments=events(experiment), style=style)
-            files[f"{n:02}-{name[:60]}.svg"] = whole.encode()
+            document = render_fragment(
+                "fault.svg.j2", e=experiment, run=run, picture=chart, events=events(experiment), style=style
+            )
+            files[f"{number:02}-{name[:60]}.svg"] = document.encode()
     return files

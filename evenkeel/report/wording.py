@@ -7,25 +7,25 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC
 from typing import Any
 
-from evenkeel.result.loads import Figure
+from evenkeel.result.loads import LoadMetric
 from evenkeel.result.model import (
     NOT_REACHED,
     Control,
-    Earlier,
     Experiment,
     Finding,
     Run,
+    RunDiff,
     State,
     Target,
     Verdict,
-    moment,
-    throughout,
+    map_strings,
+    parse_timestamp,
 )
-from evenkeel.result.probed import bare_reason
-from evenkeel.wording import CODE as CODE
+from evenkeel.result.probe_summary import bare_reason
+from evenkeel.wording import INLINE_CODE as INLINE_CODE
 from evenkeel.wording import one_line as one_line
 from evenkeel.wording import printable as printable
-from evenkeel.wording import without_marks as without_marks
+from evenkeel.wording import strip_backticks as strip_backticks
 
 LAYERS = {
     "system": "System resource",
@@ -39,12 +39,13 @@ SEVERITIES = ("critical", "high", "medium", "low", "info")
 VERDICTS = (Verdict.FAIL, Verdict.UNKNOWN, Verdict.WAIVED, Verdict.ADVICE, Verdict.PASS, Verdict.NOT_APPLICABLE)
 
 
-def word(verdict: Verdict) -> str:
+def verdict_label(verdict: Verdict) -> str:
+    """Return the verdict as displayed, such as "not applicable"."""
     return verdict.value.replace("-", " ")
 
 
-def plain(value: Any) -> str:
-    """A JSON value as a person writes it: text bare, nothing as an empty text, the rest as JSON."""
+def format_value(value: Any) -> str:
+    """Format a JSON value: a string without quotes, null as an empty string, anything else as JSON."""
     if value is None:
         return ""
     if isinstance(value, str):
@@ -52,13 +53,13 @@ def plain(value: Any) -> str:
     return printable(json.dumps(value, ensure_ascii=False, separators=(", ", ": ")))
 
 
-def readable(value: Any) -> Any:
-    """A JSON value for other programs, in which every text can be printed."""
-    return throughout(value, printable)
+def printable_json(value: Any) -> Any:
+    """Return a copy of a JSON value with unprintable characters escaped in every string."""
+    return map_strings(value, printable)
 
 
 def duration(seconds: float | None) -> str:
-    """240 ms, 2.15 s, 3 min 20 s; a dash for None."""
+    """Format seconds as "240 ms", "2.15 s" or "3 min 20 s", and None as a dash."""
     if seconds is None:
         return "–"
     sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
@@ -75,23 +76,23 @@ def duration(seconds: float | None) -> str:
     return sign + " ".join(f"{n} {unit}" for n, unit in parts if n)
 
 
-def clock(text: str | None) -> str:
-    """A time of run.json as `2026-01-31 09:30:00 UTC`; a dash for None."""
-    return "–" if text is None else f"{moment(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
+def format_time(text: str | None) -> str:
+    """Format a run.json timestamp as `2026-01-31 09:30:00 UTC`, and None as a dash."""
+    return "–" if text is None else f"{parse_timestamp(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def elapsed(start: str | None, end: str | None) -> float | None:
-    """Seconds from one time to another; None when either is missing."""
-    return None if start is None or end is None else (moment(end) - moment(start)).total_seconds()
+    """Return the seconds between two timestamps, or None if either is missing."""
+    return None if start is None or end is None else (parse_timestamp(end) - parse_timestamp(start)).total_seconds()
 
 
 def count(n: int, noun: str) -> str:
-    """1 control, 2 controls, 3 NetworkPolicies, 4 StorageClasses, 5 Endpoints."""
+    """Return a number with its noun in singular or plural, such as "1 control" or "3 NetworkPolicies"."""
     return f"{n:,} {noun if n == 1 else _plural(noun)}"
 
 
 def counts(numbers: Mapping[str, int]) -> str:
-    """2 controls and 1 fault, without what there is none of."""
+    """Join counts, as in "2 controls and 1 fault". Zero counts are omitted."""
     return " and ".join(count(n, noun) for noun, n in numbers.items() if n)
 
 
@@ -103,126 +104,137 @@ def _plural(noun: str) -> str:
     return f"{noun[:-1]}ies" if noun.endswith("y") and noun[-2:-1] not in "aeiou" else f"{noun}s"
 
 
-def checked(control: Control) -> str:
-    """What the verdict covers: 4 Deployments and 1 StatefulSet, or 12 objects of many kinds. Empty when nobody counted,
-    as in runs of earlier versions."""
+def checked_objects(control: Control) -> str:
+    """Describe the objects that a control checked, such as "4 Deployments and 1 StatefulSet".
+
+    More than two kinds are summed up as "12 objects". The result is empty if no counts were recorded.
+    """
     kinds = control.checked
     if len(kinds) > 2:
         return count(sum(kinds.values()), "object")
     return counts({kind or ("other object" if len(kinds) > 1 else "object"): n for kind, n in kinds.items()})
 
 
-def waiver(finding: Finding) -> str:
-    """Who answers for a finding, why and until when; empty when nobody does."""
+def describe_waiver(finding: Finding) -> str:
+    """Describe the owner, justification and expiry of a finding's waiver; empty if it has none."""
     if (w := finding.waiver) is None:
         return ""
     until = f" until {w.expires}" if w.expires and not w.expires.startswith("9999") else ""
     return f"waived{until} by {w.owner}: {w.justification}" + (f" ({w.ticket})" if w.ticket else "")
 
 
-def found(finding: Finding) -> str:
-    """A finding in one sentence: its object and field, what is wrong, and who accepted it."""
-    where = f"{finding.object}, {finding.path}" if finding.path else finding.object
-    waived = waiver(finding)
-    return f"{where}: {finding.message}" + (f" ({waived})" if waived else "")
+def describe_finding(finding: Finding) -> str:
+    """Describe a finding in one sentence: its object, field, message and waiver."""
+    subject = f"{finding.object}, {finding.path}" if finding.path else finding.object
+    waived = describe_waiver(finding)
+    return f"{subject}: {finding.message}" + (f" ({waived})" if waived else "")
 
 
-def place(finding: Finding) -> str:
-    """file:line of a finding; empty when there is none."""
+def file_location(finding: Finding) -> str:
+    """Return the finding's location as `file:line`; empty if it has no file."""
     return f"{finding.file}:{finding.line}" if finding.file and finding.line else finding.file or ""
 
 
-def listed(findings: Sequence[Finding], most: int) -> list[str]:
-    """A line for each finding, with its place; and how many more there are."""
-    lines = [": ".join(filter(None, (place(finding), found(finding)))) for finding in findings[:most]]
-    return [*lines, f"and {len(findings) - most:,} more"] if len(findings) > most else lines
+def finding_lines(findings: Sequence[Finding], limit: int) -> list[str]:
+    """Return a line for each of the first `limit` findings, followed by the number of omitted ones."""
+    lines = [
+        ": ".join(filter(None, (file_location(finding), describe_finding(finding)))) for finding in findings[:limit]
+    ]
+    return [*lines, f"and {len(findings) - limit:,} more"] if len(findings) > limit else lines
 
 
-def counting(control: Control) -> list[Finding]:
-    """The findings that make it fail."""
+def blocking_findings(control: Control) -> list[Finding]:
+    """Return the control's findings that are not merely advice."""
     return [finding for finding in control.findings if not finding.advice]
 
 
-def wrong(run: Run) -> list[Control]:
-    """The controls that failed or could not be judged, worst first."""
+def failed_or_unknown(run: Run) -> list[Control]:
+    """Return the controls that failed or could not be evaluated, worst first."""
     return sorted((c for c in run.controls if c.verdict in (Verdict.FAIL, Verdict.UNKNOWN)), key=worst_first)
 
 
-def advised(controls: Iterable[Control]) -> list[tuple[Control, list[Finding]]]:
-    """The controls that advise something, with what they do."""
-    found = [(control, [finding for finding in control.findings if finding.advice]) for control in controls]
-    return [(control, findings) for control, findings in found if findings]
+def advice_findings(controls: Iterable[Control]) -> list[tuple[Control, list[Finding]]]:
+    """Return each control that has advisory findings, together with those findings."""
+    advice_by_control = [(control, [finding for finding in control.findings if finding.advice]) for control in controls]
+    return [(control, findings) for control, findings in advice_by_control if findings]
 
 
-def advice(controls: Iterable[Control]) -> str:
-    """How much of it there is, in a sentence; empty for none."""
-    found = advised(controls)
-    if not found:
+def advice_summary(controls: Iterable[Control]) -> str:
+    """Return a phrase that counts the advisory findings; empty if there are none."""
+    advice_by_control = advice_findings(controls)
+    if not advice_by_control:
         return ""
-    findings = sum(len(findings) for _, findings in found)
-    return f"{count(findings, 'finding')} of {count(len(found), 'control')} that no loss depends on"
+    findings = sum(len(findings) for _, findings in advice_by_control)
+    return f"{count(findings, 'finding')} of {count(len(advice_by_control), 'control')} that no scenario depends on"
 
 
-def layer(name: str) -> str:
+def layer_title(name: str) -> str:
+    """Return the display name of a layer."""
     return LAYERS.get(name, name or "Other")
 
 
-def layers(controls: Iterable[Control]) -> dict[str, list[Control]]:
-    """The controls of each layer, in the order of the layers."""
-    found: dict[str, list[Control]] = {name: [] for name in LAYERS}
+def group_by_layer(controls: Iterable[Control]) -> dict[str, list[Control]]:
+    """Group controls by layer, in the order of `LAYERS`. Empty layers are omitted."""
+    by_layer: dict[str, list[Control]] = {name: [] for name in LAYERS}
     for control in sorted(controls, key=lambda control: control.layer):
-        found.setdefault(control.layer, []).append(control)
-    return {name: those for name, those in found.items() if those}
+        by_layer.setdefault(control.layer, []).append(control)
+    return {name: members for name, members in by_layer.items() if members}
 
 
 def worst_first(control: Control) -> tuple[int, int, str]:
-    """Sort key: by verdict, then severity, then id."""
+    """Return a key that sorts controls by verdict, severity and id."""
     severity = SEVERITIES.index(control.severity) if control.severity in SEVERITIES else len(SEVERITIES)
     return VERDICTS.index(control.verdict), severity, control.id
 
 
 def headline(run: Run) -> str:
-    """The run in one sentence."""
-    controls, experiments = run.summary.controls, run.summary.experiments
-    judged = counts({"control": controls.fail, "fault": experiments.fail})
-    unjudged = counts({"control": controls.unknown, "fault": experiments.unknown})
+    """Summarize the run in one sentence."""
+    controls = run.summary.controls
+    experiments = run.summary.experiments
+    failed = counts({"control": controls.fail, "fault": experiments.fail})
+    unknown = counts({"control": controls.unknown, "fault": experiments.unknown})
     if run.state is not State.FINISHED:
         ended = "was interrupted" if run.state is State.INTERRUPTED else "has not ended, or was killed"
-        left = sum(control.reason == NOT_REACHED for control in run.controls)
-        so_far = [f"{judged} failed so far"] if judged else []
-        so_far += [f"{count(left, 'control')} {'was' if left == 1 else 'were'} not judged"] if left else []
+        not_reached = sum(control.reason == NOT_REACHED for control in run.controls)
+        so_far = [f"{failed} failed so far"] if failed else []
+        so_far += (
+            [f"{count(not_reached, 'control')} {'was' if not_reached == 1 else 'were'} not evaluated"]
+            if not_reached
+            else []
+        )
         return "; ".join([f"The run {ended}", *so_far]) + "."
-    if judged:
-        return f"{judged} failed" + (f", {unjudged} could not be judged." if unjudged else ".")
-    if unjudged:
-        return f"Nothing failed, but {unjudged} could not be judged."
+    if failed:
+        return f"{failed} failed" + (f", {unknown} could not be evaluated." if unknown else ".")
+    if unknown:
+        return f"Nothing failed, but {unknown} could not be evaluated."
     if not controls.total and not experiments.total:
-        return "There was nothing to judge."
+        return "There was nothing to evaluate."
     if run.problems:
         return f"Nothing failed, but {count(len(run.problems), 'problem')} prevented something from being read."
     passed = counts({"control": controls.passed, "fault": experiments.passed})
     return f"{passed} passed, nothing failed." if passed else "Nothing failed, but no control applied."
 
 
-def since(earlier: Earlier) -> str:
-    """What changed since an earlier run, in one sentence."""
-    losses, when = earlier.losses, clock(earlier.started)[:16]
-    worse = counts({"cell": sum(each.worse for each in losses), "control": len(earlier.worse)})
-    better = counts({"cell": sum(not each.worse for each in losses), "control": len(earlier.better)})
-    changed = [f"{what} {how}" for what, how in ((worse, "worse"), (better, "better")) if what]
-    return f"Since {when}: {', '.join(changed) or 'nothing is worse or better'}."
+def describe_diff(earlier: RunDiff) -> str:
+    """Summarize the changes since an earlier run in one sentence."""
+    cell_changes = earlier.losses
+    started = format_time(earlier.started)[:16]
+    worse = counts({"cell": sum(change.worse for change in cell_changes), "control": len(earlier.worse)})
+    better = counts({"cell": sum(not change.worse for change in cell_changes), "control": len(earlier.better)})
+    changed = [f"{amount} {direction}" for amount, direction in ((worse, "worse"), (better, "better")) if amount]
+    return f"Since {started}: {', '.join(changed) or 'nothing is worse or better'}."
 
 
-def against_budget(experiment: Experiment) -> str:
-    """The judged target that was out longest, one over its budget before one within it."""
-    judged = [t for t in experiment.targets if t.budget_s is not None]
-    if not judged:
-        return "no target with a budget"
-    worst = max(judged, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
+def worst_outage(experiment: Experiment) -> str:
+    """Describe the longest outage among the targets with a limit. Targets that exceeded theirs come first."""
+    limited = [t for t in experiment.targets if t.budget_s is not None]
+    if not limited:
+        return "no target with a limit"
+    worst = max(limited, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
     if not worst.longest_outage_s and not worst.holes:
-        return "no outage" if len(judged) > 1 else f"{printable(worst.name)}: no outage"
+        return "no outage" if len(limited) > 1 else f"{printable(worst.name)}: no outage"
     error_bar = "" if worst.cut_short or worst.partial_outage_s else f" (± {duration(worst.error_bar_s)})"
-    return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{allowance(worst)}"
+    return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{limit_suffix(worst)}"
 
 
 def longest_outage(target: Target) -> str:
@@ -233,50 +245,59 @@ def longest_outage(target: Target) -> str:
 
 
 def outcome(experiment: Experiment) -> str:
-    """Why it came to its verdict."""
-    return experiment.reason or against_budget(experiment)
+    """Return the reason for the experiment's verdict, or else its worst outage."""
+    return experiment.reason or worst_outage(experiment)
 
 
-def decisive(experiment: Experiment) -> str:
-    """What the verdict comes from: the longest outage, or the reason where it is something else."""
+def deciding_reason(experiment: Experiment) -> str:
+    """Return what decided the verdict: the longest outage, or the experiment's reason if no outage did."""
     if experiment.stopped:
         return experiment.reason
-    judged = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
-    other = experiment.verdict is Verdict.FAIL and all(t.verdict is not Verdict.FAIL for t in experiment.targets)
-    return bare_reason(experiment) if experiment.reason and (other or not judged) else against_budget(experiment)
+    has_verdict = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
+    failed_otherwise = experiment.verdict is Verdict.FAIL and all(
+        t.verdict is not Verdict.FAIL for t in experiment.targets
+    )
+    return (
+        bare_reason(experiment)
+        if experiment.reason and (failed_otherwise or not has_verdict)
+        else worst_outage(experiment)
+    )
 
 
-def allowance(target: Target) -> str:
-    """What was allowed, to follow the length of an outage. One that is over it by less than its error bar passes, and
-    that is said: the bare numbers would contradict the verdict."""
+def limit_suffix(target: Target) -> str:
+    """Return the phrase that follows an outage's duration and states its limit.
+
+    An outage that exceeds the limit by less than its error bar passes. The phrase says so, because the numbers alone
+    would contradict the verdict.
+    """
     if target.budget_s is None:
-        return ", not judged"
-    if unproven(target):
+        return ", not evaluated"
+    if within_error_bar(target):
         return f", not proven to exceed the {duration(target.budget_s)} allowed"
     return f" of {duration(target.budget_s)} allowed"
 
 
-def unproven(target: Target) -> bool:
-    """Whether an outage was measured as longer than allowed, but may have been shorter: within its error bar."""
+def within_error_bar(target: Target) -> bool:
+    """Return whether the target passed although its outage exceeded the limit, by less than the error bar."""
     return target.verdict is Verdict.PASS and target.budget_s is not None and target.longest_outage_s > target.budget_s
 
 
-def measured(figure: Figure) -> str:
-    """A load test's figure: 12.3 s, 0.1 %, 3 pods."""
-    if figure.never:
+def metric_value(metric: LoadMetric) -> str:
+    """Format the value of a load test metric, such as "12.3 s", "0.1 %" or "3 pods"."""
+    if metric.never:
         return "never"
-    return _quantity(figure.value, figure)
+    return _quantity(metric.value, metric)
 
 
-def allowed(figure: Figure) -> str:
-    """Its budget, and on which side of it is good."""
-    sign = "≥ " if figure.at_least else "≤ "
-    return "–" if figure.budget is None else sign + _quantity(figure.budget, figure)
+def metric_limit(metric: LoadMetric) -> str:
+    """Format the limit of a load test metric, with "≥" for a minimum or "≤" for a maximum."""
+    sign = "≥ " if metric.at_least else "≤ "
+    return "–" if metric.budget is None else sign + _quantity(metric.budget, metric)
 
 
-def _quantity(value: float | None, figure: Figure) -> str:
-    if value is None or figure.unit == "s":
+def _quantity(value: float | None, metric: LoadMetric) -> str:
+    if value is None or metric.unit == "s":
         return duration(value)
-    if figure.name.endswith("-ratio"):
+    if metric.name.endswith("-ratio"):
         return f"{value * 100:.2g} %"
-    return f"{value:,.4g} {figure.unit}".strip()
+    return f"{value:,.4g} {metric.unit}".strip()

@@ -1,1 +1,1 @@
-"""The content of run.json: what experiments and load tests fill in, and what every report is made from."""
+"""The data model of run.json, which experiments and load tests fill in and all reports are rendered from."""

@@ -1,4 +1,4 @@
-"""The failure matrix in run.json: what each loss would cost each service."""
+"""The failure matrix in run.json: the impact of each scenario on each service."""
 
 from __future__ import annotations
 
@@ -7,28 +7,28 @@ from typing import Annotated, Any
 
 from msgspec import Meta, Struct
 
-from evenkeel.result.kinds import Seconds
+from evenkeel.result.base_types import Seconds
 
 
 class Scenario(StrEnum):
-    """What goes: the first five without warning, the others because somebody wants it."""
+    """A disruption. The first five are unplanned failures; the others are planned maintenance."""
 
     POD = "pod"
     NODE = "node"
     ZONE = "zone"
-    MASTER = "master"
+    CONTROL_PLANE = "master"
     BALANCER = "balancer"
     DRAIN = "drain"
     ROLLOUT = "rollout"
     UPGRADE = "upgrade"
 
 
-OF_LEADERS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
-"""The faults that do it to the leader of a system, which is the worst case."""
+LEADER_FAULTS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
+"""The id of the fault that applies each scenario to the leader of a system, which is the worst case."""
 
 
 class Effect(StrEnum):
-    """What clients notice, from nothing to the worst."""
+    """The impact that clients notice, ordered from none to the worst."""
 
     OK = "ok"
     UNKNOWN = "unknown"
@@ -38,42 +38,41 @@ class Effect(StrEnum):
 
 
 class Patch(Struct, kw_only=True, frozen=True, omit_defaults=True):
-    """A remedy that can be applied as it stands."""
+    """A remedy that can be applied without editing."""
 
     manifest: Annotated[
         dict[str, Any],
-        Meta(description="what changes of an object, as `kubectl patch` and kustomize merge it; or a whole new object"),
+        Meta(description="a merge patch for `kubectl patch` or kustomize, or a complete new object"),
     ]
-    new: Annotated[bool, Meta(description="true: a whole object, which is not there yet")] = False
+    new: Annotated[bool, Meta(description="true: a complete object that does not exist yet")] = False
 
 
 class Cause(Struct, kw_only=True, frozen=True):
-    """Why a loss costs what it does, and the one change that would mend it."""
+    """A reason for the impact of a scenario, with the change that would fix it."""
 
     object: Annotated[str, Meta(description="kind, namespace and name", examples=["Deployment shop/cart"])]
     what: Annotated[str, Meta(examples=["runs one pod"])]
     remedy: Annotated[str, Meta(description="what to change", examples=["set spec.replicas to 2"])] = ""
-    controls: Annotated[list[str], Meta(description="ids of the controls that look for it", examples=[["APP-01"]])] = []
-    owner: Annotated[str, Meta(description="who answers for it, by its annotation or label `owner` or `team`")] = ""
-    patch: Annotated[Patch | None, Meta(description="null: no change of one object mends it")] = None
+    controls: Annotated[list[str], Meta(description="ids of the controls that detect it", examples=[["APP-01"]])] = []
+    owner: Annotated[str, Meta(description="the owner, from the annotation or label `owner` or `team`")] = ""
+    patch: Annotated[Patch | None, Meta(description="null: no change to a single object fixes it")] = None
 
 
 class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
-    """One loss for one service, in the worst case: the pod, node or zone whose loss hurts most."""
+    """The worst-case impact of one scenario on one service, over all pods, nodes or zones that could fail."""
 
     loss: Scenario
     effect: Effect
     possible: Annotated[
         bool,
-        Meta(
-            description="true: it happens only if the scheduler places pods so, which nothing rules out, or if what is "
-            "lost leads the others"
-        ),
+        Meta(description="true: it happens only with an unlucky but permitted pod placement, or if the leader fails"),
     ] = False
-    seconds: Annotated[float | None, Meta(description="how long, as estimated; null: until somebody mends it")] = None
-    share: Annotated[float | None, Meta(description="of requests that fail, for `part`")] = None
-    worst: Annotated[str, Meta(description="what was lost", examples=["Node worker-2"])] = ""
-    allowed_s: Annotated[Seconds | None, Meta(description="how long the profile allows; null: no limit")] = None
+    seconds: Annotated[float | None, Meta(description="estimated duration; null: until manual intervention")] = None
+    share: Annotated[float | None, Meta(description="fraction of requests that fail, for `part`")] = None
+    worst: Annotated[str, Meta(description="what fails in the worst case", examples=["Node worker-2"])] = ""
+    allowed_s: Annotated[
+        Seconds | None, Meta(description="the longest outage that the profile allows; null: no limit")
+    ] = None
     fault: Annotated[str, Meta(description="id of the fault that tests it", examples=["F-04"])] = ""
     reason: Annotated[str, Meta(description="why it is unknown")] = ""
     causes: list[Cause] = []
@@ -83,29 +82,33 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
 
     @property
     def over(self) -> bool:
-        """Whether it is worse than the profile allows."""
+        """Whether the impact exceeds the profile's limit."""
         if self.effect in (Effect.OK, Effect.UNKNOWN) or self.allowed_s is None:
             return False
         return self.seconds is None or self.seconds > self.allowed_s
 
 
 class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
-    """One service as its clients see it."""
+    """The impact of all scenarios on one service, as seen by its clients."""
 
     name: Annotated[str, Meta(examples=["shop/cart"])]
-    about: Annotated[str, Meta(description="what is behind it", examples=["3 pods"])] = ""
-    workloads: Annotated[list[str], Meta(description="what makes its pods", examples=[["Deployment shop/cart"]])] = []
-    probed_as: Annotated[str, Meta(description="kind of the prober's targets that show it", examples=["app"])] = "app"
-    owner: Annotated[str, Meta(description="who answers for it, by the labels or annotations of its workloads")] = ""
-    down: Annotated[str, Meta(description="why it serves nobody now; then there are no cells")] = ""
-    shared: Annotated[bool, Meta(description="true: all others need it, as the API and DNS")] = False
+    about: Annotated[str, Meta(description="a summary of its backends", examples=["3 pods"])] = ""
+    workloads: Annotated[
+        list[str], Meta(description="the workloads that own its pods", examples=[["Deployment shop/cart"]])
+    ] = []
+    probed_as: Annotated[str, Meta(description="the kind of the probe targets that measure it", examples=["app"])] = (
+        "app"
+    )
+    owner: Annotated[str, Meta(description="the owner, from the labels or annotations of its workloads")] = ""
+    down: Annotated[str, Meta(description="why it is down now; if set, there are no cells")] = ""
+    shared: Annotated[bool, Meta(description="true: all other services depend on it, like the API and DNS")] = False
     cells: Annotated[
-        list[Cell], Meta(description="none for a loss that can't happen to it, or can't be seen here")
+        list[Cell], Meta(description="scenarios that do not apply or cannot be observed have no cell")
     ] = []
 
 
-class Supposed(Struct, kw_only=True, frozen=True):
-    """The matrix as it would be after a change that nobody has made (`evenkeel audit --if`)."""
+class WhatIf(Struct, kw_only=True, frozen=True):
+    """The failure matrix as it would be after a hypothetical change (`evenkeel audit --if`)."""
 
     changes: Annotated[list[str], Meta(examples=[["shop/web replicas=3"]])]
     rows: list[Row] = []
@@ -113,11 +116,11 @@ class Supposed(Struct, kw_only=True, frozen=True):
 
 
 class Matrix(Struct, kw_only=True, frozen=True):
-    """What would happen to the services if something went."""
+    """The estimated impact of each scenario on each service."""
 
     rows: list[Row] = []
     assumed: Annotated[
-        list[str], Meta(description="figures that could not be read, so that Kubernetes' defaults were taken")
+        list[str], Meta(description="settings that could not be read, for which Kubernetes defaults were assumed")
     ] = []
     reason: Annotated[str, Meta(description="why there are no rows")] = ""
-    supposed: Annotated[Supposed | None, Meta(description="the same after a change, where one was supposed")] = None
+    supposed: Annotated[WhatIf | None, Meta(description="the what-if matrix, if a change was given")] = None

@@ -1,11 +1,11 @@
 """The content of `run.json`, schema `evenkeel.run/v1`.
 
-Everything that any report says comes from here. Times are ISO 8601 in UTC with milliseconds
+All reports are rendered from this model. Times are ISO 8601 in UTC with milliseconds
 (`2026-01-31T09:30:00.000Z`), durations and latencies are seconds as floats. Unknown fields are ignored when reading, so
 that an older reader understands a newer file of the same schema.
 
-The JSON Schema is printed by `evenkeel report schema`; docs/run-json.md is generated from these structs
-(`evenkeel/report/reference.py`) and a test keeps it true.
+The JSON Schema is printed by `evenkeel report schema`; docs/reference/run-json.md is generated from these structs
+(`evenkeel/report/reference.py`) and a test keeps it up to date.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta, Struct, field
 
-from evenkeel.result.kinds import Seconds as Seconds
-from evenkeel.result.kinds import Timestamp as Timestamp
-from evenkeel.result.kinds import Verdict as Verdict
+from evenkeel.result.base_types import Seconds as Seconds
+from evenkeel.result.base_types import Timestamp as Timestamp
+from evenkeel.result.base_types import Verdict as Verdict
 from evenkeel.result.loads import Load as Load
 from evenkeel.result.matrix import Matrix as Matrix
 from evenkeel.result.matrix import Scenario
@@ -29,9 +29,9 @@ from evenkeel.result.matrix import Scenario
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
 NEEDS_CLUSTER = "needs access beyond one namespace"
-"""How the reason of an `unknown` ends if the run was confined to a namespace, and that is why."""
-NOT_REACHED = "not judged: the run ended before this control"
-"""The reason of every control until it is judged."""
+"""The suffix of the reason for an `unknown` verdict that is caused by confining the run to a namespace."""
+NOT_REACHED = "not evaluated: the run ended before this control"
+"""The reason of every control until it has been evaluated."""
 
 BUCKET_S = 0.25
 EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
@@ -40,7 +40,7 @@ Count = Annotated[int, Meta(ge=0)]
 
 
 class State(StrEnum):
-    """How far the run came. A file still saying `running` whose process is gone was killed."""
+    """The progress of a run. A run that is `running` but has no process was killed."""
 
     RUNNING = "running"
     FINISHED = "finished"
@@ -48,24 +48,24 @@ class State(StrEnum):
 
 
 class Tool(Struct, kw_only=True, frozen=True):
-    """What made the run."""
+    """The program that produced the run."""
 
     name: str = "evenkeel"
     version: str = ""
 
 
 class Origin(Struct, kw_only=True, frozen=True, omit_defaults=True):
-    """Who made the run, with whose approval, how, and from which manifests."""
+    """The provenance of a run: operator, approval, command line and commit of the manifests."""
 
     operator: Annotated[str, Meta(description="user and machine", examples=["ann@laptop"])] = ""
     approved_by: Annotated[str, Meta(description="as given by `--approved-by`", examples=["change 4711"])] = ""
     command: Annotated[str, Meta(description="the command line, without secrets")] = ""
-    commit: Annotated[str, Meta(description="of the git work tree that the manifests are in")] = ""
-    changed: Annotated[bool, Meta(description="true: the manifests are not as they were committed")] = False
+    commit: Annotated[str, Meta(description="HEAD of the git work tree that contains the manifests")] = ""
+    changed: Annotated[bool, Meta(description="true: the manifests have uncommitted changes")] = False
 
 
 class Node(Struct, kw_only=True, frozen=True):
-    """One machine of the cluster."""
+    """A node of the cluster."""
 
     name: str
     role: Annotated[str, Meta(examples=["control-plane", "worker"])] = ""
@@ -75,7 +75,7 @@ class Node(Struct, kw_only=True, frozen=True):
 
 
 class Cluster(Struct, kw_only=True, frozen=True):
-    """What was judged."""
+    """The cluster, snapshot or set of manifests that was evaluated."""
 
     name: str = ""
     provider: Annotated[str, Meta(examples=["lab", "kubeconfig", "manifests", "snapshot"])] = ""
@@ -91,76 +91,76 @@ class Cluster(Struct, kw_only=True, frozen=True):
 
 
 class Profile(Struct, kw_only=True, frozen=True):
-    """By which thresholds it was judged."""
+    """The thresholds by which the run was evaluated."""
 
     name: str = ""
     values: Annotated[dict[str, Any], Meta(description="the thresholds and scope, as nested objects")] = {}
 
 
 class Waiver(Struct, kw_only=True, frozen=True):
-    """Who answers for a finding, and until when."""
+    """The acceptance of a finding, with its owner and expiry date."""
 
     justification: str = ""
     owner: str = ""
-    expires: Annotated[str, Meta(description="the last day it holds, ISO 8601")] = ""
+    expires: Annotated[str, Meta(description="the last day on which it is valid, ISO 8601")] = ""
     ticket: str = ""
 
 
 class Finding(Struct, kw_only=True, frozen=True, omit_defaults=True):
-    """One object that breaks one control, with the evidence."""
+    """A violation of one control by one object, with the evidence."""
 
     object: Annotated[str, Meta(description="kind, namespace and name", examples=["Deployment shop/cart"])]
-    path: Annotated[str, Meta(description="the field looked at", examples=["spec.replicas"])] = ""
-    value: Annotated[Any, Meta(description="what stood there, any JSON value")] = None
+    path: Annotated[str, Meta(description="the field that was checked", examples=["spec.replicas"])] = ""
+    value: Annotated[Any, Meta(description="the field's value, any JSON value")] = None
     message: Annotated[str, Meta(description="what is wrong with it")] = ""
-    file: Annotated[str | None, Meta(description="the manifest, when manifests were judged")] = None
+    file: Annotated[str | None, Meta(description="the manifest file, when manifests were audited")] = None
     line: Annotated[int | None, Meta(description="line in `file`, from 1")] = None
-    owner: Annotated[str, Meta(description="who answers for the object, by its labels or annotations")] = ""
+    owner: Annotated[str, Meta(description="the object's owner, from its labels or annotations")] = ""
     waiver: Annotated[Waiver | None, Meta(description="the waiver that covers this finding, if one does")] = None
     advice: Annotated[
         bool,
-        Meta(description="true: no loss that must be survived depends on it, or another control has said the same"),
+        Meta(description="true: it affects no scenario that must be survived, or another control reports the same"),
     ] = False
 
 
 class Control(Struct, kw_only=True, frozen=True):
-    """One claim and whether it holds."""
+    """The result of one control: a requirement and whether it is met."""
 
     id: Annotated[str, Meta(examples=["APP-01"])]
-    title: Annotated[str, Meta(description="the claim")]
+    title: Annotated[str, Meta(description="the requirement")]
     layer: Annotated[
         str,
         Meta(description="system, application, access, lifecycle, recovery or elasticity"),
     ] = ""
     severity: Annotated[str, Meta(examples=["critical", "high", "medium", "low"])] = ""
     verdict: Verdict
-    reason: Annotated[str, Meta(description="why the verdict is what it is; for `unknown`, what was missing")] = ""
+    reason: Annotated[str, Meta(description="the reason for the verdict; for `unknown`, what was missing")] = ""
     findings: list[Finding] = []
     checked: Annotated[
         dict[str, int],
         Meta(
-            description='how many objects were checked, by kind: `{"Deployment": 4}`; under an empty name what is no '
-            "object of Kubernetes, such as the cluster as a whole"
+            description='how many objects were checked, by kind: `{"Deployment": 4}`; the empty key counts what is '
+            "not a Kubernetes object, such as the cluster as a whole"
         ),
     ] = {}
     duration_s: Seconds = 0.0
     why: Annotated[str, Meta(description="why it matters: what happens when it does not hold")] = ""
-    how: Annotated[str, Meta(description="how it is judged")] = ""
+    how: Annotated[str, Meta(description="how it is evaluated")] = ""
     remedy: Annotated[str, Meta(description="what to do when it fails")] = ""
-    source: Annotated[str, Meta(description="where the claim comes from")] = ""
+    source: Annotated[str, Meta(description="where the requirement comes from")] = ""
 
 
 class Proof(Struct, kw_only=True, frozen=True):
-    """Evidence that the fault really happened: something that only the fault can change."""
+    """Evidence that the fault took effect: a value that only the fault can change."""
 
-    what: Annotated[str, Meta(description="what was looked at", examples=["boot id of master-1"])] = ""
+    what: Annotated[str, Meta(description="the value that was compared", examples=["boot id of master-1"])] = ""
     before: Any = None
     after: Any = None
     proven: bool = False
 
 
 class Phase(Struct, kw_only=True, frozen=True):
-    """A step of the recovery: somebody noticed, somebody did something, it worked again."""
+    """A step of the recovery: the failure was detected, acted on, or recovered from."""
 
     kind: Literal["detected", "acted", "recovered"]
     at: Timestamp
@@ -168,7 +168,7 @@ class Phase(Struct, kw_only=True, frozen=True):
     event: Annotated[
         str,
         Meta(
-            description="the same word for the same event in every run; empty in files of earlier versions",
+            description="an identifier of the event that is stable across runs; empty in files of earlier versions",
             examples=["takeover", "node-not-ready"],
         ),
     ] = ""
@@ -176,11 +176,11 @@ class Phase(Struct, kw_only=True, frozen=True):
         str, Meta(description="the component or probed target, where there are several", examples=["kube-scheduler"])
     ] = ""
     node: Annotated[str, Meta(description="the node, where the event is about one", examples=["master-1"])] = ""
-    what: Annotated[str, Meta(description="the event in words")]
+    what: Annotated[str, Meta(description="a description of the event")]
 
 
 class Window(Struct, kw_only=True, frozen=True):
-    """One outage: from the first failed probe's scheduled time to the first of the next run of good ones."""
+    """One outage, from the scheduled time of the first failed probe to the start of the next series of successes."""
 
     start: Timestamp
     end: Timestamp
@@ -189,16 +189,16 @@ class Window(Struct, kw_only=True, frozen=True):
     failed: Annotated[int, Meta(ge=0, description="failed probes in the window")] = 0
 
 
-class Hole(Struct, kw_only=True, frozen=True):
-    """More than 0.25 s in which probes were due and none says how the target was: it may have been out."""
+class ProbeGap(Struct, kw_only=True, frozen=True):
+    """More than 0.25 s in which probes were due but gave no usable result. It may hide an outage."""
 
     start: Timestamp
     end: Timestamp
-    why: Annotated[str, Meta(examples=["no probe was sent", "answers came from a cache"])]
+    why: Annotated[str, Meta(examples=["no probe was sent", "responses came from a cache"])]
 
 
 class Quantiles(Struct, kw_only=True, frozen=True):
-    """Latency of the good probes in one part of the observation; null when there were none."""
+    """The latency of the successful probes in one period; null when there were none."""
 
     p50_s: float | None = None
     p99_s: float | None = None
@@ -206,7 +206,7 @@ class Quantiles(Struct, kw_only=True, frozen=True):
 
 
 class Latency(Struct, kw_only=True, frozen=True):
-    """Latency before the injection, between injection and healing, and after it."""
+    """The latency before the injection, between injection and rollback, and after the rollback."""
 
     before: Quantiles = Quantiles()
     during: Quantiles = Quantiles()
@@ -214,16 +214,18 @@ class Latency(Struct, kw_only=True, frozen=True):
 
 
 class Bucket(Struct, frozen=True, array_like=True):
-    """250 ms of probes, written as an array of four."""
+    """The probe results of a 250 ms interval, encoded as an array of four."""
 
     t_s: Annotated[float, Meta(description="start of the bucket, seconds since the injection (negative: before)")]
-    ok: Annotated[int, Meta(ge=0, description="good probes scheduled in it")]
+    ok: Annotated[int, Meta(ge=0, description="successful probes scheduled in it")]
     failed: Annotated[int, Meta(ge=0, description="failed probes scheduled in it")]
-    max_latency_s: Annotated[float | None, Meta(description="slowest good probe; null when there was none")] = None
+    max_latency_s: Annotated[float | None, Meta(description="slowest successful probe; null when there was none")] = (
+        None
+    )
 
 
 class Target(Struct, kw_only=True, frozen=True):
-    """One thing that was probed during the fault, against its budget."""
+    """An endpoint that was probed during the fault, with its outages and its recovery objective."""
 
     name: Annotated[str, Meta(examples=["api-write"])]
     kind: Annotated[str, Meta(examples=["http", "api-read", "api-write", "reference"])] = ""
@@ -241,16 +243,16 @@ class Target(Struct, kw_only=True, frozen=True):
     functional: Annotated[
         bool, Meta(description="true: a real request that the user defined; false: it shows only reachability")
     ] = False
-    budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not judged")] = None
+    budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not evaluated")] = None
     verdict: Verdict
-    reason: Annotated[str, Meta(description="why it is unknown, or why the default budget was used")] = ""
-    requests: Annotated[int, Meta(ge=0, description="probes that say something about the target")] = 0
-    failed: Annotated[int, Meta(ge=0, description="probes without a good answer in time")] = 0
+    reason: Annotated[str, Meta(description="why it is unknown, or why the default limit was used")] = ""
+    requests: Annotated[int, Meta(ge=0, description="probes with a usable result")] = 0
+    failed: Annotated[int, Meta(ge=0, description="probes without a successful response before the timeout")] = 0
     longest_outage_s: Annotated[float, Meta(description="the longest window")] = 0.0
     total_outage_s: Annotated[float, Meta(description="all windows together")] = 0.0
     error_bar_s: Annotated[float, Meta(description="the longest outage is within ± this many seconds")] = 0.0
     at_least_s: Annotated[
-        float | None, Meta(description="it surely lasted this long; above the budget the verdict is `fail`")
+        float | None, Meta(description="lower bound of the outage; above the limit the verdict is `fail`")
     ] = None
     partial_outage_s: Annotated[
         float,
@@ -262,19 +264,19 @@ class Target(Struct, kw_only=True, frozen=True):
         Meta(description="true: requests still failed at the rollback or at the end, so the outage is a lower bound"),
     ] = False
     windows: list[Window] = []
-    holes: Annotated[list[Hole], Meta(description="when nothing was measured; part of the error bar")] = []
+    holes: Annotated[list[ProbeGap], Meta(description="periods without measurements; part of the error bar")] = []
     latency: Latency = Latency()
-    samples: Annotated[str | None, Meta(description="file with one record a probe, relative to run.json")] = None
+    samples: Annotated[str | None, Meta(description="file with one record per probe, relative to run.json")] = None
     timeline: list[Bucket] = []
 
     @property
     def affected_s(self) -> float:
-        """The length of the longest outage, total or partial."""
+        """The duration of the longest outage, total or partial, in seconds."""
         return max(self.longest_outage_s, self.partial_outage_s)
 
 
 class Check(Struct, kw_only=True, frozen=True):
-    """Something else that had to be true of the experiment, such as every acknowledged write being there afterwards."""
+    """An additional assertion of an experiment, such as that no acknowledged write was lost."""
 
     name: Annotated[str, Meta(examples=["takeover", "acknowledged-writes"])]
     subject: Annotated[
@@ -282,28 +284,32 @@ class Check(Struct, kw_only=True, frozen=True):
     ] = ""
     verdict: Verdict
     message: str = ""
-    judged: Annotated[bool, Meta(description="false: said, but the experiment's verdict does not depend on it")] = True
-    seconds: Annotated[float | None, Meta(description="since the injection, where it is about a time")] = None
-    budget_s: Annotated[float | None, Meta(description="how long that may take; null: nobody promised")] = None
+    judged: Annotated[bool, Meta(description="false: informational; it does not affect the experiment's verdict")] = (
+        True
+    )
+    seconds: Annotated[float | None, Meta(description="time since the injection, if the check measures one")] = None
+    budget_s: Annotated[float | None, Meta(description="the limit for `seconds`; null: no limit")] = None
 
 
 class Leadership(Struct, kw_only=True):
-    """Who led one component before a control-plane fault, and who afterwards. Times are seconds since the injection."""
+    """The leader of a component before and after a control-plane fault. Times are seconds since the injection."""
 
     component: Annotated[str, Meta(examples=["kube-scheduler", "etcd"])]
     before: Annotated[str, Meta(description="the node", examples=["master-1"])] = ""
     after: str = ""
-    takeover_s: Annotated[float | None, Meta(description="another one was seen to lead; null: nobody else did")] = None
-    error_bar_s: Annotated[float, Meta(description="the look before that one was so much earlier")] = 0.0
-    ran_out_s: Annotated[float | None, Meta(description="when the Lease of the one before had run out")] = None
-    lease_s: Annotated[float | None, Meta(description="how long the Lease is")] = None
-    transitions: Annotated[int | None, Meta(description="changes that the Lease counted meanwhile")] = None
-    term_before: Annotated[int | None, Meta(description="etcd's")] = None
+    takeover_s: Annotated[float | None, Meta(description="when a new leader was observed; null: there was none")] = None
+    error_bar_s: Annotated[float, Meta(description="the time since the previous poll")] = 0.0
+    ran_out_s: Annotated[float | None, Meta(description="when the previous leader's Lease expired")] = None
+    lease_s: Annotated[float | None, Meta(description="the Lease's duration")] = None
+    transitions: Annotated[
+        int | None, Meta(description="leader transitions that the Lease counted during the fault")
+    ] = None
+    term_before: Annotated[int | None, Meta(description="etcd's Raft term")] = None
     term_after: int | None = None
 
 
-class Statement(Struct, kw_only=True, frozen=True):
-    """One thing that Prometheus says. Times are seconds since the injection, true within ± `resolution_s`."""
+class PrometheusObservation(Struct, kw_only=True, frozen=True):
+    """An observation from Prometheus. Times are seconds since the injection, accurate to ± `resolution_s`."""
 
     name: Annotated[str, Meta(examples=["targets", "readiness"])]
     verdict: Verdict
@@ -312,44 +318,50 @@ class Statement(Struct, kw_only=True, frozen=True):
     resolution_s: Annotated[
         float | None, Meta(description="twice the time between two scrapes, as measured; null: too few samples")
     ] = None
-    lost_s: Annotated[float | None, Meta(description="first seen missing or failing; null: it was not")] = None
-    back_s: Annotated[float | None, Meta(description="seen back as before; null: never lost, or not back")] = None
+    lost_s: Annotated[float | None, Meta(description="when it was first missing or failing; null: never")] = None
+    back_s: Annotated[
+        float | None, Meta(description="when it had recovered; null: it never failed, or did not recover")
+    ] = None
 
 
 class Corroboration(Struct, kw_only=True, frozen=True):
-    """What Prometheus saw of the fault. It corroborates; outages are the prober's to measure."""
+    """Supporting evidence of the fault from Prometheus. Outages are measured by the prober, not by Prometheus."""
 
-    source: Annotated[str, Meta(description="the server's address; empty: none was asked")] = ""
-    reason: Annotated[str, Meta(description="why it says nothing")] = ""
-    statements: list[Statement] = []
+    source: Annotated[str, Meta(description="the server's address; empty: none was queried")] = ""
+    reason: Annotated[str, Meta(description="why there are no observations")] = ""
+    statements: list[PrometheusObservation] = []
 
 
 class Experiment(Struct, kw_only=True):
-    """One fault, from before it was injected until the cluster was healthy again."""
+    """The result of one fault, from before its injection until the cluster was healthy again."""
 
     name: Annotated[str, Meta(examples=["master-power-cut"])]
     fault: Annotated[str, Meta(examples=["F-10"])] = ""
     title: str = ""
-    target: Annotated[str, Meta(description="what was broken", examples=["master-1"])] = ""
+    target: Annotated[str, Meta(description="the object that the fault was injected into", examples=["master-1"])] = ""
     variant: Annotated[
         str,
-        Meta(description="which of the fault's kinds of target it was, the same in every run", examples=["kill"]),
+        Meta(description="the kind of target that was selected; stable across runs", examples=["kill"]),
     ] = ""
-    driver: Annotated[str, Meta(description="which kind of cluster broke it", examples=["lab", "any"])] = ""
+    driver: Annotated[
+        str, Meta(description="the kind of cluster whose driver injected the fault", examples=["lab", "any"])
+    ] = ""
     application: Annotated[
         str, Meta(description="the workload that was probed as `app`", examples=["Deployment shop/cart"])
     ] = ""
     verdict: Verdict
-    reason: Annotated[str, Meta(description="why it failed or could not be judged")] = ""
-    simulated: Annotated[bool, Meta(description="true: a stand-in was broken, not the real thing")] = False
+    reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
+    simulated: Annotated[
+        bool, Meta(description="true: the fault was injected into a substitute for the real component")
+    ] = False
     blast_radius: Annotated[list[str], Meta(description="the services whose last Ready pod was hit, with consent")] = []
     stopped: Annotated[str, Meta(description="the stop condition that ended the fault early, if one did")] = ""
-    starvation: Annotated[str, Meta(description="how other work starved the machine of the nodes, if it did")] = ""
+    starvation: Annotated[str, Meta(description="how other processes starved the nodes' host, if they did")] = ""
     proof: Proof = Proof()
     started: Annotated[Timestamp | None, Meta(description="preflight began")] = None
     injected: Annotated[Timestamp | None, Meta(description="the fault was injected; null: it never was")] = None
-    proven: Annotated[Timestamp | None, Meta(description="the fault was seen to have happened")] = None
-    healed: Annotated[Timestamp | None, Meta(description="the fault was undone")] = None
+    proven: Annotated[Timestamp | None, Meta(description="the fault was verified")] = None
+    healed: Annotated[Timestamp | None, Meta(description="the fault was rolled back")] = None
     healthy: Annotated[Timestamp | None, Meta(description="the cluster was healthy again; null: it never was")] = None
     finished: Annotated[Timestamp | None, Meta(description="the experiment ended")] = None
     phases: list[Phase] = []
@@ -361,26 +373,28 @@ class Experiment(Struct, kw_only=True):
 
 
 class Change(Struct, kw_only=True, frozen=True):
-    """What a loss costs a service has changed."""
+    """A change in the impact of a scenario on a service between two runs."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
-    loss: Annotated[Scenario | None, Meta(description="null: the service went down as a whole, or came back")] = None
+    loss: Annotated[Scenario | None, Meta(description="null: the whole service went down, or recovered")] = None
     worse: Annotated[bool, Meta(description="false: it is better now")]
 
 
-class Earlier(Struct, kw_only=True, frozen=True):
-    """The run that this one is compared with. Controls are named by their ids."""
+class RunDiff(Struct, kw_only=True, frozen=True):
+    """The differences from an earlier run. Controls are identified by their ids."""
 
-    run: Annotated[str, Meta(description="its id")]
+    run: Annotated[str, Meta(description="the id of the earlier run")]
     started: Timestamp
     losses: list[Change] = []
     worse: Annotated[list[str], Meta(description="controls with a worse verdict now")] = []
     better: Annotated[list[str], Meta(description="controls with a better verdict now")] = []
-    failed: Annotated[list[str], Meta(description="controls that failed then, and were judged again")] = []
+    failed: Annotated[
+        list[str], Meta(description="controls that failed in the earlier run and were evaluated again")
+    ] = []
 
 
-class Tally(Struct, kw_only=True, frozen=True):
-    """How many came to which verdict."""
+class VerdictCounts(Struct, kw_only=True, frozen=True):
+    """The number of results with each verdict."""
 
     passed: int = field(default=0, name="pass")
     fail: int = 0
@@ -390,32 +404,35 @@ class Tally(Struct, kw_only=True, frozen=True):
     not_applicable: int = field(default=0, name="not-applicable")
 
     @classmethod
-    def of(cls, verdicts: Iterable[Verdict]) -> Tally:
+    def from_verdicts(cls, verdicts: Iterable[Verdict]) -> VerdictCounts:
+        """Count the given verdicts."""
         return msgspec.convert(Counter(verdict.value for verdict in verdicts), cls)
 
     def count(self, verdict: Verdict) -> int:
-        n: int = msgspec.to_builtins(self)[verdict.value]
-        return n
+        """Return the number of results with `verdict`."""
+        count: int = msgspec.to_builtins(self)[verdict.value]
+        return count
 
     @property
     def total(self) -> int:
+        """The number of all results."""
         return sum(msgspec.structs.astuple(self))
 
 
 class Summary(Struct, kw_only=True, frozen=True):
-    """The run in a few numbers. `exit_code` is null until the run has ended."""
+    """The totals of a run. `exit_code` is null until the run has ended."""
 
-    controls: Tally = Tally()
-    experiments: Tally = Tally()
+    controls: VerdictCounts = VerdictCounts()
+    experiments: VerdictCounts = VerdictCounts()
     verdict: Verdict = Verdict.UNKNOWN
     exit_code: Annotated[
         int | None,
-        Meta(description="0 nothing failed, 1 something failed, 4 bad input, 5 nothing to judge; 2 and 3 are pytest's"),
+        Meta(description="0 nothing failed, 1 something failed, 4 bad input, 5 nothing evaluated; 2, 3: as in pytest"),
     ] = None
 
 
 class Run(Struct, kw_only=True):
-    """One run: what was judged, by what, and what came of it."""
+    """One run: the cluster, the profile and all results."""
 
     schema: Literal["evenkeel.run/v1"] = SCHEMA
     id: Annotated[str, Meta(examples=["20260131T093000Z-4f1c"])]
@@ -431,8 +448,8 @@ class Run(Struct, kw_only=True):
     controls: list[Control] = []
     experiments: list[Experiment] = []
     loads: list[Load] = []
-    matrix: Annotated[Matrix | None, Meta(description="what a loss would cost; null: nothing was read")] = None
-    earlier: Annotated[Earlier | None, Meta(description="what changed since an earlier run")] = None
+    matrix: Annotated[Matrix | None, Meta(description="the failure matrix; null: nothing was read")] = None
+    earlier: Annotated[RunDiff | None, Meta(description="what changed since an earlier run")] = None
     problems: Annotated[
         list[str],
         Meta(description="what could not be read at all, such as a broken manifest; then nothing is a `pass`"),
@@ -440,19 +457,21 @@ class Run(Struct, kw_only=True):
     summary: Summary = Summary()
 
     def summarize(self, exit_code: int | None = None) -> None:
-        """Count again what the lists say; call after changing them."""
-        controls = Tally.of(c.verdict for c in self.controls)
-        experiments = Tally.of(e.verdict for e in self.experiments)
+        """Recompute `summary`. Call this after changing the controls or experiments."""
+        controls = VerdictCounts.from_verdicts(c.verdict for c in self.controls)
+        experiments = VerdictCounts.from_verdicts(e.verdict for e in self.experiments)
         self.summary = Summary(
             controls=controls,
             experiments=experiments,
-            verdict=_overall(controls, experiments, complete=self.state is State.FINISHED and not self.problems),
+            verdict=_overall_verdict(
+                controls, experiments, complete=self.state is State.FINISHED and not self.problems
+            ),
             exit_code=exit_code,
         )
 
 
-def _overall(controls: Tally, experiments: Tally, *, complete: bool) -> Verdict:
-    """The worst that was seen. A run that did not finish, read everything and judge something passes nothing."""
+def _overall_verdict(controls: VerdictCounts, experiments: VerdictCounts, *, complete: bool) -> Verdict:
+    """Return the worst verdict. A run passes only if it finished, read all input and evaluated something."""
     if controls.fail or experiments.fail:
         return Verdict.FAIL
     if not complete or controls.unknown or experiments.unknown:
@@ -464,43 +483,58 @@ def _overall(controls: Tally, experiments: Tally, *, complete: bool) -> Verdict:
     return Verdict.NOT_APPLICABLE
 
 
-def elapsed_from(started: str, seconds: float) -> str:
-    """The moment so long after another one, whatever has happened to the clock since."""
-    return timestamp(moment(started) + timedelta(seconds=seconds))
+def add_seconds(started: str, seconds: float) -> str:
+    """Return the timestamp `seconds` after `started`, regardless of changes to the system clock."""
+    return timestamp(parse_timestamp(started) + timedelta(seconds=seconds))
 
 
 def timestamp(at: datetime | None = None) -> str:
-    """A moment (default: now) as run.json writes it. The moment must know its time zone."""
+    """Format `at` (default: now) as a run.json timestamp.
+
+    Raises:
+        ValueError: `at` has no time zone.
+    """
     at = datetime.now(UTC) if at is None else at
     if at.tzinfo is None:
         raise ValueError(f"{at.isoformat()} has no time zone: give an aware datetime")
     return at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def moment(text: str) -> datetime:
-    """A time of run.json as an aware datetime; ValueError when it is none."""
+def parse_timestamp(text: str) -> datetime:
+    """Parse a run.json timestamp into an aware datetime.
+
+    Raises:
+        ValueError: `text` is not in ISO 8601 format.
+    """
     return datetime.fromisoformat(text)
 
 
 def encode(run: Run) -> bytes:
-    """The file's content. A text that UTF-8 can't hold (half a surrogate pair, as in a file name that is no UTF-8) is
-    written with an escape."""
+    """Return the content of run.json.
+
+    Characters that UTF-8 cannot encode, such as lone surrogates from a non-UTF-8 file name, are escaped.
+    """
     try:
         return msgspec.json.encode(run) + b"\n"
     except UnicodeEncodeError:
-        escaped = throughout(msgspec.to_builtins(run), lambda text: text.encode("utf-8", "backslashreplace").decode())
+        escaped = map_strings(msgspec.to_builtins(run), lambda text: text.encode("utf-8", "backslashreplace").decode())
         return msgspec.json.encode(escaped) + b"\n"
 
 
-def throughout(part: Any, change: Callable[[str], str]) -> Any:
-    """A JSON value with each of its texts changed."""
-    if isinstance(part, dict):
-        return {change(key): throughout(value, change) for key, value in part.items()}
-    if isinstance(part, list):
-        return [throughout(value, change) for value in part]
-    return change(part) if isinstance(part, str) else part
+def map_strings(node: Any, transform: Callable[[str], str]) -> Any:
+    """Return a copy of a JSON value with `transform` applied to every string, including keys."""
+    if isinstance(node, dict):
+        return {transform(key): map_strings(value, transform) for key, value in node.items()}
+    if isinstance(node, list):
+        return [map_strings(value, transform) for value in node]
+    return transform(node) if isinstance(node, str) else node
 
 
 def decode(raw: bytes) -> Run:
-    """`msgspec.ValidationError` names the field that does not fit, `msgspec.DecodeError` where the JSON ends."""
+    """Parse the content of run.json.
+
+    Raises:
+        msgspec.ValidationError: A field does not match the schema.
+        msgspec.DecodeError: `raw` is not valid JSON.
+    """
     return msgspec.json.decode(raw, type=Run)

@@ -13,10 +13,10 @@ from http import HTTPStatus
 
 import msgspec
 
-from evenkeel.kube.objects.access import EndpointSlice
+from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.preflight import Permission
 
@@ -68,7 +68,7 @@ def read_affected(rest: Rest, footprints: Sequence[Footprint], *, confined: bool
     """
     services: set[AffectedService] = set()
     for namespace in {footprint.namespace for footprint in footprints}:
-        pods_path = resource("pods", namespace) if namespace else "/api/v1/pods"
+        pods_path = resource_path("pods", namespace) if namespace else "/api/v1/pods"
         pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
         services.update(affected(footprints, pods, _read_slices(rest, namespace, confined)))
     return sorted(services)
@@ -81,7 +81,7 @@ def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSli
         except RestError as error:
             if not namespace or error.status != HTTPStatus.FORBIDDEN:
                 raise
-    path = resource("discovery.k8s.io/v1/endpointslices", namespace)
+    path = resource_path("discovery.k8s.io/v1/endpointslices", namespace)
     return rest.items(path, EndpointSlice, timeout_s=LIST_TIMEOUT_S)
 
 
@@ -99,7 +99,7 @@ def affected(
     for workload, members in _pods_by_workload(ready).items():
         if frozenset(pod.metadata.uid for pod in members) not in represented:
             groups.append((workload, members))
-    covered = {key: members for key, members in groups if any(one.covers(members) for one in footprints)}
+    covered = {key: members for key, members in groups if any(footprint.covers(members) for footprint in footprints)}
     return sorted(AffectedService(*key, tuple(sorted(pod.name for pod in members))) for key, members in covered.items())
 
 

@@ -1,8 +1,8 @@
-"""A cluster that asks the watchdog before each change made to it.
+"""Wrappers for a cluster and its API client that check with the watchdog before each change.
 
-A fault may change many things one after the other, a drain for minutes. When the runner is paused in the middle, its
-watchdog undoes the fault; what the runner would change after that would stay. So each request and each verb asks first.
-Undoing goes another way (`evenkeel.clusters.reopen`) and asks nobody.
+A fault may make many changes in sequence, and a drain takes minutes. If the runner is paused meanwhile, the watchdog
+rolls the fault back, and any later change would remain. So each disruptive call is checked first. Rollbacks open the
+cluster again (`evenkeel.clusters.reopen`) and are not checked.
 """
 
 from __future__ import annotations
@@ -15,56 +15,57 @@ from typing import Any, cast
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest
 
-VERBS = frozenset(
+DISRUPTIVE_METHODS = frozenset(
     {
         *("power_off", "reboot", "stop_service", "exec", "kill", "skew_clock", "wipe", "link_down", "isolate"),
         *("stop_balancer", "impair", "stop_monitoring"),
     }
 )
-"""What breaks something; `exec` may."""
+"""The methods of `Cluster` that disrupt something. `exec` is included because it may."""
 
-Ask = Callable[[], None]
-Around = Callable[[], AbstractContextManager[None]]
-"""Makes the context in which one change is made."""
+PermissionCheck = Callable[[], None]
+ChangeContext = Callable[[], AbstractContextManager[None]]
+"""A factory for the context manager in which one change is made."""
 
 
 class GuardedRest(Rest):
-    """Calls `ask` before each request that changes something."""
+    """An API client that calls `check` before each request other than GET."""
 
-    def __init__(self, rest: Rest, ask: Ask, around: Around = nullcontext) -> None:
+    def __init__(self, rest: Rest, check: PermissionCheck, around: ChangeContext = nullcontext) -> None:
         super().__init__(rest.client)
-        self._ask = ask
+        self._check = check
         self._around = around
 
-    def request(self, method: str, *arguments: Any, **named: Any) -> bytes:
+    def request(self, method: str, *arguments: Any, **keywords: Any) -> bytes:
         if method == "GET":
-            return super().request(method, *arguments, **named)
+            return super().request(method, *arguments, **keywords)
         with self._around():
-            self._ask()
-            return super().request(method, *arguments, **named)
+            self._check()
+            return super().request(method, *arguments, **keywords)
 
 
 class _Guarded:
-    """Any cluster, with `ask` called before each of its `VERBS`."""
+    """A proxy for a cluster that calls `check` before each of the `DISRUPTIVE_METHODS`."""
 
-    def __init__(self, cluster: Cluster, ask: Ask, around: Around) -> None:
-        self._cluster, self._ask = cluster, ask
+    def __init__(self, cluster: Cluster, check: PermissionCheck, around: ChangeContext) -> None:
+        self._cluster = cluster
+        self._check = check
         self._around = around
 
     def __getattr__(self, name: str) -> Any:
-        found = getattr(self._cluster, name)
-        if name not in VERBS:
-            return found
+        attribute = getattr(self._cluster, name)
+        if name not in DISRUPTIVE_METHODS:
+            return attribute
 
-        @wraps(found)
-        def asked(*arguments: Any, **named: Any) -> Any:
+        @wraps(attribute)
+        def checked(*arguments: Any, **keywords: Any) -> Any:
             with self._around():
-                self._ask()
-                return found(*arguments, **named)
+                self._check()
+                return attribute(*arguments, **keywords)
 
-        return asked
+        return checked
 
 
-def guarded(cluster: Cluster, ask: Ask, around: Around = nullcontext) -> Cluster:
-    """The same cluster, asking first."""
-    return cast(Cluster, _Guarded(cluster, ask, around))
+def guarded(cluster: Cluster, check: PermissionCheck, around: ChangeContext = nullcontext) -> Cluster:
+    """Return a proxy for `cluster` that calls `check` before each disruptive method, both within `around`."""
+    return cast(Cluster, _Guarded(cluster, check, around))

@@ -1,12 +1,12 @@
-"""The undo journal: how to undo a change is written to disk before the change is made.
+"""The rollback journal: each change's rollback is written to disk before the change is made.
 
-JSON lines, appended and fsynced: who writes it, an entry before its change, its end after it was taken back. A line cut
-off by a crash is ignored: its change was never begun, for `record` had not returned.
+The file has JSON lines, which are appended and fsynced: the processes that use it, an entry before each change, and a
+record after its rollback. A line truncated by a crash is ignored: `record` had not returned, so its change never began.
 
-If the journal is deleted while a process that has read it still runs, that process writes it again from memory.
+If the journal is deleted while a process that has read it still runs, that process rewrites it from memory.
 
-An entry that the watchdog undid while the runner was only paused stays pending: the runner may wake up and finish the
-change it had begun. It is undone once more when the runner is awake, or dead.
+An entry that the watchdog rolled back while the runner was only paused stays pending, because the runner may resume and
+finish the change. It is rolled back again once the runner has resumed or died.
 """
 
 from __future__ import annotations
@@ -23,17 +23,19 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.safety.process import Process
+from evenkeel.safety.rollback import Rollback
 from evenkeel.safety.state import refuse_foreign
-from evenkeel.safety.undo import Undo
 
 logger = logging.getLogger("evenkeel.journal")
 
-RUNNER, WATCHDOG, HEAL = "runner", "watchdog", "heal"
+RUNNER = "runner"
+WATCHDOG = "watchdog"
+HEAL = "heal"
 UNDOING = "undoing"  # the watchdog, once the runner is gone
 
 
 class Opened(msgspec.Struct, frozen=True, kw_only=True, tag="opened"):
-    """A process that may undo what is in this journal, and for the runner's: the cluster that it changes."""
+    """A record of a process that may roll back this journal's entries. The runner's record also names the cluster."""
 
     role: str  # RUNNER, WATCHDOG, UNDOING or HEAL
     process: Process
@@ -42,21 +44,21 @@ class Opened(msgspec.Struct, frozen=True, kw_only=True, tag="opened"):
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True, tag="change"):
-    """A change about to be made."""
+    """A record of a change that is about to be made, with its rollback."""
 
     id: int
-    fault: str  # empty for what a run makes for itself: its namespace, its Lease, what its prober writes
-    undo: Undo
+    fault: str  # empty for the run's own objects: its namespace, its Lease and the prober's writes
+    rollback: Rollback = msgspec.field(name="undo")
     at: str
 
 
 class Undone(msgspec.Struct, frozen=True, kw_only=True, tag="undone"):
-    """A change taken back, and by whom."""
+    """A record that the entry `id` was rolled back, and by which role."""
 
     id: int
     by: str
     at: str
-    paused: bool = False  # the runner lived and did not move: what it had begun may still be done after this
+    paused: bool = False  # the runner was paused, so it may still complete the change afterwards
 
 
 class Dismissed(msgspec.Struct, frozen=True, kw_only=True, tag="dismissed"):
@@ -73,10 +75,10 @@ Line = Opened | Entry | Undone | Dismissed
 
 
 class JournalError(Exception):
-    """The journal can't be written: nothing may be changed."""
+    """The journal can't be written, so nothing may be changed."""
 
 
-_line = msgspec.json.Decoder(Line)
+_decoder = msgspec.json.Decoder(Line)
 
 
 def _now() -> str:
@@ -84,77 +86,78 @@ def _now() -> str:
 
 
 class Journal:
-    """One run's journal. Several processes may append to it; each reads it anew when it asks."""
+    """The journal of one run. Several processes may append to it, so every query reads the file again."""
 
     def __init__(self, path: Path) -> None:
         self.path = path.absolute()
-        self._known = b""  # the file as it was last read or written here
+        self._cached = b""  # the file as it was last read or written here
 
     def open(self, role: str, cluster: Mapping[str, str] | None = None) -> None:
-        """Write down that this process takes part in `role`. Raises `JournalError`."""
-        self._append(Opened(role=role, process=Process.this(), at=_now(), cluster=dict(cluster or {})))
+        """Record that this process uses the journal in `role`. Raises `JournalError` if the write fails."""
+        self._append(Opened(role=role, process=Process.current(), at=_now(), cluster=dict(cluster or {})))
 
-    def record(self, fault: str, undo: Undo) -> int:
-        """Write down a change about to be made; returns its id once it is on disk. Raises `JournalError`."""
-        number = max((e.id for e in self.entries()), default=0) + 1
-        self._append(Entry(id=number, fault=fault, undo=undo, at=_now()))
-        return number
+    def record(self, fault: str, rollback: Rollback) -> int:
+        """Record a change before it is made, and return the entry's id once it is on disk. Raises `JournalError`."""
+        entry_id = max((entry.id for entry in self.entries()), default=0) + 1
+        self._append(Entry(id=entry_id, fault=fault, rollback=rollback, at=_now()))
+        return entry_id
 
-    def done(self, number: int, by: str, *, paused: bool = False) -> None:
-        """Write down that a change was undone. `paused`: the runner was paused meanwhile. Raises `JournalError`."""
-        self._append(Undone(id=number, by=by, at=_now(), paused=paused))
+    def done(self, entry_id: int, by: str, *, paused: bool = False) -> None:
+        """Record a completed rollback. `paused` means that the runner was paused meanwhile. Raises `JournalError`."""
+        self._append(Undone(id=entry_id, by=by, at=_now(), paused=paused))
 
-    def dismiss(self, number: int, reason: str) -> None:
+    def dismiss(self, entry_id: int, reason: str) -> None:
         """Record that nobody is to roll this change back any more. Raises `JournalError`."""
-        self._append(Dismissed(id=number, uid=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
+        self._append(Dismissed(id=entry_id, uid=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
 
     def opened(self) -> list[Opened]:
-        """Who took part, in order."""
+        """Return the records of the processes that opened the journal, oldest first."""
         return [line for line in self._lines() if isinstance(line, Opened)]
 
     def entries(self) -> list[Entry]:
+        """Return all recorded changes, oldest first."""
         return [line for line in self._lines() if isinstance(line, Entry)]
 
     def pending(self) -> list[Entry]:
-        """Changes neither taken back for good nor dismissed, newest first: the order to undo them in."""
+        """Return the changes that are neither finally rolled back nor dismissed, in rollback order: newest first."""
         lines = self._lines()
-        over = {line.id for line in lines if isinstance(line, Undone) and not line.paused}
-        over |= {line.id for line in lines if isinstance(line, Dismissed)}
-        return [line for line in reversed(lines) if isinstance(line, Entry) and line.id not in over]
+        closed = {line.id for line in lines if isinstance(line, Undone) and not line.paused}
+        closed |= {line.id for line in lines if isinstance(line, Dismissed)}
+        return [line for line in reversed(lines) if isinstance(line, Entry) and line.id not in closed]
 
-    def undone_by(self, number: int) -> str | None:
-        """Who took a change back first; None while nobody has."""
-        return next((line.by for line in self._lines() if isinstance(line, Undone) and line.id == number), None)
+    def undone_by(self, entry_id: int) -> str | None:
+        """Return the role that first rolled back the entry, or None if none has."""
+        return next((line.by for line in self._lines() if isinstance(line, Undone) and line.id == entry_id), None)
 
     def _lines(self) -> list[Line]:
-        """Raises `StateError` when others could have written the file."""
+        """Return all records. Raises `StateError` if another user could have written the file."""
         lines = []
         for text in self._read().splitlines():
             with contextlib.suppress(msgspec.MsgspecError):  # empty, or cut off by a crash
-                lines.append(_line.decode(text))
+                lines.append(_decoder.decode(text))
         return lines
 
     def _read(self) -> bytes:
         try:
             file = os.open(self.path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC)
         except FileNotFoundError:
-            if self._known:
+            if self._cached:
                 logger.warning("undo journal %s was deleted; writing it again", self.path)
-                self._write(self._known)
-            return self._known
+                self._write(self._cached)
+            return self._cached
         except OSError:
-            refuse_foreign(self.path, self.path.lstat())  # says that it is a symbolic link
+            refuse_foreign(self.path, self.path.lstat())  # raises a clearer error for a symbolic link
             raise
         with os.fdopen(file, "rb") as opened:
             refuse_foreign(self.path, os.fstat(file))
-            self._known = opened.read()
-        return self._known
+            self._cached = opened.read()
+        return self._cached
 
     def _append(self, line: Line) -> None:
-        self._read()  # a journal that was deleted is there again afterwards
+        self._read()  # restores a deleted journal
         data = b"\n" + msgspec.json.encode(line) + b"\n"  # a crash may have left half a line: ours stands alone
         self._write(data)
-        self._known += data
+        self._cached += data
 
     def _write(self, data: bytes) -> None:
         try:

@@ -1,9 +1,9 @@
-"""One run at a time: a Lease `evenkeel/evenkeel-run` in the cluster itself, so that runs of other machines are seen.
+"""Allows one run per cluster at a time, across machines, by the Lease `evenkeel/evenkeel-run`.
 
-Taken before the first change, renewed while the run lives, deleted at its end (and by the watchdog, when the run
-dies). A Lease whose holder has not renewed it for its duration is free. Whether that is so is not left to two clocks: a
-Lease that looks old, or renewed in the future, is watched for longer than a living holder takes to renew it.
-A run that is confined to a namespace keeps its Lease there.
+A run acquires the Lease before its first change, renews it, and deletes it at the end. If the run dies, its watchdog
+deletes it. A Lease that was not renewed for its duration is free. Clocks may differ, so a Lease that looks expired, or
+renewed in the future, is first watched for longer than the renewal interval. A run that is confined to a namespace
+keeps its Lease there.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from datetime import UTC, datetime
 
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import VersionedLease
-from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource
-from evenkeel.safety import ground
-from evenkeel.safety.ground import NAMESPACE, made_by_a_run
-from evenkeel.safety.undo import undoes
+from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
+from evenkeel.safety import run_namespace
+from evenkeel.safety.rollback import rollback_action
+from evenkeel.safety.run_namespace import NAMESPACE, created_by_a_run
 from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.lease")
@@ -26,38 +26,42 @@ logger = logging.getLogger("evenkeel.lease")
 NAME = "evenkeel-run"
 DURATION_S = 60
 RENEW_S = 10.0
-WATCHED_S = 1.5 * RENEW_S  # before an old Lease is taken: its holder's clock, or this one's, may be wrong
-LOOK_S = 0.5
-LEAVING = "leaving-"  # how the holder begins that removes the namespace after the last experiment
+STALE_CHECK_S = 1.5 * RENEW_S  # how long an expired Lease is watched, since either clock may be wrong
+POLL_S = 0.5
+CLEANUP_HOLDER_PREFIX = "leaving-"  # marks the holder that deletes the namespace after the last experiment
 _LEASES = "coordination.k8s.io/v1/leases"
 
 
 class LeaseBusyError(Exception):
-    """Another run is in progress; the text says whose and when it is free."""
+    """Another run is in progress. The message names it and says when to retry."""
 
 
 class RunLease:
-    """Holds the Lease from `take` until `release`, between two experiments as well."""
+    """Holds the run's Lease from `take` until `release`, including the time between experiments."""
 
     def __init__(self, rest: Rest, holder: str, namespace: str = NAMESPACE) -> None:
         self._rest = rest
         self._namespace = namespace
-        self._path = resource(_LEASES, namespace, NAME)
+        self._path = resource_path(_LEASES, namespace, NAME)
         self._holder = holder
-        self._since = _now()
+        self._acquire_time = _now()
         self._ended = threading.Event()
-        self._renewing: threading.Thread | None = None
+        self._renewal_thread: threading.Thread | None = None
 
     @property
     def taken(self) -> bool:
-        """Whether this run has ever had it."""
-        return self._renewing is not None
+        """Whether this run has ever acquired the Lease."""
+        return self._renewal_thread is not None
 
     def take(self) -> None:
-        """Take it, or renew it where this run has it. Raises `LeaseBusyError` when another run holds it, `RestError`
-        when the API refuses."""
+        """Acquire the Lease, or renew it if this run holds it, and keep renewing it in the background.
+
+        Raises:
+            LeaseBusyError: Another run holds it.
+            RestError: An API request failed.
+        """
         try:
-            self._write("POST", resource(_LEASES, self._namespace))
+            self._write("POST", resource_path(_LEASES, self._namespace))
         except RestError as error:
             if error.status != 409:
                 raise
@@ -65,17 +69,18 @@ class RunLease:
             if lease.spec.holder_identity not in (None, "", self._holder):
                 refuse_if_held(self._rest, lease)
             self._write("PUT", self._path, lease.metadata.resource_version)
-        if self._renewing is None or not self._renewing.is_alive():
-            self._renewing = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
-            self._renewing.start()
+        if self._renewal_thread is None or not self._renewal_thread.is_alive():
+            self._renewal_thread = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
+            self._renewal_thread.start()
 
     def stop_renewing(self) -> None:
-        """After this it is free by itself after its duration, if nobody gives it back (`release`)."""
+        """Stop the background renewal. The Lease then expires after its duration, unless `release` deletes it first."""
         self._ended.set()
 
     def renew(self) -> bool:
-        """Whether this run may go on renewing it. An API that does not answer changes nothing: it may be what is
-        broken."""
+        """Renew the Lease, and return False if another run now holds it. API errors are ignored: a fault may cause
+        them.
+        """
         try:
             lease = self._rest.get(self._path, VersionedLease, timeout_s=2.0)
             if lease.spec.holder_identity != self._holder:
@@ -91,11 +96,11 @@ class RunLease:
             pass
 
     def _write(self, method: str, path: str, version: str = "", *, timeout_s: float = TIMEOUT_S) -> None:
-        """`version`: that was read. Of two runs that both find it free, the API lets one through."""
+        """Write the Lease. `version` is the resourceVersion that was read, so only one competing run succeeds."""
         spec = {
             "holderIdentity": self._holder,
             "leaseDurationSeconds": DURATION_S,
-            "acquireTime": self._since,
+            "acquireTime": self._acquire_time,
             "renewTime": _now(),
         }
         metadata = {"name": NAME, "namespace": self._namespace, **({"resourceVersion": version} if version else {})}
@@ -104,12 +109,17 @@ class RunLease:
 
 
 def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
-    """Raises `LeaseBusyError` when its holder lives, which takes a while to see if clocks differ; and `RestError`."""
+    """Raise `LeaseBusyError` if the Lease's holder is alive. If it looks expired, this takes up to `STALE_CHECK_S`.
+
+    Raises:
+        LeaseBusyError: The Lease is current, or was renewed while it was watched.
+        RestError: The Lease can't be read.
+    """
     duration = lease.spec.lease_duration_seconds or DURATION_S
     if abs(_age_s(lease)) >= duration:
-        for _ in attempts(WATCHED_S, LOOK_S):
+        for _ in attempts(STALE_CHECK_S, POLL_S):
             if (
-                rest.get(resource(_LEASES, lease.namespace or NAMESPACE, NAME), VersionedLease).spec.renew_time
+                rest.get(resource_path(_LEASES, lease.namespace or NAMESPACE, NAME), VersionedLease).spec.renew_time
                 != lease.spec.renew_time
             ):
                 break
@@ -123,9 +133,9 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
 
 
 def refuse_if_busy(rest: Rest, namespace: str = NAMESPACE) -> None:
-    """Raises `LeaseBusyError` when another run is at work. Changes nothing. Raises `RestError`."""
-    lease = _held(rest, namespace)
-    if lease is not None and not _leaving(lease):
+    """Raise `LeaseBusyError` if another run is in progress. This only reads, and raises `RestError` if that fails."""
+    lease = _read_held(rest, namespace)
+    if lease is not None and not _is_cleaning_up(lease):
         refuse_if_held(rest, lease)
 
 
@@ -146,70 +156,71 @@ def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
         raise
     for lease in leases:
         overlaps = lease.namespace != namespace and NAMESPACE in (lease.namespace, namespace)
-        if lease.name == NAME and overlaps and lease.spec.holder_identity and not _leaving(lease):
+        if lease.name == NAME and overlaps and lease.spec.holder_identity and not _is_cleaning_up(lease):
             refuse_if_held(rest, lease)
 
 
-def wait_until_left(rest: Rest) -> None:
-    """Where a run has just ended, its namespace is about to go, with the Lease. Raises `RestError`."""
+def wait_for_cleanup(rest: Rest) -> None:
+    """Wait while a finished run is deleting its namespace and Lease. Raises `RestError` if a request fails."""
     for _ in attempts(DURATION_S, every_s=0.25):
-        lease = _held(rest)
-        if lease is None or not _leaving(lease):
+        lease = _read_held(rest)
+        if lease is None or not _is_cleaning_up(lease):
             return
 
 
-def held(rest: Rest, holder: str) -> bool:
-    """Whether this holder has the Lease. Raises `RestError`."""
-    lease = _held(rest)
+def is_held_by(rest: Rest, holder: str) -> bool:
+    """Return whether `holder` holds the Lease. Raises `RestError` if it can't be read."""
+    lease = _read_held(rest)
     return lease is not None and lease.spec.holder_identity == holder
 
 
-def _held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
-    """None when it is not there, or nobody's."""
-    lease = rest.find(resource(_LEASES, namespace, NAME), VersionedLease)
+def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
+    """Return the Lease, or None if it does not exist or has no holder."""
+    lease = rest.find(resource_path(_LEASES, namespace, NAME), VersionedLease)
     return lease if lease is not None and lease.spec.holder_identity else None
 
 
-def _leaving(lease: VersionedLease) -> bool:
-    return (lease.spec.holder_identity or "").startswith(LEAVING)
+def _is_cleaning_up(lease: VersionedLease) -> bool:
+    return (lease.spec.holder_identity or "").startswith(CLEANUP_HOLDER_PREFIX)
 
 
 def _age_s(lease: VersionedLease) -> float:
-    """Since it was renewed, by this machine's clock."""
+    """Return the seconds since the last renewal, by this machine's clock."""
     renewed = datetime.fromisoformat(lease.spec.renew_time or "1970-01-01T00:00:00Z")
     return (datetime.now(UTC) - renewed).total_seconds()
 
 
 def _now() -> str:
-    """As a Lease has it: Kubernetes' MicroTime."""
+    """Return the current time in Kubernetes' MicroTime format."""
     return datetime.now(UTC).isoformat(timespec="microseconds").replace("+00:00", "Z")
 
 
-@undoes
+@rollback_action("release-lease")
 def release(cluster: Cluster, holder: str) -> None:
-    """Give the Lease back for a run that is gone."""
-    rest = Rest.of(cluster)
-    namespace = ground.namespace(cluster)
-    lease = _held(rest, namespace)
+    """Delete the Lease if `holder` holds it."""
+    rest = Rest.for_cluster(cluster)
+    namespace = run_namespace.namespace(cluster)
+    lease = _read_held(rest, namespace)
     if lease is not None and lease.spec.holder_identity == holder:
-        rest.delete_this(resource(_LEASES, namespace, NAME), lease.metadata.uid)
+        rest.delete_by_uid(resource_path(_LEASES, namespace, NAME), lease.metadata.uid)
 
 
-@undoes
-def leave_ground(cluster: Cluster) -> None:
-    """Remove the namespace of a run that is over, unless another run uses it or it was not made by one; and before that
-    what it needed to reach nodes. The Lease is taken first, so that no run can begin in a namespace about to vanish
-    under it."""
-    rest = Rest.of(cluster)
-    lease = _held(rest)
+@rollback_action("delete-run-namespace")
+def delete_run_namespace(cluster: Cluster) -> None:
+    """Remove the resources for node access, and then the namespace if a run created it and no other run uses it.
+
+    The Lease is acquired first, so that no run can start in a namespace that is about to be deleted.
+    """
+    rest = Rest.for_cluster(cluster)
+    lease = _read_held(rest)
     if lease is None or _age_s(lease) >= DURATION_S:
-        cluster.leave()
-    if not made_by_a_run(rest):
+        cluster.disconnect_nodes()
+    if not created_by_a_run(rest):
         return
-    last = RunLease(rest, f"{LEAVING}{secrets.token_hex(4)}")
+    cleanup_lease = RunLease(rest, f"{CLEANUP_HOLDER_PREFIX}{secrets.token_hex(4)}")
     try:
-        last.take()
+        cleanup_lease.take()
     except LeaseBusyError:
         return  # that run will do it
-    last.stop_renewing()
+    cleanup_lease.stop_renewing()
     rest.delete(f"/api/v1/namespaces/{NAMESPACE}")

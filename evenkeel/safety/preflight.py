@@ -13,7 +13,7 @@ from evenkeel.kube.objects.base import Condition
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.rest import Rest, RestError, resource
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.timing.waiting import attempts
 
@@ -21,7 +21,7 @@ CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-sche
 
 
 class Refusal(msgspec.Struct, frozen=True):
-    """One reason not to start."""
+    """A reason not to start an experiment: the object, the observed value and the next step for the user."""
 
     object: str
     value: str
@@ -38,48 +38,48 @@ class RefusedError(Exception):
         values: dict[tuple[str, str], list[str]] = {}
         for refusal in refusals:  # a dozen missing permissions have one remedy
             values.setdefault((refusal.object, refusal.next), []).append(refusal.value)
-        merged = [Refusal(subject, ", ".join(each), remedy) for (subject, remedy), each in values.items()]
+        merged = [Refusal(subject, ", ".join(observed), remedy) for (subject, remedy), observed in values.items()]
         super().__init__("refused: " + " | ".join(map(str, merged)))
         self.refusals = list(refusals)
 
 
 APP = "{app}"
-"""Stands for the namespace of the application that is watched, which is only known when a run begins."""
+"""A placeholder for the namespace of the application under test, which is only known when a run starts."""
 
 
 class Permission(msgspec.Struct, frozen=True):
-    """Something the credentials must be allowed to do."""
+    """An RBAC permission that the credentials must have."""
 
     verb: str
     resource: str  # "pods", "pods/exec"
     group: str = ""
-    namespace: str = ""  # a name, or APP; empty: in all of them, or of no namespace
-    name: str = ""  # of the one object; empty: all
+    namespace: str = ""  # a name, or APP; empty for all namespaces or a cluster-scoped resource
+    name: str = ""  # restricts the permission to one object; empty for all
 
     def within(self, app_namespace: str) -> Permission:
-        """The same, with APP replaced."""
+        """Return the permission with the placeholder `APP` replaced by `app_namespace`."""
         return msgspec.structs.replace(self, namespace=app_namespace) if self.namespace == APP else self
 
     def __str__(self) -> str:
-        where = f" in namespace {self.namespace}" if self.namespace else ""
-        which = f" {self.name}" if self.name else ""
-        return f"{self.verb} {self.resource}{'.' + self.group if self.group else ''}{which}{where}"
+        scope = f" in namespace {self.namespace}" if self.namespace else ""
+        object_name = f" {self.name}" if self.name else ""
+        return f"{self.verb} {self.resource}{'.' + self.group if self.group else ''}{object_name}{scope}"
 
 
 def allow(verbs: str, resource: str, group: str = "", namespace: str = "") -> tuple[Permission, ...]:
-    """Several verbs, with blanks between them."""
+    """Return a permission on `resource` for each of the space-separated `verbs`."""
     return tuple(Permission(verb, resource, group, namespace) for verb in verbs.split())
 
 
 class ClusterState(msgspec.Struct, kw_only=True):
-    """What preflight looks at: the nodes and the control plane's pods (none where the provider hides it)."""
+    """The nodes and control-plane pods that preflight checks. A managed control plane has no visible pods."""
 
     nodes: list[Node]
     control_plane: list[Pod]
 
     @classmethod
     def read(cls, rest: Rest) -> ClusterState:
-        """Raises `RestError`."""
+        """Read the state from the API. Raises `RestError` if a request fails."""
         selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE)})"
         return cls(
             nodes=rest.items("/api/v1/nodes", Node),
@@ -87,83 +87,89 @@ class ClusterState(msgspec.Struct, kw_only=True):
         )
 
     def component(self, name: str) -> list[Pod]:
-        """The pods of one control-plane component."""
+        """Return the pods of one control-plane component."""
         return [p for p in self.control_plane if p.labels.get("component") == name]
 
 
 def health(cluster_state: ClusterState) -> list[Refusal]:
-    """Every node Ready and schedulable as it should be, every control-plane pod Ready."""
-    mend = "repair it before running experiments; if an earlier run left it so, run `evenkeel chaos heal`"
-    wait = "wait until the control plane is complete, or see the pod's log"
+    """Return a refusal for each node that is not Ready or is cordoned, and each control-plane pod that is not Ready."""
+    node_advice = "repair it before running experiments; if an earlier run left it so, run `evenkeel chaos heal`"
+    pod_advice = "wait until the control plane is complete, or see the pod's log"
     return [
-        Refusal(f"Node {node.name}", "cordoned" if node.ready else _not_ready(node.status.conditions), mend)
+        Refusal(f"Node {node.name}", "cordoned" if node.ready else _not_ready(node.status.conditions), node_advice)
         for node in cluster_state.nodes
         if not node.ready or node.spec.unschedulable
     ] + [
-        Refusal(f"Pod {pod.namespace}/{pod.name}", f"{_not_ready(pod.status.conditions)} ({pod.status.phase})", wait)
+        Refusal(
+            f"Pod {pod.namespace}/{pod.name}", f"{_not_ready(pod.status.conditions)} ({pod.status.phase})", pod_advice
+        )
         for pod in cluster_state.control_plane
         if not pod.ready
     ]
 
 
-def settled(rest: Rest, patience_s: float) -> list[Refusal]:
-    """What is not healthy, after a little patience: the experiment before may just have ended. Raises `RestError`."""
-    found: list[Refusal] = []
-    for _ in attempts(patience_s, every_s=0.5):
-        found = health(ClusterState.read(rest))
-        if not found:
+def wait_until_healthy(rest: Rest, timeout_s: float) -> list[Refusal]:
+    """Wait up to `timeout_s` seconds for a healthy cluster, and return the refusals that remain.
+
+    The wait allows for an experiment that has just ended. Raises `RestError` if the cluster can't be read.
+    """
+    refusals: list[Refusal] = []
+    for _ in attempts(timeout_s, every_s=0.5):
+        refusals = health(ClusterState.read(rest))
+        if not refusals:
             break
-    return found
+    return refusals
 
 
 def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
-    """Since when tells an answer from an API server that is behind from a second failure."""
+    """Return "not Ready" with the transition time, which distinguishes a stale response from a second failure."""
     since = next((c.last_transition_time for c in conditions or () if c.type == "Ready" and c.status != "True"), None)
     return f"not Ready since {since}" if since else "not Ready"
 
 
 def quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
-    """etcd must keep a majority of all its members when the nodes `lost` are gone."""
-    members, gone = cluster_state.component("etcd"), set(lost)
-    left = sum(m.ready and m.spec.node_name not in gone for m in members)
+    """Return a refusal if etcd would lose its quorum without the nodes in `lost`."""
+    members = cluster_state.component("etcd")
+    gone = set(lost)
+    remaining = sum(member.ready and member.spec.node_name not in gone for member in members)
     needed = len(members) // 2 + 1
-    if not members or left >= needed:
+    if not members or remaining >= needed:
         return []
-    said = f"{left} healthy without {', '.join(sorted(gone))}, quorum needs {needed}"
+    observed = f"{remaining} healthy without {', '.join(sorted(gone))}, quorum needs {needed}"
     advice = "etcd would lose its quorum and the API all writes: use a cluster with more members, or another fault"
-    return [Refusal(f"etcd ({len(members)} members)", said, advice)]
+    return [Refusal(f"etcd ({len(members)} members)", observed, advice)]
 
 
 def survivors(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
-    """Of each role that loses a node, at least `least` Ready nodes must stay."""
+    """Return a refusal for each affected node role that would keep fewer than `least` Ready nodes without `lost`."""
     gone = set(lost)
     refusals: list[Refusal] = []
-    for role in {n.control_plane for n in cluster_state.nodes if n.name in gone}:
-        same = [n for n in cluster_state.nodes if n.control_plane == role]
-        left = sum(n.ready and n.name not in gone for n in same)
-        if left < least:
-            object_ = f"{'control-plane' if role else 'worker'} nodes ({len(same)})"
+    for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
+        peers = [node for node in cluster_state.nodes if node.control_plane == role]
+        remaining = sum(node.ready and node.name not in gone for node in peers)
+        if remaining < least:
+            object_ = f"{'control-plane' if role else 'worker'} nodes ({len(peers)})"
             advice = f"at least {least} must stay Ready: use a larger cluster, or a fault that doesn't stop nodes"
-            refusals.append(Refusal(object_, f"{left} Ready without {', '.join(sorted(gone))}", advice))
+            refusals.append(Refusal(object_, f"{remaining} Ready without {', '.join(sorted(gone))}", advice))
     return refusals
 
 
-def room(budgets: Sequence[PodDisruptionBudget], pods: Sequence[Pod]) -> list[Refusal]:
-    """The disruption budgets of the pods about to go must allow it."""
+def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequence[Pod]) -> list[Refusal]:
+    """Return a refusal for each PodDisruptionBudget that does not allow the disruption of `pods`."""
     refusals = []
-    for budget in budgets:
+    for budget in read_budgets:
         hit = sum(p.namespace == budget.namespace and matches(budget.spec.selector, p.labels) for p in pods)
         allowed = budget.status.disruptions_allowed if budget.status else 0
         if hit > allowed:
-            said = f"allows {allowed} disruption(s), this fault makes {hit}"
+            observed = f"allows {allowed} disruption(s), this fault makes {hit}"
             advice = "wait until all its pods are Ready, or add replicas"
-            refusals.append(Refusal(f"PodDisruptionBudget {budget.namespace}/{budget.name}", said, advice))
+            refusals.append(Refusal(f"PodDisruptionBudget {budget.namespace}/{budget.name}", observed, advice))
     return refusals
 
 
-def budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
-    """The disruption budgets of a namespace. Raises `RestError`."""
-    return rest.items(resource("policy/v1/poddisruptionbudgets", namespace), PodDisruptionBudget)
+def read_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
+    """Return the PodDisruptionBudgets of a namespace. Raises `RestError` if they can't be listed."""
+    return rest.items(resource_path("policy/v1/poddisruptionbudgets", namespace), PodDisruptionBudget)
 
 
 class _Allowed(msgspec.Struct):
@@ -175,7 +181,7 @@ class _Review(msgspec.Struct):
 
 
 def permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
-    """Ask the API about every permission before anything is changed, not halfway. Raises `RestError`."""
+    """Return a refusal for each missing permission, by SelfSubjectAccessReview, so that no run fails halfway."""
     refusals: list[Refusal] = []
     for permission in dict.fromkeys(needed):
         plural, _, subresource = permission.resource.partition("/")
@@ -199,18 +205,17 @@ def permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "")
     return refusals
 
 
-def confirmed(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:
-    """Disruption of a cluster that is not disposable must be permitted: name its context as an option or in the
-    profile."""
+def require_confirmation(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:
+    """Return a refusal unless the cluster is disposable, or its context is `named` by an option or in the profile."""
     if disposable or named:
         return []
     advice = "name it with --context, or add it to disruption.contexts in the profile"
-    said = "disruption is not permitted in this context"
-    return [Refusal(f"context {context or '(current)'} ({provider})", said, advice)]
+    observed = "disruption is not permitted in this context"
+    return [Refusal(f"context {context or '(current)'} ({provider})", observed, advice)]
 
 
-def deliberate(fault: str, exceeds: str, allowed: bool) -> list[Refusal]:
-    """A fault that exceeds the usual limits must be permitted by its id. `exceeds` says what would be lost."""
+def require_opt_in(fault: str, exceeds: str, allowed: bool) -> list[Refusal]:
+    """Return a refusal if a fault exceeds the usual limits and is not `allowed`. `exceeds` says what would be lost."""
     if not exceeds or allowed:
         return []
     advice = "to permit it on this cluster, add the fault to disruption.beyond in the profile"

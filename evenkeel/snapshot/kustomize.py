@@ -1,4 +1,4 @@
-"""What kustomize puts together: a patch says only what differs, and is no object to judge."""
+"""Recognizes Kustomize patches, which are partial objects and must not be evaluated as workloads."""
 
 from __future__ import annotations
 
@@ -11,34 +11,40 @@ from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import CronJob, DaemonSet, Deployment, Job, StatefulSet
 
-FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
 
-def patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
-    """Takes out the workloads that lack what each must have, where a kustomization stands beside or above them."""
-    found: list[Problem] = []
+def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
+    """Remove incomplete workloads that have a kustomization in or above their directory, and return their problems."""
+    problems: list[Problem] = []
     for model in (Deployment, StatefulSet, DaemonSet, Job, CronJob):
-        for each in objects.pop(model, []):
-            folder = None if _whole(each) else _kustomized(Path(each.file))
+        for workload in objects.pop(model, []):
+            folder = None if _is_complete(workload) else _kustomization_directory(Path(workload.file))
             if folder is None:
-                objects.setdefault(model, []).append(each)
+                objects.setdefault(model, []).append(workload)
                 continue
             command = f"kustomize build {folder} | evenkeel audit --manifests -"
-            message = f"a patch, no whole {each.kind}; render it first: {command}"
-            about = Problem(message=message, kind=each.kind, object=each.reference, file=each.file, line=each.line)
-            found.append(msgspec.structs.replace(about, patch=True))
-    return found
+            message = f"a patch, not a complete {workload.kind}; render it first: {command}"
+            problem = Problem(
+                message=message, kind=workload.kind, object=workload.reference, file=workload.file, line=workload.line
+            )
+            problems.append(msgspec.structs.replace(problem, patch=True))
+    return problems
 
 
-def _whole(workload: Object) -> bool:
-    """Whether it has what the API server demands: containers with images, and a selector unless that is made."""
-    made = isinstance(workload, Job | CronJob)
-    job: Any = workload.spec.job_template if isinstance(workload, CronJob) else workload
-    containers = job.spec.template.spec.containers
-    return bool(containers) and all(each.image for each in containers) and (made or job.spec.selector is not None)
+def _is_complete(workload: Object) -> bool:
+    """Return whether a workload has containers with images, and a selector unless it is generated."""
+    generates_selector = isinstance(workload, Job | CronJob)
+    template_owner: Any = workload.spec.job_template if isinstance(workload, CronJob) else workload
+    containers = template_owner.spec.template.spec.containers
+    return (
+        bool(containers)
+        and all(container.image for container in containers)
+        and (generates_selector or template_owner.spec.selector is not None)
+    )
 
 
-def _kustomized(file: Path) -> Path | None:
-    """The nearest folder with a kustomization, from the file's own upwards. Standard input is no file."""
+def _kustomization_directory(file: Path) -> Path | None:
+    """Return the nearest directory above `file` with a kustomization, or None, as for standard input."""
     folders = file.parents if file.is_file() else ()
-    return next((folder for folder in folders if any((folder / name).is_file() for name in FILES)), None)
+    return next((folder for folder in folders if any((folder / name).is_file() for name in KUSTOMIZATION_FILES)), None)

@@ -1,4 +1,4 @@
-"""A snapshot of a live cluster: every kind's LIST in parallel, page by page, raw bytes decoded as they come."""
+"""Reads a snapshot from a live cluster. Kinds are listed in parallel, and each page is decoded as it arrives."""
 
 from __future__ import annotations
 
@@ -11,52 +11,66 @@ from typing import Any
 import msgspec
 from urllib3.exceptions import HTTPError
 
-from evenkeel.inputs.limits import CLUSTER_MIB, CLUSTER_S, EVIDENCE_S, MIB, OBJECTS, SHORT_PAGES, LimitError, within
+from evenkeel.inputs.limits import (
+    CLUSTER_MIB,
+    CLUSTER_S,
+    EVIDENCE_S,
+    MIB,
+    OBJECTS,
+    SHORT_PAGES,
+    LimitError,
+    call_with_timeout,
+)
 from evenkeel.kube import decode, raw
 from evenkeel.kube.client import Client
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import ALL
-from evenkeel.kube.loose import mappings, text
 from evenkeel.kube.objects.base import Kind, Object
+from evenkeel.kube.unstructured import mappings, text
 from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.snapshot import evidence as beyond
+from evenkeel.snapshot import evidence as collectors
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.timing import waiting
 
-PARALLEL = 6
-RESTARTS = 2  # of a LIST whose continuation expired (410) under us
+MAX_PARALLEL_LISTS = 6
+MAX_LIST_RESTARTS = 2  # after a continue token has expired (410)
 
 
-class Taken:
-    """What has been read: of one kind, or `together` of all."""
+class ReadLimiter:
+    """Enforces the limits on objects, bytes and time, either for one kind (with a `parent`) or for all kinds."""
 
-    def __init__(self, together: Taken | None = None) -> None:
-        self._together = together
-        self._began = time.monotonic()
+    def __init__(self, parent: ReadLimiter | None = None) -> None:
+        self._parent = parent
+        self._started = time.monotonic()
         self._objects = self._bytes = 0
         self._lock = Lock()
 
     def add(self, objects: int = 0, size: int = 0) -> None:
-        """An answer, or nothing before the first question. Raises `LimitError` when that is too much. One kind may take
-        half of what all may, so that an endless one leaves room for the others.
+        """Count a response of `objects` objects and `size` bytes. Without arguments, only check the limits.
+
+        One kind may use half of each limit, so that an endless list does not starve the others.
+
+        Raises:
+            LimitError: A limit is exceeded.
         """
         with self._lock:
             self._objects += objects
             self._bytes += size
-        what, share = ("reading the cluster", 1) if self._together is None else ("reading them", 2)
-        if self._objects > OBJECTS.value // share:
-            raise OBJECTS.passed(f"{what} gave more than", share)
-        if self._bytes > CLUSTER_MIB.value * MIB // share:
-            raise CLUSTER_MIB.passed(f"{what} gave more than", share)
-        if time.monotonic() - self._began > CLUSTER_S.value / share:
-            raise CLUSTER_S.passed(f"{what} took longer than", share)
-        if self._together is not None:
-            self._together.add(objects, size)
+        activity = "reading the cluster" if self._parent is None else "reading them"
+        divisor = 1 if self._parent is None else 2
+        if self._objects > OBJECTS.value // divisor:
+            raise OBJECTS.exceeded(f"{activity} gave more than", divisor)
+        if self._bytes > CLUSTER_MIB.value * MIB // divisor:
+            raise CLUSTER_MIB.exceeded(f"{activity} gave more than", divisor)
+        if time.monotonic() - self._started > CLUSTER_S.value / divisor:
+            raise CLUSTER_S.exceeded(f"{activity} took longer than", divisor)
+        if self._parent is not None:
+            self._parent.add(objects, size)
 
 
 class Listing(msgspec.Struct):
-    """What came of one kind's LIST. `unreadable` says why there is nothing."""
+    """The result of listing one kind. `unreadable` holds the reason if the list failed."""
 
     objects: list[Any] = []
     unreadable: str = ""
@@ -71,18 +85,21 @@ def read(
     evidence: bool = True,
     kinds: Collection[type[Object]] | None = None,
 ) -> Snapshot:
-    """Read every kind, or only `kinds`: whoever needs another one then finds it unreadable. A kind that can't be listed
-    is marked with the reason; the others are read all the same. Without `evidence` controls that want more than objects
-    find none, as on manifests. If `facts` name a namespace, namespaced kinds are listed only there.
+    """Read a snapshot of all kinds, or only of `kinds`, in which case the others are marked unreadable.
+
+    A kind that can't be listed is marked with the reason and does not affect the others. If `evidence` is false,
+    controls get no evidence, as on manifests. If `facts` has a "namespace", namespaced kinds are listed only there.
     """
-    there = [kind for kind in ALL if not kind.manifests_only]
-    wanted = [kind for kind in there if kinds is None or kind.model in kinds]
-    groups = _groups(client) if wanted else None
-    together = Taken()
+    listable = [kind for kind in ALL if not kind.manifests_only]
+    wanted = [kind for kind in listable if kinds is None or kind.model in kinds]
+    groups = _served_versions(client) if wanted else None
+    total_limiter = ReadLimiter()
     namespace = facts.get("namespace", "")
     with gc_pause.paused():
-        lists = waiting.side_by_side(lambda kind: listed(client, kind, groups, together, namespace), wanted, PARALLEL)
-    listings = dict.fromkeys(there, Listing(unreadable="they were not asked for"))
+        lists = waiting.map_in_threads(
+            lambda kind: list_kind(client, kind, groups, total_limiter, namespace), wanted, MAX_PARALLEL_LISTS
+        )
+    listings = dict.fromkeys(listable, Listing(unreadable="they were not requested"))
     listings.update(zip(wanted, lists, strict=True))
     problems = [problem for listing in listings.values() for problem in listing.problems]
     times = [listing.taken for listing in listings.values() if listing.taken is not None]
@@ -93,96 +110,102 @@ def read(
         unreadable={kind.model: listing.unreadable for kind, listing in listings.items() if listing.unreadable},
         problems=problems,
         cluster=facts,
-        ask=(lambda name, *arguments: _asked(client, name, *arguments)) if evidence else None,
+        evidence_source=(lambda name, *arguments: _collect_evidence(client, name, *arguments)) if evidence else None,
     )
 
 
-def _asked(client: Client, name: str, *arguments: object) -> Any:
+def _collect_evidence(client: Client, name: str, *arguments: object) -> Any:
     try:
-        return within(
-            EVIDENCE_S, lambda: beyond.ask(name, client, *arguments), f"{name} evidence was not complete after"
+        return call_with_timeout(
+            EVIDENCE_S, lambda: collectors.collect(name, client, *arguments), f"{name} evidence was not complete after"
         )
     except LimitError as error:
         raise Unreadable(str(error)) from error
     except (msgspec.DecodeError, RecursionError) as error:
-        raise Unreadable(f"what came as {name} evidence was not understood: {error}") from error
+        raise Unreadable(f"the {name} evidence could not be decoded: {error}") from error
 
 
-def _groups(client: Client) -> dict[str, list[str]] | None:
-    """The versions of each API group that is served; None when the cluster won't say."""
+def _served_versions(client: Client) -> dict[str, list[str]] | None:
+    """Return the served versions of each API group, or None if discovery fails."""
     try:
-        answer = raw.get(client, "/apis")
-        if answer.status != 200:
+        response = raw.get(client, "/apis")
+        if response.status != 200:
             return None
-        groups = mappings(msgspec.json.decode(answer.body), "groups")
+        groups = mappings(msgspec.json.decode(response.body), "groups")
         return {
-            text(group, "name"): [text(each, "version") for each in mappings(group, "versions")] for group in groups
+            text(group, "name"): [text(version, "version") for version in mappings(group, "versions")]
+            for group in groups
         }
     except (HTTPError, msgspec.DecodeError, RecursionError):
         return None
 
 
-def listed(
-    client: Client, kind: Kind, groups: dict[str, list[str]] | None, together: Taken, namespace: str = ""
+def list_kind(
+    client: Client, kind: Kind, groups: dict[str, list[str]] | None, total_limiter: ReadLimiter, namespace: str = ""
 ) -> Listing:
-    """One kind. `together` is what has been read of all kinds so far."""
+    """List one kind in its first served version. `total_limiter` counts what has been read of all kinds."""
     try:
         versions = kind.versions
         if kind.group and groups is not None:
             served = groups.get(kind.group, [])
             versions = tuple(v for v in versions if v in served)
         for version in versions:
-            listing = _pages(client, kind, version, Taken(together), namespace)
+            listing = _list_version(client, kind, version, ReadLimiter(total_limiter), namespace)
             if listing is not None:  # a group may serve a version for some of its kinds only
                 return listing
-        # of an optional system that simply means that there is nothing of it
-        why = "the API has no such resource" if versions else "its API group is not served"
-        return Listing(unreadable="" if kind.optional else why)
-    except (LimitError, raw.TooMuchError) as error:
+        # For an optional kind, this only means that its add-on is not installed.
+        reason = "the API has no such resource" if versions else "its API group is not served"
+        return Listing(unreadable="" if kind.optional else reason)
+    except (LimitError, raw.ResponseLimitError) as error:
         return Listing(unreadable=str(error))
     except HTTPError as error:
-        return Listing(unreadable=f"no answer: {getattr(error, 'reason', None) or error}")
+        return Listing(unreadable=f"no response: {getattr(error, 'reason', None) or error}")
     except (msgspec.DecodeError, RecursionError) as error:
-        return Listing(unreadable=f"its answer is no list of objects: {error}")
+        return Listing(unreadable=f"the response is not a list of objects: {error}")
 
 
-def _pages(client: Client, kind: Kind, version: str, taken: Taken, namespace: str) -> Listing | None:
-    """All of a kind's objects; None where this version of the API has no such kind."""
+def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter, namespace: str) -> Listing | None:
+    """List all pages of a kind in one API version, or return None if that version does not serve it."""
     prefix = f"/apis/{kind.group}/{version}" if kind.group else f"/api/{version}"
     if namespace and kind.namespaced:
         prefix += f"/namespaces/{namespace}"
-    accept = raw.METADATA if kind.metadata_only else raw.JSON
+    accept = raw.METADATA_ONLY_JSON if kind.metadata_only else raw.JSON
     decoder = msgspec.json.Decoder(raw.Page[kind.model])  # type: ignore[name-defined]
-    found = Listing()
-    restarts, short, token = 0, 0, ""
-    taken.add()
+    listing = Listing()
+    restarts = 0
+    short_pages = 0
+    token = ""
+    limiter.add()
     while True:
-        query: dict[str, str | int] = {"limit": raw.PAGE}
+        query: dict[str, str | int] = {"limit": raw.PAGE_SIZE}
         if token:
             query["continue"] = token
         response = raw.get(client, f"{prefix}/{kind.plural}", query, accept=accept)
         if response.status == 404:
             return None
-        if response.status == 410 and restarts < RESTARTS:
-            restarts, token, found = restarts + 1, "", Listing()
+        if response.status == 410 and restarts < MAX_LIST_RESTARTS:
+            restarts += 1
+            token = ""
+            listing = Listing()
             continue
         if response.status == 403 and namespace and not kind.namespaced:
-            return Listing(unreadable=f"{raw.refusal(response)}; this {NEEDS_CLUSTER}")
+            return Listing(unreadable=f"{raw.error_message(response)}; this {NEEDS_CLUSTER}")
         if response.status != 200:
-            return Listing(unreadable=raw.refusal(response))
-        found.taken = found.taken or raw.taken(response)
+            return Listing(unreadable=raw.error_message(response))
+        listing.taken = listing.taken or raw.server_time(response)
         page: raw.Page[Any]
         try:
             page = decoder.decode(response.body)
-            found.objects += (decode.settled(kind, each) for each in page.items or ())
+            listing.objects += (decode.normalize(kind, obj) for obj in page.items or ())
         except msgspec.ValidationError:
             page = msgspec.json.decode(response.body, type=raw.Page[msgspec.Raw])
-            found.objects += decode.each(kind, page.items or (), found.problems.append)
-        items, token = len(page.items or ()), page.metadata.continue_
-        taken.add(items, len(response.body))
+            listing.objects += decode.decode_each(kind, page.items or (), listing.problems.append)
+        item_count = len(page.items or ())
+        token = page.metadata.continue_
+        limiter.add(item_count, len(response.body))
         del response  # free this page before the next one is read
         if not token:
-            return found
-        short += items < raw.PAGE
-        if short > SHORT_PAGES.value:
-            raise SHORT_PAGES.passed("there are still more of them after")
+            return listing
+        short_pages += item_count < raw.PAGE_SIZE
+        if short_pages > SHORT_PAGES.value:
+            raise SHORT_PAGES.exceeded("there are still more of them after")

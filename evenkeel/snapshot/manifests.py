@@ -1,4 +1,4 @@
-"""A snapshot of manifests: files, directories, standard input; YAML of many documents, JSON, Lists."""
+"""Reads a snapshot from manifests in files, directories or standard input: multi-document YAML, JSON and Lists."""
 
 from __future__ import annotations
 
@@ -13,114 +13,129 @@ import yaml
 
 from evenkeel.inputs import bounded_file, bounded_yaml
 from evenkeel.inputs.limits import FILES_MIB, MIB, OBJECTS
-from evenkeel.kube import decode, loose
+from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_api, by_key, by_model, key
-from evenkeel.kube.kubernetes_yaml import documents, pieces
+from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.objects.base import Object
-from evenkeel.snapshot import gc_pause, kustomize, places, processes
+from evenkeel.snapshot import field_lines, gc_pause, kustomize, processes
 from evenkeel.snapshot.snapshot import Snapshot
 
 SUFFIXES = (".yaml", ".yml", ".json")
 STDIN = "-"
-BATCH = 1_000_000
-"""Characters that are worth a process's while: about a fifth of a second."""
+BATCH_CHARACTERS = 1_000_000
+"""The amount of text that justifies a worker process. Parsing it takes about a fifth of a second."""
 
-Text = tuple[str, str, int]  # what stands there, the file's name, and the line it begins at
+SourceText = tuple[str, str, int]  # the text, its file name, and its first line number
 
 
 class Reader:
-    """Collects objects from one source after another; what can't be read becomes a `Problem`, the rest goes on."""
+    """Collects objects from several sources. Whatever can't be read is recorded as a `Problem` and skipped."""
 
     def __init__(self) -> None:
         self.objects: dict[type[Object], list[Object]] = {}
-        self.others: list[Object] = []
+        self.other_objects: list[Object] = []
         self.problems: list[Problem] = []
-        self._left = FILES_MIB.value * MIB  # bytes that may still be read
+        self._remaining_bytes = FILES_MIB.value * MIB
 
     def file(self, path: Path) -> str | None:
-        """A file's text; None, and a problem, where it can't be read. Raises `LimitError` when that is too much."""
+        """Return a file's text, or record a problem and return None if it can't be read.
+
+        Raises:
+            LimitError: The manifests exceed the total size limit.
+        """
         try:
-            content = bounded_file.read_found(path, self._left)
-            self._take(self._left + 1 if content is None else len(content))
+            content = bounded_file.read_regular_file(path, self._remaining_bytes)
+            self._count_bytes(self._remaining_bytes + 1 if content is None else len(content))
             return (content or b"").decode().replace("\r\n", "\n").replace("\r", "\n")
         except (OSError, UnicodeDecodeError) as error:
             self.problems.append(Problem(file=str(path), message=f"could not be read: {error}"))
             return None
 
     def stream(self, source: TextIO) -> str:
-        """All that comes. Raises `LimitError` when that is too much."""
-        text = source.read(self._left + 1)
-        self._take(len(text))
+        """Return all text of a stream.
+
+        Raises:
+            LimitError: The manifests exceed the total size limit.
+        """
+        text = source.read(self._remaining_bytes + 1)
+        self._count_bytes(len(text))
         return text
 
-    def _take(self, size: int) -> None:
-        self._left -= size
-        if self._left < 0:
-            raise FILES_MIB.passed("the manifests together have more than")
+    def _count_bytes(self, size: int) -> None:
+        self._remaining_bytes -= size
+        if self._remaining_bytes < 0:
+            raise FILES_MIB.exceeded("the manifests together have more than")
 
-    def counted(self) -> None:
-        """Raises `LimitError` when there are too many objects, or too many that can't be read."""
-        found = sum(len(each) for each in self.objects.values()) + len(self.others) + len(self.problems)
-        if found > OBJECTS.value:
-            raise OBJECTS.passed("the manifests together have more than")
+    def check_object_limit(self) -> None:
+        """Check the number of objects and problems collected so far.
 
-    def texts(self, batch: list[Text]) -> None:
+        Raises:
+            LimitError: There are too many.
+        """
+        count = sum(len(objects) for objects in self.objects.values()) + len(self.other_objects) + len(self.problems)
+        if count > OBJECTS.value:
+            raise OBJECTS.exceeded("the manifests together have more than")
+
+    def texts(self, batch: list[SourceText]) -> None:
+        """Add the objects of each text in a batch."""
         for text, name, first in batch:
             self.text(text, name, first)
 
     def text(self, text: str, name: str, first: int = 1) -> None:
-        """What stands in a file, or in a part of it that begins at line `first`. A broken document costs no other."""
+        """Add the objects in `text`, which starts at line `first` of the file `name`. Invalid documents are skipped."""
         if name.endswith(".json"):
             try:
                 bounded_yaml.check_json(text)
                 self.document(msgspec.json.decode(text), name, 1)
                 return
-            except bounded_yaml.TooMuchError as error:
-                self.problems.append(_broken(error, name, text, first))
+            except bounded_yaml.YamlLimitError as error:
+                self.problems.append(_yaml_problem(error, name, text, first))
                 return
             except (msgspec.DecodeError, RecursionError):
                 pass  # several documents, or no JSON: YAML is a superset and its errors have a line
-        for piece, line in pieces(text, first):
+        for piece, line in split_documents(text, first):
             try:
-                for raw, begins in documents(piece, line):
-                    self.document(raw, name, begins)
+                for raw, start_line in load_documents(piece, line):
+                    self.document(raw, name, start_line)
             except yaml.YAMLError as error:
-                self.problems.append(_broken(error, name, piece, line))
+                self.problems.append(_yaml_problem(error, name, piece, line))
             except RecursionError:
                 self.problems.append(Problem(file=name, line=line, message="nested too deeply to be read"))
 
     def document(self, raw: Any, file: str, line: int) -> None:
-        """One document, or a List of them. Documents that are no Kubernetes objects (Helm values) are passed over."""
-        api_version, name = loose.at(raw, "apiVersion"), loose.at(raw, "kind")
+        """Add one object, or the items of a List. Other documents, such as Helm values, are ignored."""
+        api_version = unstructured.get_nested(raw, "apiVersion")
+        name = unstructured.get_nested(raw, "kind")
         if not isinstance(api_version, str) or not isinstance(name, str):
             return
         if name.endswith("List") and isinstance(raw.get("items"), list):
-            item = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
-            for each in raw["items"]:
-                if isinstance(each, dict):
-                    self.document({**item, **each}, file, line)
+            type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
+            for entry in raw["items"]:
+                if isinstance(entry, dict):
+                    self.document({**type_fields, **entry}, file, line)
             return
         kind = by_api(api_version, name)
         try:
             if kind is None:
-                self.others.append(msgspec.convert({**raw, "file": file, "line": line}, Object))
+                self.other_objects.append(msgspec.convert({**raw, "file": file, "line": line}, Object))
                 return
-            found = decode.one(kind, raw)
+            obj = decode.from_dict(kind, raw)
         except msgspec.ValidationError as error:
-            self.problems.append(decode.problem(name, raw, error, file, line))
+            self.problems.append(decode.validation_problem(name, raw, error, file, line))
             return
-        found.file, found.line = file, line
-        self.objects.setdefault(kind.model, []).append(found)
+        obj.file = file
+        obj.line = line
+        self.objects.setdefault(kind.model, []).append(obj)
 
 
-def _files(path: Path) -> Iterator[Path]:
+def _manifest_files(path: Path) -> Iterator[Path]:
     if path.is_file():
         yield path
     elif not path.exists():
         raise FileNotFoundError(f"{path}: no such file or directory")
     elif not path.is_dir():
-        raise OSError(f"{path}: neither a file nor a directory; what comes through a pipe is read by --manifests -")
+        raise OSError(f"{path}: neither a file nor a directory; to read from a pipe, use --manifests -")
     else:
         for root, folders, names in os.walk(path):
             folders[:] = sorted(name for name in folders if not name.startswith("."))
@@ -130,8 +145,8 @@ def _files(path: Path) -> Iterator[Path]:
                     yield file
 
 
-def _broken(error: yaml.YAMLError, file: str, text: str, first: int) -> Problem:
-    if isinstance(error, bounded_yaml.TooMuchError):
+def _yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Problem:
+    if isinstance(error, bounded_yaml.YamlLimitError):
         return Problem(file=file, line=first, message=f"not read: {error}")
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     message = str(getattr(error, "problem", None) or error).splitlines()[0]
@@ -141,65 +156,72 @@ def _broken(error: yaml.YAMLError, file: str, text: str, first: int) -> Problem:
 
 
 def read(paths: Iterable[str | Path], stdin: TextIO | None = None) -> Snapshot:
-    """A snapshot of manifests. `-` is standard input. Raises FileNotFoundError for a path that isn't there, and
-    `LimitError` for more than can be read.
+    """Read a snapshot from files and directories. The path `-` means standard input.
+
+    Raises:
+        OSError: A path does not exist, or is neither a file nor a directory.
+        LimitError: The manifests exceed a limit.
     """
     with gc_pause.paused():
         reader = Reader()
-        texts: list[Text] = []
+        texts: list[SourceText] = []
         for path in paths:
             if str(path) == STDIN:
                 text = reader.stream(stdin or sys.stdin)
-                places.keep("standard input", text)
+                field_lines.register_text("standard input", text)
                 texts.append((text, "standard input", 1))
             else:
-                found = ((reader.file(file), str(file)) for file in _files(Path(path)))
-                texts.extend((text, name, 1) for text, name in found if text is not None)
+                contents = ((reader.file(file), str(file)) for file in _manifest_files(Path(path)))
+                texts.extend((text, name, 1) for text, name in contents if text is not None)
         batches = list(_batches(texts))
         if len(batches) == 1:
             reader.texts(batches[0])
-        for packed in processes.over(_pack, batches) if len(batches) > 1 else ():
+        for packed in processes.parallel_map(_pack, batches) if len(batches) > 1 else ():
             _unpack(reader, packed)
-            reader.counted()
-        reader.problems += kustomize.patches(reader.objects)
+            reader.check_object_limit()
+        reader.problems += kustomize.remove_patches(reader.objects)
     return snapshot(reader)
 
 
 def snapshot(reader: Reader) -> Snapshot:
-    return Snapshot(reader.objects, source="manifests", problems=reader.problems, others=reader.others)
+    """Return a snapshot of what the reader has collected."""
+    return Snapshot(reader.objects, source="manifests", problems=reader.problems, other_objects=reader.other_objects)
 
 
-def _batches(texts: Iterable[Text]) -> Iterator[list[Text]]:
-    """Texts in lots of about `BATCH` characters; a larger one is cut between documents."""
-    batch: list[Text] = []
+def _batches(texts: Iterable[SourceText]) -> Iterator[list[SourceText]]:
+    """Group texts into batches of about `BATCH_CHARACTERS`, splitting large ones between documents."""
+    batch: list[SourceText] = []
     size = 0
     for text, name, first in texts:
-        parts = [(text, first)] if len(text) < BATCH or name.endswith(".json") else pieces(text, first)
+        parts = (
+            [(text, first)] if len(text) < BATCH_CHARACTERS or name.endswith(".json") else split_documents(text, first)
+        )
         for part, line in parts:
             batch.append((part, name, line))
             size += len(part)
-            if size >= BATCH:
+            if size >= BATCH_CHARACTERS:
                 yield batch
-                batch, size = [], 0
+                batch = []
+                size = 0
     if batch:
         yield batch
 
 
 class _Packed(msgspec.Struct):
-    """What a process has read, as bytes: a list of objects for each kind."""
+    """The result of a worker process, with each kind's objects serialized as MessagePack."""
 
     objects: dict[str, bytes]
-    others: bytes
+    other_objects: bytes
     problems: list[Problem]
 
 
-def _pack(batch: list[Text]) -> _Packed:
+def _pack(batch: list[SourceText]) -> _Packed:
     reader = Reader()
     with gc_pause.paused():
         reader.texts(batch)
     encode = msgspec.msgpack.Encoder().encode
-    objects = {key(by_model(model)): encode(found) for model, found in reader.objects.items()}
-    return _Packed(objects, encode(reader.others), reader.problems)
+    objects = {key(by_model(model)): encode(items) for model, items in reader.objects.items()}
+    return _Packed(objects, encode(reader.other_objects), reader.problems)
 
 
 def _unpack(reader: Reader, packed: _Packed) -> None:
@@ -208,5 +230,5 @@ def _unpack(reader: Reader, packed: _Packed) -> None:
         assert kind is not None
         model: Any = kind.model
         reader.objects.setdefault(model, []).extend(msgspec.msgpack.decode(content, type=list[model]))
-    reader.others += msgspec.msgpack.decode(packed.others, type=list[Object])
+    reader.other_objects += msgspec.msgpack.decode(packed.other_objects, type=list[Object])
     reader.problems += packed.problems

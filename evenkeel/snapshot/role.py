@@ -1,4 +1,4 @@
-"""The rights that a snapshot needs: read-only, and no more than controls read. Shipped as deploy/rbac/auditor.yaml."""
+"""Generates the RBAC manifests with the permissions that a snapshot needs, shipped as deploy/rbac/auditor.yaml."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from evenkeel.kube.kinds import ALL
 from evenkeel.kube.objects.cluster import Secret
 
 NAME = "evenkeel-auditor"
-ALLOWED_BY = f"the role {NAME}-evidence allows it"  # said to an account without it
+EVIDENCE_ROLE_HINT = f"the role {NAME}-evidence allows it"  # appended to permission errors
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
 
 
-def text() -> str:
-    """The manifests: one rule an API group, with every kind by its exact name."""
+def render() -> str:
+    """Return the manifests as YAML, with one rule per API group that lists each resource by name."""
     import jinja2  # slow to import, and audits need only `ALLOWED_BY`
 
     groups: dict[str, set[str]] = defaultdict(set)

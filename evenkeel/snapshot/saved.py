@@ -1,4 +1,4 @@
-"""A snapshot in a file: compressed JSON of what was read, and of the evidence asked for."""
+"""Saves and loads snapshots as gzip-compressed JSON, including the collected evidence."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import msgspec
 from evenkeel.confidentiality import private_files, redact
 from evenkeel.inputs import bounded_file
 from evenkeel.inputs.limits import CLUSTER_MIB, MIB, OBJECTS
-from evenkeel.kube import decode, loose
+from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import ALL, by_key, key
 from evenkeel.kube.objects.base import Object
@@ -25,27 +25,27 @@ from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 SCHEMA: Literal["evenkeel.snapshot/v1"] = "evenkeel.snapshot/v1"
 NAMESPACE_SCHEMA = "evenkeel.namespace-snapshot/v1"  # so that no older version takes it for a whole cluster
-GZIP = b"\x1f\x8b"
-SMALL, PACKED_TIMES = 16, 100
-"""MiB that any file may unpack to, and how many times as long as it is a larger one may become. Snapshots of the
-clusters of benchmarks/replay.py become 32 to 37 times as long, a file that was made to fill the memory a thousand
-times.
+GZIP_MAGIC = b"\x1f\x8b"
+ALWAYS_ALLOWED_MIB = 16
+MAX_COMPRESSION_RATIO = 100
+"""The limit for files that decompress to more than `ALWAYS_ALLOWED_MIB`. Snapshots of the clusters in
+benchmarks/replay.py have a ratio of 32 to 37, and a decompression bomb about 1,000.
 """
 
 
-class SavedError(ValueError):
-    """The file is no snapshot that this version reads; the text says why."""
+class SnapshotFileError(ValueError):
+    """The file is not a snapshot that this version can read. The message says why."""
 
 
-class Answer(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """One piece of evidence: what the cluster said, or why it did not."""
+class RecordedEvidence(msgspec.Struct, kw_only=True, omit_defaults=True):
+    """One saved piece of evidence: its data, or the reason why it could not be collected."""
 
     data: Any = None
     unreadable: str = ""
 
 
-class Saved(msgspec.Struct, kw_only=True):
-    """The file's content. Kinds are named as in `evenkeel.kube.kinds.key`."""
+class SnapshotFile(msgspec.Struct, kw_only=True):
+    """The content of a snapshot file. Kinds are keyed by `evenkeel.kube.kinds.key`."""
 
     schema: str = SCHEMA
     taken: datetime
@@ -53,71 +53,80 @@ class Saved(msgspec.Struct, kw_only=True):
     objects: dict[str, list[msgspec.Raw]] = {}
     unreadable: dict[str, str] = {}
     problems: list[Problem] = []
-    evidence: dict[str, Answer] = {}
+    evidence: dict[str, RecordedEvidence] = {}
 
 
 def save(snapshot: Snapshot, path: Path, evidence: tuple[str, ...] = (), known: Collection[str] = ()) -> int:
-    """Write a snapshot and the named evidence; returns the file's size in bytes. Secrets are names only, as they always
-    are in a snapshot; of free text the `known` words stay, and the names of objects and metrics (`redaction`).
+    """Write a snapshot and the named evidence to `path`, and return the file's size in bytes.
+
+    Secrets have no data in any snapshot. Free text is redacted, except for the `known` words and the names of objects
+    and metrics (see `redaction`).
     """
-    answers = {name: _asked(snapshot, name) for name in evidence}
-    every = [each for found in snapshot.objects.values() for each in found]
-    metrics = loose.texts(answers["prometheus"].data, "metrics") if "prometheus" in answers else []
-    redaction = Redaction({*known, *metrics}, every)  # alerts are made of the names that Prometheus knows
+    recorded = {name: _record_evidence(snapshot, name) for name in evidence}
+    all_objects = [obj for of_kind in snapshot.objects.values() for obj in of_kind]
+    metrics = unstructured.texts(recorded["prometheus"].data, "metrics") if "prometheus" in recorded else []
+    redaction = Redaction({*known, *metrics}, all_objects)  # alerting rules refer to metric names
     objects = {
-        key(kind): [msgspec.Raw(msgspec.json.encode(redaction.of(each))) for each in snapshot.objects[kind.model]]
+        key(kind): [
+            msgspec.Raw(msgspec.json.encode(redaction.redact_object(obj))) for obj in snapshot.objects[kind.model]
+        ]
         for kind in ALL
         if snapshot.objects.get(kind.model)
     }
-    content = Saved(
+    content = SnapshotFile(
         schema=NAMESPACE_SCHEMA if snapshot.namespace else SCHEMA,
         taken=snapshot.taken,
         cluster=snapshot.cluster,
         objects=objects,
         unreadable={key(kind): snapshot.unreadable[kind.model] for kind in ALL if kind.model in snapshot.unreadable},
         problems=snapshot.problems,
-        evidence=answers,
+        evidence=recorded,
     )
-    packed = gzip.compress(msgspec.json.encode(content), compresslevel=6)
-    private_files.write(path, packed)
-    return len(packed)
+    compressed = gzip.compress(msgspec.json.encode(content), compresslevel=6)
+    private_files.write(path, compressed)
+    return len(compressed)
 
 
-def _asked(snapshot: Snapshot, name: str) -> Answer:
+def _record_evidence(snapshot: Snapshot, name: str) -> RecordedEvidence:
     try:
-        return Answer(data=_without_credentials(snapshot.ask(name)))
+        return RecordedEvidence(data=_without_credentials(snapshot.evidence(name)))
     except Unreadable as error:
-        return Answer(unreadable=str(error))
+        return RecordedEvidence(unreadable=str(error))
 
 
-def _without_credentials(said: Any) -> Any:
-    """Evidence is numbers, names and addresses, and messages, which may repeat a token."""
-    if isinstance(said, dict):
-        return {key: _without_credentials(value) for key, value in said.items()}
-    if isinstance(said, list):
-        return [_without_credentials(value) for value in said]
-    return redact.message(said) if isinstance(said, str) and (" " in said or "://" in said) else said
+def _without_credentials(data: Any) -> Any:
+    """Redact tokens from the messages and URLs in evidence."""
+    if isinstance(data, dict):
+        return {key: _without_credentials(value) for key, value in data.items()}
+    if isinstance(data, list):
+        return [_without_credentials(value) for value in data]
+    return redact.message(data) if isinstance(data, str) and (" " in data or "://" in data) else data
 
 
 def load(path: Path) -> Snapshot:
-    """Read a saved snapshot. Raises OSError, or `SavedError` for a file that isn't one."""
-    content = _content(path)
+    """Read a saved snapshot.
+
+    Raises:
+        OSError: The file can't be read.
+        SnapshotFileError: The file is not a valid snapshot, or exceeds a limit.
+    """
+    content = _read_decompressed(path)
     try:
-        saved = msgspec.json.decode(content, type=Saved)
+        saved = msgspec.json.decode(content, type=SnapshotFile)
     except (msgspec.DecodeError, RecursionError) as error:
-        raise SavedError(f"{path}: not a snapshot made by `evenkeel snapshot save`: {error}") from error
+        raise SnapshotFileError(f"{path}: not a snapshot made by `evenkeel snapshot save`: {error}") from error
     if saved.schema not in (SCHEMA, NAMESPACE_SCHEMA):
-        raise SavedError(f"{path}: schema {saved.schema!r}; this version reads {SCHEMA!r}")
+        raise SnapshotFileError(f"{path}: schema {saved.schema!r}; this version reads {SCHEMA!r}")
     if sum(map(len, saved.objects.values())) > OBJECTS.value:
-        raise SavedError(str(OBJECTS.passed(f"{path}: it holds more than")))
+        raise SnapshotFileError(str(OBJECTS.exceeded(f"{path}: it holds more than")))
     problems = list(saved.problems)
     objects: dict[type[Object], list[Object]] = {}
     with gc_pause.paused():
-        for name, raws in saved.objects.items():
+        for name, documents in saved.objects.items():
             kind = by_key(name)
             if kind is not None:  # a kind of a newer version: no control of this one reads it
-                objects[kind.model] = decode.each(kind, raws, problems.append)
-    unreadable = {kind.model: why for name, why in saved.unreadable.items() if (kind := by_key(name)) is not None}
+                objects[kind.model] = decode.decode_each(kind, documents, problems.append)
+    unreadable = {kind.model: reason for name, reason in saved.unreadable.items() if (kind := by_key(name)) is not None}
     return Snapshot(
         objects,
         source="saved",
@@ -125,43 +134,46 @@ def load(path: Path) -> Snapshot:
         unreadable=unreadable,
         problems=problems,
         cluster=saved.cluster,
-        ask=answers(saved.evidence),
+        evidence_source=replay_evidence(saved.evidence),
     )
 
 
-def _content(path: Path) -> bytes:
-    """The file, unpacked. Raises like `load`."""
-    most = CLUSTER_MIB.value * MIB
-    packed = bounded_file.read(path, most)
-    if packed is None:
-        raise SavedError(str(CLUSTER_MIB.passed(f"{path}: longer than")))
-    if packed[:2] != GZIP:
-        return packed
+def _read_decompressed(path: Path) -> bytes:
+    """Return the file's content, decompressed if it is gzip. Raises the same errors as `load`."""
+    max_bytes = CLUSTER_MIB.value * MIB
+    compressed = bounded_file.read(path, max_bytes)
+    if compressed is None:
+        raise SnapshotFileError(str(CLUSTER_MIB.exceeded(f"{path}: longer than")))
+    if compressed[:2] != GZIP_MAGIC:
+        return compressed
     parts: list[bytes] = []
-    size, source = 0, io.BytesIO(packed)
+    size = 0
+    source = io.BytesIO(compressed)
     try:
         with gzip.open(source) as file:
             while part := file.read(MIB):
                 parts.append(part)
                 size += len(part)
-                if size > most:
-                    raise SavedError(str(CLUSTER_MIB.passed(f"{path}: unpacked it is longer than")))
-                if size > SMALL * MIB and size > PACKED_TIMES * source.tell():
-                    raise SavedError(f"{path}: unpacked it is more than {PACKED_TIMES} times as long: no snapshot is")
+                if size > max_bytes:
+                    raise SnapshotFileError(str(CLUSTER_MIB.exceeded(f"{path}: unpacked it is longer than")))
+                if size > ALWAYS_ALLOWED_MIB * MIB and size > MAX_COMPRESSION_RATIO * source.tell():
+                    raise SnapshotFileError(
+                        f"{path}: unpacked it is more than {MAX_COMPRESSION_RATIO} times as long: not a snapshot"
+                    )
     except (OSError, EOFError, zlib.error) as error:
-        raise SavedError(f"{path}: damaged: {error}") from error
+        raise SnapshotFileError(f"{path}: damaged: {error}") from error
     return b"".join(parts)
 
 
-def answers(evidence: dict[str, Answer]) -> Any:
-    """An `ask` that only knows what was recorded."""
+def replay_evidence(evidence: dict[str, RecordedEvidence]) -> Any:
+    """Return an evidence source for `Snapshot` that serves only the recorded evidence."""
 
-    def ask(name: str) -> Any:
-        answer = evidence.get(name)
-        if answer is None:
+    def fetch(name: str) -> Any:
+        recorded = evidence.get(name)
+        if recorded is None:
             raise Unreadable(f"the snapshot was saved without {name} evidence")
-        if answer.unreadable:
-            raise Unreadable(answer.unreadable)
-        return answer.data
+        if recorded.unreadable:
+            raise Unreadable(recorded.unreadable)
+        return recorded.data
 
-    return ask
+    return fetch

@@ -1,4 +1,4 @@
-"""The snapshot: lists of projected objects, what could not be read, and indexes built once."""
+"""The snapshot: typed objects by kind, a record of what could not be read, and cached indexes."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from functools import wraps
 from typing import Any, TypeVar, cast
 
-from evenkeel.kube import loose
+from evenkeel.kube import unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
@@ -18,44 +18,46 @@ from evenkeel.result.model import NEEDS_CLUSTER
 T = TypeVar("T", bound=Object)
 S = TypeVar("S")
 V = TypeVar("V")
-Kept = tuple[V, int, object]
-"""What a function returned, the kinds that it read (as bits), and its arguments. The arguments are kept so
-that no other object can get their ids."""
+CacheEntry = tuple[V, int, object]
+"""A function's result, the kinds that it read (a bit mask), and its arguments. The arguments are kept alive so that no
+other object can reuse their ids.
+"""
 
 
-class Unreadable(Exception):  # reads as what it says
-    """The control needs something that could not be read; its verdict is `unknown` with this text."""
+class Unreadable(Exception):
+    """A control needs something that could not be read. Its verdict is `unknown`, with this message."""
 
 
-class NotApplicable(Exception):  # reads as what it says
-    """The control's system or object isn't there; the text says what is missing."""
+class NotApplicable(Exception):
+    """The system or object that a control evaluates does not exist. The message says what is missing."""
 
 
-class NoCluster(Exception):  # reads as what it says
-    """The control needs a live cluster and was given manifests; its verdict is `not-applicable`."""
+class NoCluster(Exception):
+    """A control needs a live cluster but was given manifests. Its verdict is `not-applicable`."""
 
 
-def remembered(build: Callable[[S], V]) -> Callable[[S], V]:
-    """A function of something with a `snapshot`, worked out once for each. Whoever calls it counts as a reader of every
-    kind that it was made from, the first time and later: one that could not be read makes all of their verdicts
-    unknown.
+def cached_per_snapshot(build: Callable[[S], V]) -> Callable[[S], V]:
+    """Cache a function of one argument that has a `snapshot` attribute, such as a method of a view.
+
+    Every call, cached or not, records the kinds that the result was built from as read. If one of them could not be
+    read completely, the verdict of every calling control is therefore `unknown`.
     """
 
     @wraps(build)
-    def recall(subject: Any) -> V:
+    def cached(subject: Any) -> V:
         snapshot = subject.snapshot
-        found: Kept[V] = snapshot._kept[build].get(subject) or snapshot._keep(build, subject, subject)
-        snapshot._reads |= found[1]
-        return found[0]
+        entry: CacheEntry[V] = snapshot._cache[build].get(subject) or snapshot._compute(build, subject, subject)
+        snapshot._read_mask |= entry[1]
+        return entry[0]
 
-    return recall
+    return cached
 
 
 class Snapshot:
-    """One read of everything the controls look at.
+    """The objects that controls evaluate, as read at one time.
 
-    `source` is "live", "manifests" or "saved"; a saved one keeps whatever its cluster showed when it was taken.
-    `taken` is the cluster's clock (UTC) at the moment of reading. `ask` fetches evidence beyond objects by name.
+    `source` is "live", "manifests" or "saved". `taken` is the cluster's time (UTC) when it was read. `evidence_source`
+    fetches, by name, the evidence that API objects don't hold.
     """
 
     def __init__(
@@ -66,28 +68,32 @@ class Snapshot:
         taken: datetime | None = None,
         unreadable: Mapping[type[Object], str] | None = None,
         problems: Sequence[Problem] = (),
-        others: Sequence[Object] = (),
-        ask: Callable[..., Any] | None = None,
+        other_objects: Sequence[Object] = (),
+        evidence_source: Callable[..., Any] | None = None,
         cluster: Mapping[str, Any] | None = None,
     ) -> None:
         self.source = source
-        self.live = source != "manifests"  # it shows a cluster, now or when it was saved; manifests only intentions
+        self.live = source != "manifests"  # true for a saved snapshot too: it shows a cluster's actual state
         self.taken = taken or datetime.now(UTC)
         self.objects = objects
         self.unreadable = dict(unreadable or {})
         self.problems = list(problems)
-        self.others = list(others)  # objects of kinds no control reads: only their kind and name are known
+        self.other_objects = list(other_objects)  # of unregistered kinds, with metadata only
         self.cluster = dict(cluster or {})
         self.namespace = str(self.cluster.get("namespace") or "")  # the only one that was read; empty: all
-        self._bits: dict[type[Object], int] = {}  # one for each kind: a set for each kept value costs too much
-        self._reads = 0
-        self._ask = ask
-        self._answers: dict[str, Any] = {}
-        self._kept: dict[object, dict[object, Kept[Any]]] = defaultdict(dict)  # by function, and by its subject
+        self._kind_bits: dict[type[Object], int] = {}  # a set of kinds per cache entry would cost too much
+        self._read_mask = 0
+        self._evidence_source = evidence_source
+        self._evidence_cache: dict[str, Any] = {}
+        self._cache: dict[object, dict[object, CacheEntry[Any]]] = defaultdict(dict)  # by function, then subject
 
-    def of(self, model: type[T]) -> Sequence[T]:
-        """All objects of a kind. Raises `Unreadable` when the cluster would not show them."""
-        self._reads |= self._bits.setdefault(model, 1 << len(self._bits))
+    def list_objects(self, model: type[T]) -> Sequence[T]:
+        """Return all objects of a kind.
+
+        Raises:
+            Unreadable: The kind could not be listed.
+        """
+        self._read_mask |= self._kind_bits.setdefault(model, 1 << len(self._kind_bits))
         if model in self.unreadable:
             raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}")
         return cast("Sequence[T]", self.objects.get(model, ()))
@@ -97,125 +103,140 @@ class Snapshot:
         if self.namespace:
             raise Unreadable(NEEDS_CLUSTER)
 
-    def confined(self, namespace: str) -> Snapshot:
+    def restrict_to_namespace(self, namespace: str) -> Snapshot:
         """Return what reading only this namespace, and the cluster-scoped kinds, would have given."""
-        kept = ("", namespace)
+        namespaces = ("", namespace)
         return Snapshot(
-            {model: [each for each in objects if each.namespace in kept] for model, objects in self.objects.items()},
+            {model: [obj for obj in objects if obj.namespace in namespaces] for model, objects in self.objects.items()},
             source=self.source,
             taken=self.taken,
             unreadable=self.unreadable,
-            problems=[problem for problem in self.problems if problem.namespace in kept],
+            problems=[problem for problem in self.problems if problem.namespace in namespaces],
             cluster=self.cluster | {"namespace": namespace},
         )
 
-    def named(self, model: type[T], namespace: str, name: str) -> T | None:
-        """The object of this name, if there is one; a cluster-scoped kind has the namespace "". Raises like `of`."""
+    def get_object(self, model: type[T], namespace: str, name: str) -> T | None:
+        """Return the named object, or None. Use the namespace "" for a cluster-scoped kind.
+
+        Raises:
+            Unreadable: The kind could not be listed, or the namespace was not read.
+        """
         if self.namespace and namespace not in ("", self.namespace):
             self.require_cluster()
         by_name: Mapping[tuple[str, str], T] = self.derive(_by_name, model)
         return by_name.get((namespace, name))
 
-    def within(self, model: type[T], namespace: str) -> Sequence[T]:
-        """The objects of a kind in one namespace. Raises like `of`."""
+    def list_in_namespace(self, model: type[T], namespace: str) -> Sequence[T]:
+        """Return the objects of a kind in one namespace.
+
+        Raises:
+            Unreadable: The kind could not be listed, or the namespace was not read.
+        """
         if namespace != self.namespace:
             self.require_cluster()
         return cast("Sequence[T]", self.derive(_by_namespace, model).get(namespace, ()))
 
-    def derive(self, build: Callable[..., V], about: object = None) -> V:
-        """`build(self)`, or `build(self, about)`, built once. Remembers which kinds it read, so that whoever uses it
-        counts as their reader.
-        """
-        found: Kept[V]
-        if about is None:
-            found = self._kept[build].get(None) or self._keep(build, None, self)
-        else:
-            found = self._kept[build].get(id(about)) or self._keep(build, id(about), self, about)
-        self._reads |= found[1]
-        return found[0]
+    def derive(self, build: Callable[..., V], subject: object = None) -> V:
+        """Return `build(self)` or `build(self, subject)`, computed once and cached.
 
-    def _keep(self, build: Callable[..., V], key: object, *arguments: object) -> Kept[V]:
-        outer, self._reads = self._reads, 0
+        Every call, cached or not, adds the kinds that `build` read to `kinds_read`.
+        """
+        entry: CacheEntry[V]
+        if subject is None:
+            entry = self._cache[build].get(None) or self._compute(build, None, self)
+        else:
+            entry = self._cache[build].get(id(subject)) or self._compute(build, id(subject), self, subject)
+        self._read_mask |= entry[1]
+        return entry[0]
+
+    def _compute(self, build: Callable[..., V], key: object, *arguments: object) -> CacheEntry[V]:
+        outer_reads = self._read_mask
+        self._read_mask = 0
         try:
-            found = self._kept[build][key] = build(*arguments), self._reads, arguments
-            return found
+            entry = self._cache[build][key] = build(*arguments), self._read_mask, arguments
+            return entry
         finally:
-            self._reads |= outer
+            self._read_mask |= outer_reads
 
     @property
-    def reads(self) -> frozenset[type[Object]]:
-        """The kinds that were read since `forget_reads`, directly or through something made from them."""
-        return frozenset(model for model, bit in self._bits.items() if self._reads & bit)
+    def kinds_read(self) -> frozenset[type[Object]]:
+        """The kinds that were read since `reset_kinds_read`, directly or through a cached result."""
+        return frozenset(model for model, bit in self._kind_bits.items() if self._read_mask & bit)
 
-    def forget_reads(self) -> None:
-        """Call it before each control."""
-        self._reads = 0
+    def reset_kinds_read(self) -> None:
+        """Clear `kinds_read`. Call this before each control."""
+        self._read_mask = 0
 
-    def age_s(self, moment: object) -> float | None:
-        """Seconds since a Kubernetes time, by the cluster's clock; None for none, or for nonsense."""
-        since = loose.moment(moment)
+    def age_s(self, timestamp: object) -> float | None:
+        """Return the seconds from a Kubernetes timestamp to `taken`, or None if it is absent or invalid."""
+        since = unstructured.parse_time(timestamp)
         return None if since is None else (self.taken - since).total_seconds()
 
-    def ask(self, evidence: str, *arguments: object) -> Any:
-        """Evidence that no object holds, such as "etcd". Asked for once, and only when a control wants it.
-        `arguments` tell a live snapshot where to fetch it; those of the first call count.
+    def evidence(self, name: str, *arguments: object) -> Any:
+        """Return evidence that no API object holds, such as "etcd". It is fetched on first use and cached.
 
-        Raises `NoCluster` on manifests, `Unreadable` with the reason when the cluster would not say.
+        `arguments` tell a live snapshot where to fetch it. Only those of the first call are used.
+
+        Raises:
+            NoCluster: The snapshot has no source of evidence, as for manifests.
+            Unreadable: The evidence could not be collected, or only one namespace was read.
         """
         self.require_cluster()
-        if evidence not in self._answers:
-            if self._ask is None:
+        if name not in self._evidence_cache:
+            if self._evidence_source is None:
                 raise NoCluster("needs a live cluster")
             try:
-                self._answers[evidence] = self._ask(evidence, *arguments)
+                self._evidence_cache[name] = self._evidence_source(name, *arguments)
             except Unreadable as error:
-                self._answers[evidence] = error
-        answer = self._answers[evidence]
-        if isinstance(answer, Unreadable):
-            raise answer
-        return answer
+                self._evidence_cache[name] = error
+        result = self._evidence_cache[name]
+        if isinstance(result, Unreadable):
+            raise result
+        return result
 
-    def unread(self) -> list[Problem]:
-        """Objects of the kinds in `reads` that were there and could not be decoded."""
-        names = {by_model(model).name for model in self.reads}
+    def decode_problems(self) -> list[Problem]:
+        """Return the problems with objects of the kinds in `kinds_read` that could not be decoded."""
+        names = {by_model(model).name for model in self.kinds_read}
         return [p for p in self.problems if p.kind in names]
 
     def __len__(self) -> int:
-        return sum(len(found) for found in self.objects.values())
+        return sum(len(objects) for objects in self.objects.values())
 
 
 class View:
-    """A snapshot's objects in the profile's scope. Whatever else a control can ask for by name is a view, too."""
+    """The base class of the fixtures through which controls read a snapshot, limited to the profile's scope."""
 
     def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
         self.snapshot = snapshot
         self.profile = profile
 
-    def of(self, model: type[T]) -> Sequence[T]:
-        """The objects of a kind in scope. `snapshot.of` has all."""
-        every, scope = self.snapshot.of(model), self.profile.scope  # whoever asks again counts as a reader, too
-        inside = self.snapshot.derive(_inside, scope)
-        if model not in inside:
+    def list_objects(self, model: type[T]) -> Sequence[T]:
+        """Return the objects of a kind that are in the profile's scope. `snapshot.list_objects` returns all of them."""
+        objects = self.snapshot.list_objects(model)  # also on a cache hit, to record the kind as read
+        scope = self.profile.scope
+        in_scope = self.snapshot.derive(_scope_cache, scope)
+        if model not in in_scope:
             includes = scope.includes
-            inside[model] = [each for each in every if includes(each.metadata.namespace)]
-        return inside[model]
+            in_scope[model] = [obj for obj in objects if includes(obj.metadata.namespace)]
+        return in_scope[model]
 
 
-def _inside(snapshot: Snapshot, scope: object) -> dict[type[Object], Sequence[Any]]:
-    """What the views of one scope have found so far, by kind."""
+def _scope_cache(snapshot: Snapshot, scope: object) -> dict[type[Object], Sequence[Any]]:
+    """Return the cache of objects by kind that all views of one scope share."""
     return {}
 
 
 def _by_name(snapshot: Snapshot, model: type[T]) -> dict[tuple[str, str], T]:
-    return {each.key: each for each in snapshot.of(model)}
+    return {obj.key: obj for obj in snapshot.list_objects(model)}
 
 
 def _by_namespace(snapshot: Snapshot, model: type[Object]) -> dict[str, list[Object]]:
-    return by_namespace(snapshot.of(model))
+    return by_namespace(snapshot.list_objects(model))
 
 
 def by_namespace(objects: Iterable[T]) -> dict[str, list[T]]:
-    found: dict[str, list[T]] = defaultdict(list)
-    for each in objects:
-        found[each.namespace].append(each)
-    return dict(found)
+    """Group objects by their namespace."""
+    groups: dict[str, list[T]] = defaultdict(list)
+    for obj in objects:
+        groups[obj.namespace].append(obj)
+    return dict(groups)

@@ -1,4 +1,4 @@
-"""Waiting for what happens elsewhere: look, pause, look again, and at some point stop."""
+"""Polling with a timeout, and calling a function for several items concurrently."""
 
 from __future__ import annotations
 
@@ -22,11 +22,10 @@ def attempts(
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], None] = time.sleep,
 ) -> Iterator[int]:
-    """The numbers of the attempts, from 1, with `every_s` between them, until `within_s` have passed. There is at least
-    one, and one after the time is over: what came during the last pause is seen.
+    """Yield attempt numbers from 1, sleeping `every_s` seconds between them, until `within_s` seconds have passed.
 
-    Whoever loops over them leaves the loop when it has what it waited for; what follows the loop says that it did not
-    come in time.
+    There is always one attempt after the deadline, so that a change during the last sleep is seen. The caller leaves
+    the loop on success, and handles the timeout after the loop.
     """
     deadline = clock() + within_s
     number = 1
@@ -38,37 +37,42 @@ def attempts(
         number += 1
 
 
-def side_by_side(function: Callable[[T], R], over: Sequence[T], threads: int) -> list[R]:
-    """What the function returns for each, in order. Raises what it raises. When this is interrupted, nobody waits for
-    the threads: one that waits for a server can't be stopped, and must not keep the program from ending.
+def map_in_threads(function: Callable[[T], R], items: Sequence[T], threads: int) -> list[R]:
+    """Call `function` for each item in at most `threads` threads, and return the results in order.
+
+    The first exception is raised at once. The threads are never joined: one that waits for a server can't be cancelled,
+    and must not keep an interrupted program from exiting.
     """
-    results: list[Future[R]] = [Future() for _ in over]
-    waiting = deque(zip(results, over, strict=True))
+    results: list[Future[R]] = [Future() for _ in items]
+    queue = deque(zip(results, items, strict=True))
 
     def work() -> None:
-        with suppress(IndexError):  # all are taken
+        with suppress(IndexError):  # the queue is empty
             while True:
-                result, each = waiting.popleft()
+                result, item = queue.popleft()
                 try:
-                    result.set_result(function(each))
+                    result.set_result(function(item))
                 except BaseException as error:
                     result.set_exception(error)
 
-    for _ in range(min(threads, len(over))):
+    for _ in range(min(threads, len(items))):
         Thread(target=work, daemon=True).start()
     try:
         pending = set(results)
         while pending:
             done, pending = wait(pending, timeout=SIGNAL_POLL_S, return_when=FIRST_EXCEPTION)
-            for ended in done:
-                ended.result()
+            for future in done:
+                future.result()
         return [result.result() for result in results]
     finally:
-        waiting.clear()
+        queue.clear()
 
 
-def together(function: Callable[[T], R], over: Sequence[T]) -> dict[T, R]:
-    """What the function returns for each, all begun at once. The first error is raised when all have ended."""
-    with ThreadPoolExecutor(max(1, len(over))) as pool:
-        done = {one: pool.submit(function, one) for one in over}
-    return {one: future.result() for one, future in done.items()}
+def run_concurrently(function: Callable[[T], R], items: Sequence[T]) -> dict[T, R]:
+    """Call `function` for all items at once, one thread each, and return the results by item.
+
+    The first exception is raised only after all calls have ended.
+    """
+    with ThreadPoolExecutor(max(1, len(items))) as pool:
+        futures = {item: pool.submit(function, item) for item in items}
+    return {item: future.result() for item, future in futures.items()}

@@ -1,11 +1,29 @@
 title: Several nodes fail, at once or in turn
 description: >-
-  Target pair cuts the power of the leading master and the busiest worker together. Target rolling reboots every
-  worker, one after the other, each when all is well again.
+  Target pair cuts the power of the control-plane node of etcd's leader and of the busiest worker together. Target
+  rolling reboots every worker, one after another, each when the cluster is healthy again.
 tags: [F-29]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: several-at-once

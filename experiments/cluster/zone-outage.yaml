@@ -1,11 +1,29 @@
 title: A zone loses power
 description: >-
-  Every node of it at once, masters and workers. Target leader is the zone of the master that leads etcd, target
-  follower another one.
+  All its nodes fail at once, control-plane nodes and workers. Target leader is the zone of etcd's leader, and
+  target follower is another one.
 tags: [F-09]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: zone-outage

@@ -1,11 +1,29 @@
-title: A master loses power
+title: A control-plane node loses power
 description: >-
-  Target leader is the master that leads etcd: whatever else leads on it falls with it. Target follower is one that
-  does not. Reads go on, writes return, leaders are replaced, and the node comes back.
+  Target leader is the node of etcd's leader, with any other leaders on it. Target follower is another control-plane
+  node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
 tags: [F-10]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: master-power-cut

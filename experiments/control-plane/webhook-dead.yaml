@@ -1,11 +1,29 @@
-title: An admission webhook that must answer is dead
+title: A required admission webhook is down
 description: >-
-  A webhook of our own, about pods of our own namespace only, loses its server. The audit must have found it before;
-  meanwhile no pod can be made there, and nothing else notices.
+  A webhook that Evenkeel deploys for the pods of its own namespace loses its only server. The audit must report the
+  risk beforehand. During the fault no pod can be created in that namespace, and nothing else may be affected.
 tags: [F-24]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: webhook-dead

@@ -1,11 +1,29 @@
-title: The link of a node is bad
+title: A node's network link is degraded
 description: >-
-  Packets to and from the worker with most pods of the application are lost, late, held back or broken. Few requests
-  may fail, and the others must not wait for long.
+  Packets to and from the worker with most pods of the application are dropped, delayed, throttled or corrupted. The
+  error rate and the latency must stay within their limits.
 tags: [F-18]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: bad-link

@@ -1,11 +1,29 @@
-title: The active balancer dies
+title: The active load balancer fails
 description: >-
-  The machine that has the balanced address of API and application, or its proxy alone. The other one must take the
-  address over before anybody has waited for long.
+  Either the machine that holds the virtual IP of the API and the application fails, or only its proxy. The standby
+  must take over the address before clients have waited for long.
 tags: [F-20]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: balancer-kill

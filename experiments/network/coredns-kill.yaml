@@ -1,10 +1,29 @@
 title: CoreDNS is killed
 description: >-
-  Target one kills one of its pods, target all every one at once. Names are asked for from inside meanwhile.
+  Target one kills one of its pods, and target all kills all at once. DNS is probed from inside the cluster
+  meanwhile.
 tags: [F-19]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: coredns-kill

@@ -1,11 +1,29 @@
 title: A Ready endpoint fails its clients
 description: >-
-  One pod of the application refuses connections, does not answer or is slow, for 15 s, while its readiness probe
-  succeeds. What stands in front must stop sending there, and begin again afterwards.
+  One pod of the application refuses connections, does not respond or is slow for 15 s, while its readiness probe
+  succeeds. The load balancer, gateway or mesh must stop sending requests to it, and resume afterwards.
 tags: [F-28]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: endpoint-failure

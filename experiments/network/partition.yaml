@@ -1,12 +1,29 @@
 title: A part of the network is cut off
 description: >-
-  A worker, a master, the leading master or a whole zone: packets to and from it vanish, or those of one direction.
-  Nobody may be missed for long, nobody may lead twice, and everything must be as before when the packets flow
-  again.
+  Packets to and from a worker, a control-plane node or a whole zone are dropped, or those of one direction. Outages
+  must be short, no component may have two leaders, and the cluster must recover when the partition ends.
 tags: [F-17]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: partition

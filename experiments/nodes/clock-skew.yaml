@@ -1,11 +1,29 @@
 title: The clock of a component is wrong
 description: >-
-  The leading controller-manager or scheduler, or an API server, believes that it is another time of day. Whoever
-  leads must go on leading, nobody else may begin, and no client may notice.
+  The wall clock of the leading controller-manager, the leading scheduler or an API server is offset. No leader may
+  change, and clients must not be affected.
 tags: [F-22]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: clock-skew

@@ -1,11 +1,29 @@
 title: A worker's kubelet or container runtime stops
 description: >-
-  Its containers go on running, and no client may notice. Target kubelet stops the kubelet, target runtime the
-  container runtime.
+  Its containers keep running, and clients must not be affected. Target kubelet stops the kubelet, and target
+  runtime the container runtime.
 tags: [F-06]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: kubelet-stop

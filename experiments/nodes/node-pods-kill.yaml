@@ -1,11 +1,29 @@
 title: All pods of the application on one node are killed
 description: >-
-  Those on the worker that runs most of them, at once and without grace. The others serve meanwhile, and
-  replacements are Ready soon.
+  The pods on the worker that runs most of them are deleted at once, without a grace period. The other pods must
+  keep serving, and replacements must be Ready soon.
 tags: [F-03]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: node-pods-kill

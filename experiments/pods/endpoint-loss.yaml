@@ -1,11 +1,29 @@
 title: A Service loses one of its endpoints
 description: >-
-  Of the three pods of a Service made for it one is deleted (target deleted) or stops being ready (target unready).
-  The Service's list goes from three to two and back, and traffic follows it.
+  One of the three pods of a test Service is deleted (target deleted) or stops being ready (target unready). The
+  Service must go from three endpoints to two and back, and traffic must follow.
 tags: [F-44]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: endpoint-loss

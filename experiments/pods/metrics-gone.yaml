@@ -1,12 +1,30 @@
-title: Nobody measures any more
+title: Metrics become unavailable
 description: >-
-  Target metrics-server takes the metrics API away while an autoscaler acts by it; everything must stay as large as
-  it is, and the autoscaler say that it cannot act. Target prometheus ends the Prometheus beside the cluster, and
-  nothing may notice.
+  Target metrics-server stops the metrics API while an autoscaler depends on it. The workload must keep its
+  replicas, and the autoscaler must report that it cannot scale. Target prometheus stops the Prometheus beside the
+  cluster, which must affect nothing.
 tags: [F-25]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: metrics-gone

@@ -1,11 +1,29 @@
 title: A pod of the application is killed
 description: >-
-  The application must not be missed: the others serve on, and a replacement is Ready soon. Target kill ends the pod
-  without grace, target delete as a rolling update would.
+  The other pods must keep serving, and a replacement must be Ready soon. Target kill deletes the pod without a
+  grace period, and target delete deletes it as a rolling update would.
 tags: [F-01]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: pod-kill

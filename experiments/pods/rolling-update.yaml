@@ -1,11 +1,29 @@
 title: The application is updated while it serves
 description: >-
-  Another revision is rolled out under fire. A good one takes over without one failed request; one that is never
-  Ready stops within the bounds of the strategy and gets no traffic, and rolling it back is not noticed either.
+  A good revision must take over without a failed request. One that is never Ready must stall within the bounds of
+  the strategy and get no traffic, and rolling it back must not affect clients either.
 tags: [F-26]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: rolling-update

@@ -1,11 +1,29 @@
-title: There is a pod too many
+title: There is one pod too many
 description: >-
-  A pod with the labels of the application's own, that nobody asked for, is adopted and ended, and none of the
-  others. Applying the application again changes nothing.
+  An extra pod with the application's labels must be adopted and deleted, and no other pod with it. Applying the
+  application again must change nothing.
 tags: [F-43]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: surplus-pod

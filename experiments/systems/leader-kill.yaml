@@ -1,11 +1,29 @@
 title: The leader of a stateful system is killed
 description: >-
-  A system of the reference architecture in the application's namespace, as `evenkeel lab add` makes it. Another
-  member must take over soon, and the one that was killed must join again.
+  The system is one of the reference architecture, deployed in the application's namespace by `evenkeel lab add`.
+  Another member must take over soon, and the killed one must rejoin.
 tags: [F-27]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: leader-kill

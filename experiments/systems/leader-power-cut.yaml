@@ -1,11 +1,29 @@
 title: The node of a stateful system's leader loses power
 description: >-
-  Another member must take over, with everything that was acknowledged. The node comes back afterwards, and the
-  member on it must join the others again.
+  Another member must take over, with every acknowledged write. The node comes back afterwards, and its member must
+  rejoin.
 tags: [F-46]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: leader-power-cut

@@ -1,11 +1,29 @@
 title: All members of a stateful system are killed
 description: >-
-  At once and without grace. Its clients must wait until it serves again by itself, and nothing that was
-  acknowledged may be missing then.
+  They are deleted at once, without a grace period. The system must serve again without help, and no acknowledged
+  write may be missing.
 tags: [F-48]
-controls:
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: members-kill

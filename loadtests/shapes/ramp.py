@@ -1,4 +1,4 @@
-"""From `--base` to `--peak` and no faster than evenly over `--hold` seconds."""
+"""A linear ramp from `--base` to `--peak` over `--hold` seconds."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from loadtests.rate import RateShape
 
 
 class Ramp(RateShape):
-    def during(self, t: float) -> float:
+    """A load shape whose request rate rises linearly."""
+
+    def hold_rate(self, t: float) -> float:
         options = self.options
         return options.base + (options.peak - options.base) * t / options.hold

@@ -1,4 +1,4 @@
-"""`--peak` from the first second to the last: for hours of the same."""
+"""A constant rate of `--peak` for the whole test, for long runs."""
 
 from __future__ import annotations
 
@@ -6,5 +6,7 @@ from loadtests.rate import RateShape
 
 
 class Soak(RateShape):
+    """A load shape whose request rate stays at the peak."""
+
     def rate(self, t: float) -> float:
         return self.options.peak

@@ -1,4 +1,4 @@
-"""`--peak` for `--spike` seconds in the middle of `--hold` seconds of `--base`."""
+"""A spike to `--peak` for `--spike` seconds, in the middle of `--hold` seconds at `--base`."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ option("--spike", 5.0, "seconds that the spike lasts")
 
 
 class Spike(RateShape):
-    def during(self, t: float) -> float:
+    """A load shape whose request rate has one short peak."""
+
+    def hold_rate(self, t: float) -> float:
         options = self.options
         return options.peak if abs(t - options.hold / 2) <= options.spike / 2 else options.base

@@ -1,4 +1,4 @@
-"""From `--base` to `--peak` at once, for `--hold` seconds, and back."""
+"""A step from `--base` to `--peak` for `--hold` seconds, and back."""
 
 from __future__ import annotations
 
@@ -6,5 +6,7 @@ from loadtests.rate import RateShape
 
 
 class Step(RateShape):
-    def during(self, t: float) -> float:
+    """A load shape whose request rate jumps to the peak and back."""
+
+    def hold_rate(self, t: float) -> float:
         return self.options.peak

@@ -1,7 +1,7 @@
-"""A user whose every request costs its server CPU: netexec asks itself `--work` times before it answers.
+"""A user whose requests cost the server CPU: netexec calls itself `--work` times before it responds.
 
-At `--work` 10 an answer costs about 3 ms of CPU, so that a container held at 100 millicores gives some 30 a second. Any
-other server: give its expensive page with `--cpu-path`, where {work} stands for the number.
+With `--work` 10 a response costs about 3 ms of CPU, so a container limited to 100 millicores serves about 30 per
+second. For another server, give an expensive path with `--cpu-path`, in which {work} stands for the number.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ from locust import task
 from loadtests.option import option
 from loadtests.pace import PacedUser
 
-DIAL = "/dial?host=127.0.0.1&port=8080&protocol=http&request=hostname&tries={work}"
+NETEXEC_DIAL_PATH = "/dial?host=127.0.0.1&port=8080&protocol=http&request=hostname&tries={work}"
 
-option("--work", 10, "how much each request asks for")
-option("--cpu-path", DIAL, "what is asked for, with {work} in it")
+option("--work", 10, "amount of work for each request")
+option("--cpu-path", NETEXEC_DIAL_PATH, "path to request; {work} is replaced")
 
 
 class CpuUser(PacedUser):
-    """GET of something expensive."""
+    """A user that repeatedly requests a CPU-intensive path."""
 
     @task
     def work(self) -> None:

@@ -1,8 +1,7 @@
-"""A customer who must get an order through: tries again with the same key until somebody acknowledges it.
+"""A user that places orders, and retries each with the same idempotency key until it is acknowledged.
 
-With `--ledger FILE` every order is written down when it is over: its key, whether it was acknowledged, how many tries
-and seconds that took. What the service kept can be compared with it afterwards: nothing acknowledged may be missing,
-and no key may be there twice.
+With `--ledger FILE`, each finished order is logged with its key, whether it was acknowledged, and its attempts and
+duration. The ledger can then be compared with the stored orders: no acknowledged order may be missing or duplicated.
 """
 
 from __future__ import annotations
@@ -17,27 +16,31 @@ from locust import task
 from loadtests.option import option
 from loadtests.pace import PacedUser
 
-PAUSE_S, LONGEST_PAUSE_S = 0.05, 1.0
+BACKOFF_S = 0.05
+MAX_BACKOFF_S = 1.0
 
-option("--orders-path", "/orders", "what is POSTed to")
-option("--patience", 20.0, "seconds to try one order for")
-option("--ledger", "", "file for a line an order")
+option("--orders-path", "/orders", "path to POST orders to")
+option("--patience", 20.0, "seconds for which one order is retried")
+option("--ledger", "", "file to log each order's outcome to")
 
 
 class OrdersUser(PacedUser):
-    """One order after the other. A try without an answer is tried again: whether it was made is not known."""
+    """A user that places one order at a time, and retries failed attempts with exponential backoff."""
 
     @task
     def order(self) -> None:
         options = self.options
-        key, began, tries, acknowledged = str(uuid.uuid4()), time.monotonic(), 0, False
+        key = str(uuid.uuid4())
+        began = time.monotonic()
+        tries = 0
+        acknowledged = False
         while not acknowledged and time.monotonic() - began < options.patience:
             if tries:
-                time.sleep(min(PAUSE_S * 2 ** (tries - 1), LONGEST_PAUSE_S))
+                time.sleep(min(BACKOFF_S * 2 ** (tries - 1), MAX_BACKOFF_S))
             tries += 1
             headers = {"Idempotency-Key": key}
-            answer = self.client.post(options.orders_path, name="try", headers=headers, json={"key": key})
-            acknowledged = bool(answer.status_code and 200 <= answer.status_code < 300)
+            response = self.client.post(options.orders_path, name="try", headers=headers, json={"key": key})
+            acknowledged = bool(response.status_code and 200 <= response.status_code < 300)
         if options.ledger:
             seconds = round(time.monotonic() - began, 3)
             line = {"key": key, "acknowledged": acknowledged, "tries": tries, "seconds": seconds}

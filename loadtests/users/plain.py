@@ -1,4 +1,4 @@
-"""A user that reads one page, again and again, or several in turn: `--path "/products /cart"`."""
+"""A user that repeatedly requests one path, or several in turn: `--path "/products /cart"`."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from locust import task
 from loadtests.option import option
 from loadtests.pace import PacedUser
 
-option("--path", "/hostname", "what is asked for; several are separated by blanks")
+option("--path", "/hostname", "paths to request, separated by spaces")
 
 
 class PlainUser(PacedUser):
-    """GET; any answer but 2xx or 3xx in time is a failure."""
+    """A user that sends GET requests. Anything but a timely 2xx or 3xx response is a failure."""
 
     def on_start(self) -> None:
         self.paths = cycle(self.options.path.split())

@@ -1,7 +1,7 @@
-"""A user with a purpose: it reads, writes with an idempotency key, and tries a write that got no answer again.
+"""A user that mixes reads with idempotent writes, and retries a failed write.
 
-One operation has one key however often it is tried, in the header `Idempotency-Key` and in the body. Tries that failed
-are failures of the name "write"; an operation given up is one of the name "operation".
+All attempts of one operation have the same key, in the `Idempotency-Key` header and in the body. Failed attempts are
+reported under the name "write", and an operation whose attempts all failed under "operation".
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from locust import task
 from loadtests.option import option
 from loadtests.pace import PacedUser
 
-PAUSE_S = 0.1
+BACKOFF_S = 0.1
 
-option("--read-path", "/hostname", "what is read")
-option("--write-path", "/echo", "what is written to, by POST")
-option("--tries", 3, "of one operation, with one key")
+option("--read-path", "/hostname", "path to read")
+option("--write-path", "/echo", "path to POST writes to")
+option("--tries", 3, "attempts of one write, all with the same key")
 
 
 class SessionUser(PacedUser):
-    """Four reads to a write."""
+    """A user that sends four reads for every write."""
 
     @task(4)
     def read(self) -> None:
@@ -32,12 +32,12 @@ class SessionUser(PacedUser):
     def write(self) -> None:
         began = time.perf_counter()
         order = {"key": str(uuid.uuid4())}
-        for number in range(self.options.tries):
-            if number:
-                time.sleep(PAUSE_S * 2**number)
+        for attempt in range(self.options.tries):
+            if attempt:
+                time.sleep(BACKOFF_S * 2**attempt)
             headers = {"Idempotency-Key": order["key"]}
-            answer = self.client.post(self.options.write_path, name="write", headers=headers, json=order)
-            if answer.status_code and answer.status_code < 400:
+            response = self.client.post(self.options.write_path, name="write", headers=headers, json=order)
+            if response.status_code and response.status_code < 400:
                 return
         self.environment.events.request.fire(
             request_type="OPERATION",

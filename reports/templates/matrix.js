@@ -1,35 +1,35 @@
 "use strict";
-// The first screen: a pressed fix lights the cells that it clears, and a long matrix begins with its worst rows.
+// The failure matrix: selecting a fix highlights the cells that it clears, and a long matrix is collapsed to its worst rows.
 (() => {
   const matrix = document.querySelector(".matrix");
   if (!matrix) return;
   const fixes = [...matrix.querySelectorAll(".fix")];
-  const rest = document.getElementById("later");
-  const whole = () => {
+  const expander = document.getElementById("later");
+  const expand = () => {
     matrix.classList.remove("folded");
-    rest.hidden = true;
+    expander.hidden = true;
   };
-  const press = (pressed) => {
-    for (const fix of fixes) fix.ariaPressed = String(fix === pressed);
-    matrix.classList.toggle("dim", Boolean(pressed));
+  const selectFix = (selected) => {
+    for (const fix of fixes) fix.ariaPressed = String(fix === selected);
+    matrix.classList.toggle("dim", Boolean(selected));
     for (const cell of matrix.querySelectorAll("button.loss")) {
-      cell.classList.toggle("lit", Boolean(pressed) && cell.dataset.fix === pressed.dataset.fix);
+      cell.classList.toggle("lit", Boolean(selected) && cell.dataset.fix === selected.dataset.fix);
     }
   };
   for (const fix of fixes) {
-    fix.addEventListener("click", () => press(fix.ariaPressed === "true" ? null : fix));
+    fix.addEventListener("click", () => selectFix(fix.ariaPressed === "true" ? null : fix));
   }
   addEventListener("keydown", (event) => {
-    if (event.key === "Escape" && !matrix.querySelector(":popover-open")) press(null);
+    if (event.key === "Escape" && !matrix.querySelector(":popover-open")) selectFix(null);
   });
-  // A link out of an opened cell leads to what stands behind it.
+  // Close a cell's popover when a link in it is followed, so that it does not cover the link's target.
   matrix.addEventListener("click", (event) => {
     if (event.target.closest("a[href^='#']")) event.target.closest("[popover]")?.hidePopover();
   });
   if (matrix.querySelector(".later")) {
     matrix.classList.add("folded");
-    rest.hidden = false;
-    rest.firstElementChild.addEventListener("click", whole);
-    document.getElementById("query")?.addEventListener("input", whole);
+    expander.hidden = false;
+    expander.firstElementChild.addEventListener("click", expand);
+    document.getElementById("query")?.addEventListener("input", expand);
   }
 })();

@@ -1,10 +1,10 @@
-"""The mesh's own parts: istiod, the gateways and the sidecars."""
+"""The components of the service mesh: istiod, the gateways and the sidecars."""
 
 from __future__ import annotations
 
 from evenkeel.audit import redundancy
-from evenkeel.audit.access.mesh_installation import Part, parts
-from evenkeel.audit.nouns import Expect, Mesh, Profile, Snapshot, control
+from evenkeel.audit.access.mesh_installation import IstioComponent, installed_components
+from evenkeel.audit.fixtures import Expect, Mesh, Profile, Snapshot, control
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.views import indexes
 
@@ -21,18 +21,21 @@ from evenkeel.snapshot.views import indexes
     source="S3-4",
 )
 def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """istiod's Deployments in every namespace (by label app=istiod or image pilot): the fewest pods, an autoscaler's
-    minimum included, are at least the profile's `min_replicas`, and a PodDisruptionBudget selects them. Without such a
-    Deployment, an IstioOperator or a Sail Istio object is read: the pilot's minimum, 1 by default, and the budget,
-    which exists unless switched off. Unknown on a cluster with mesh objects but without istiod.
+    """Every istiod Deployment (recognised by the label app=istiod or the image pilot, in any namespace) must have a
+    minimum of at least the profile's `min_replicas`, taking its autoscaler into account, and a PodDisruptionBudget that
+    selects its pods. Without such a Deployment, an IstioOperator or a Sail Istio object is read instead: pilot's
+    minimum is 1 by default, and the budget exists unless it is disabled. The result is unknown on a cluster that has
+    mesh objects but no istiod.
     """
     istiods = mesh.istiods()
     for workload in istiods:
-        redundancy.replicas(workload, profile, expect)
-        redundancy.budgeted(workload, expect)
-    installed = [] if istiods else [part for part in parts(snapshot) if part.name == "istiod"]
-    for part in installed:
-        _part(part, profile, expect)
+        redundancy.check_replicas(workload, profile, expect)
+        redundancy.check_disruption_budget(workload, expect)
+    installed = (
+        [] if istiods else [component for component in installed_components(snapshot) if component.name == "istiod"]
+    )
+    for component in installed:
+        _check_component(component, profile, expect)
     if not istiods and not installed and snapshot.live and mesh.present:
         expect.unknown("found objects of a mesh, but no istiod: its control plane runs outside this cluster")
 
@@ -49,33 +52,42 @@ def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, e
     source="S3-4",
 )
 def test_mesh_gateways_are_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """Workloads in every namespace that run only Istio's proxy, checked as in ACC-20. A DaemonSet runs on every node
+    """Workloads in any namespace that run only Istio's proxy are checked as in ACC-20. A DaemonSet runs on every node
     and needs no budget. Gateways that only an IstioOperator describes, including the default istio-ingressgateway of
-    its profile, are judged by its settings: the minimum is 1 by default.
+    its profile, are evaluated by its settings, where the minimum is 1 by default.
     """
-    seen = {"istiod"}
+    checked = {"istiod"}
     for workload in mesh.gateways():
-        seen.add(workload.name)
+        checked.add(workload.name)
         expect(workload, True)
         if workload.kind != "DaemonSet":
-            redundancy.replicas(workload, profile, expect)
-            redundancy.budgeted(workload, expect)
-    for part in parts(snapshot):
-        if part.name not in seen:
-            _part(part, profile, expect)
+            redundancy.check_replicas(workload, profile, expect)
+            redundancy.check_disruption_budget(workload, expect)
+    for component in installed_components(snapshot):
+        if component.name not in checked:
+            _check_component(component, profile, expect)
 
 
-def _part(part: Part, profile: Profile, expect: Expect) -> None:
-    if part.replicas is None:
-        expect.uncertain(part.subject, f"{part.path} is not a number")
+def _check_component(component: IstioComponent, profile: Profile, expect: Expect) -> None:
+    if component.replicas is None:
+        expect.uncertain(component.subject, f"{component.path} is not a number")
         return
-    what = f"replica(s) of {part.name}"
-    expect.enough(part.subject, part.replicas, profile.min_replicas, what, path=part.path, value=part.stated)
+    unit = f"replica(s) of {component.name}"
+    expect.at_least(
+        component.subject,
+        component.replicas,
+        profile.min_replicas,
+        unit,
+        path=component.path,
+        value=component.configured_value,
+    )
     path = "spec.values.global.defaultPodDisruptionBudget.enabled"
-    expect(part.subject, part.budget, f"{part.name} gets no PodDisruptionBudget", path=path, value=False)
+    expect(
+        component.subject, component.has_budget, f"{component.name} gets no PodDisruptionBudget", path=path, value=False
+    )
 
 
-PROXY = "istio-proxy"
+PROXY_CONTAINER = "istio-proxy"
 
 
 @control(
@@ -90,41 +102,46 @@ PROXY = "istio-proxy"
     "holdApplicationUntilProxyStarts with EXIT_ON_ZERO_ACTIVE_CONNECTIONS.",
     source="S3-3",
 )
-def test_sidecars(mesh: Mesh, snapshot: Snapshot, expect: Expect) -> None:
-    """Running pods in scope into which Istio injects a sidecar (by the labels of namespace and pod; except host-network
-    pods and gateways) have an istio-proxy. It is a native sidecar (an init container that always restarts), which
-    starts first and stops last; or it is the first container, with a postStart hook, for which the others wait, and a
-    preStop hook or EXIT_ON_ZERO_ACTIVE_CONNECTIONS, so that it stops after them. Each workload has at most one finding,
-    for its first pod. Namespaces in ambient mode have no sidecars; the report notes them.
+def test_sidecars_start_first_and_stop_last(mesh: Mesh, snapshot: Snapshot, expect: Expect) -> None:
+    """Every running pod in scope that is labelled for sidecar injection, itself or through its namespace, must have an
+    istio-proxy container; host-network pods and gateways are skipped. A native sidecar (an init container with
+    restartPolicy Always) starts first and stops last. Otherwise the proxy must be the first container, with a postStart
+    hook that the others wait for, and with a preStop hook or EXIT_ON_ZERO_ACTIVE_CONNECTIONS so that it stops after
+    them. Each workload gets at most one finding, for its first pod. Namespaces in ambient mode have no sidecars, and
+    the report notes them.
     """
-    seen: set[tuple[object, str]] = set()
-    for pod in mesh.of(Pod):
+    reported: set[tuple[object, str]] = set()
+    for pod in mesh.list_objects(Pod):
         if pod.finished or pod.metadata.deletion_timestamp:
             continue
-        if mesh.ambient(pod.namespace):
+        if mesh.is_ambient(pod.namespace):
             expect.note(f"namespace {pod.namespace} is in the mesh without sidecars (ambient)")
             continue
         names = [container.name for container in pod.spec.containers or ()]
-        if names == [PROXY] or not mesh.injected(pod.namespace, pod.metadata, pod.spec.host_network):
+        if names == [PROXY_CONTAINER] or not mesh.injects_sidecar(pod.namespace, pod.metadata, pod.spec.host_network):
             continue
-        wrong, path = _wrong(pod, names)
+        problem, path = _sidecar_problem(pod, names)
         workload = indexes.owner_of(snapshot, pod) or pod.name
-        if not wrong or (workload, wrong) not in seen:
-            seen.add((workload, wrong))
-            expect(pod, not wrong, wrong, path=path, value=names)
+        if not problem or (workload, problem) not in reported:
+            reported.add((workload, problem))
+            expect(pod, not problem, problem, path=path, value=names)
 
 
-def _wrong(pod: Pod, names: list[str]) -> tuple[str, str]:
-    if any(container.name == PROXY for container in pod.spec.sidecars):
+def _sidecar_problem(pod: Pod, names: list[str]) -> tuple[str, str]:
+    """Return the problem with the pod's sidecar and its field path, or two empty strings if there is none."""
+    if any(container.name == PROXY_CONTAINER for container in pod.spec.sidecars):
         return "", ""
-    if PROXY not in names:
+    if PROXY_CONTAINER not in names:
         return "has no sidecar, although its namespace or its labels ask for one", "spec.containers"
-    at = names.index(PROXY)
-    proxy = (pod.spec.containers or [])[at]
-    path, hooks = f"spec.containers[{at}].lifecycle", proxy.lifecycle
-    if at != 0 or hooks is None or hooks.post_start is None:
+    index = names.index(PROXY_CONTAINER)
+    proxy = (pod.spec.containers or [])[index]
+    path = f"spec.containers[{index}].lifecycle"
+    hooks = proxy.lifecycle
+    if index != 0 or hooks is None or hooks.post_start is None:
         return "the application may start before its sidecar", f"{path}.postStart"
-    outlasts = any(v.name == "EXIT_ON_ZERO_ACTIVE_CONNECTIONS" and v.value == "true" for v in proxy.env or ())
-    if hooks.pre_stop is None and not outlasts:
+    waits_for_connections = any(
+        v.name == "EXIT_ON_ZERO_ACTIVE_CONNECTIONS" and v.value == "true" for v in proxy.env or ()
+    )
+    if hooks.pre_stop is None and not waits_for_connections:
         return "the sidecar may stop while the application is still serving", f"{path}.preStop"
     return "", ""

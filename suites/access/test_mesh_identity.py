@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 
-from evenkeel.audit.access.mesh_installation import parts
-from evenkeel.audit.nouns import Expect, Mesh, Profile, Snapshot, Workloads, control
-from evenkeel.kube.objects.base import numbered
+from evenkeel.audit.access.mesh_installation import installed_components
+from evenkeel.audit.fixtures import Expect, Mesh, Profile, Snapshot, Workloads, control
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.cluster import ConfigMap, Namespace
 from evenkeel.kube.objects.istio import AuthorizationPolicy, PeerAuthentication
 from evenkeel.kube.objects.rbac import ServiceAccount
-from evenkeel.snapshot.sight import in_sight
+from evenkeel.snapshot.namespace_coverage import covers_namespace
 
 _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
 
@@ -27,39 +27,40 @@ _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
     source="S3-18",
 )
 def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """A PeerAuthentication without selector in the profile's `mesh.root_namespace` has mode STRICT. If the profile's
-    `mesh.mtls` is namespace, each namespace with meshed workloads has one instead; otherwise one for a single namespace
-    is a finding where the root namespace has none. PERMISSIVE or DISABLE for a namespace, a workload or a port is
-    always a finding. Unknown for manifests without the root namespace and without any PeerAuthentication that is
-    STRICT.
+    """A PeerAuthentication without a selector in the profile's `mesh.root_namespace` must have mode STRICT. If the
+    profile's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Otherwise a policy
+    for a single namespace is a finding if the root namespace has none. PERMISSIVE or DISABLE for a namespace, a
+    workload or a port is always a finding. The result is unknown for manifests that contain neither the root namespace
+    nor any STRICT PeerAuthentication.
     """
     if not mesh.present:
-        expect.not_applicable("there is no mesh here")
-    everything, root = snapshot.of(PeerAuthentication), profile.mesh.root_namespace
-    for each in everything:
-        if profile.in_scope(each.namespace) or each.namespace == root:
-            ports = each.declared.port_level_mtls or {}
-            modes = {"spec.mtls.mode": ("", each.mode)}
+        expect.not_applicable("no service mesh was found")
+    policies = snapshot.list_objects(PeerAuthentication)
+    root = profile.mesh.root_namespace
+    for policy in policies:
+        if profile.in_scope(policy.namespace) or policy.namespace == root:
+            ports = policy.typed_spec.port_level_mtls or {}
+            modes = {"spec.mtls.mode": ("", policy.mode)}
             modes |= {f"spec.portLevelMtls[{port}].mode": (f"port {port} ", tls.mode) for port, tls in ports.items()}
-            for path, (where, mode) in modes.items():
-                message = f"{where}allows plain text: mode {mode}"
-                expect(each, mode not in ("PERMISSIVE", "DISABLE"), message, path=path, value=mode)
-    strict = {each.namespace: each for each in everything if each.of_namespace and each.mode == "STRICT"}
-    lacking = "no PeerAuthentication with mode STRICT"
+            for path, (detail, mode) in modes.items():
+                message = f"{detail}allows plain text: mode {mode}"
+                expect(policy, mode not in ("PERMISSIVE", "DISABLE"), message, path=path, value=mode)
+    strict = {policy.namespace: policy for policy in policies if policy.namespace_wide and policy.mode == "STRICT"}
+    missing = "no PeerAuthentication with mode STRICT"
     if root in strict:
         return
     if profile.mesh.mtls == "namespace":
-        for namespace in sorted({workload.namespace for workload in mesh.meshed()}):
-            expect(f"Namespace {namespace}", namespace in strict, f"has {lacking}", path="spec.mtls.mode")
+        for namespace in sorted({workload.namespace for workload in mesh.sidecar_workloads()}):
+            expect(f"Namespace {namespace}", namespace in strict, f"has {missing}", path="spec.mtls.mode")
         return
-    for namespace, each in strict.items():
-        message = f"covers only namespace {namespace}: the root namespace {root} has {lacking}"
-        expect(each, False, message, path="metadata.namespace", value=namespace)
-    if not strict and in_sight(snapshot, root):
-        expect("mesh", False, f"the root namespace {root} has {lacking}", path="spec.mtls.mode")
+    for namespace, policy in strict.items():
+        message = f"covers only namespace {namespace}: the root namespace {root} has {missing}"
+        expect(policy, False, message, path="metadata.namespace", value=namespace)
+    if not strict and covers_namespace(snapshot, root):
+        expect("mesh", False, f"the root namespace {root} has {missing}", path="spec.mtls.mode")
     elif not strict:
-        where = "where a PeerAuthentication for the whole mesh would be"
-        expect.uncertain("mesh", f"these manifests don't describe the root namespace {root}, {where}")
+        detail = "where a PeerAuthentication for the whole mesh would be"
+        expect.uncertain("mesh", f"these manifests don't describe the root namespace {root}, {detail}")
 
 
 @control(
@@ -72,31 +73,34 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
     source="S3-19",
 )
 def test_principals_exist(mesh: Mesh, workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """Each exact principal in the sources of an AuthorizationPolicy in scope has the form DOMAIN/ns/NAMESPACE/sa/NAME
-    and names a ServiceAccount that exists (default always does; in manifests also one that a workload runs as, or that
-    an IstioOperator makes for a gateway). Each exact namespace exists too. Patterns with * and other trust domains are
-    left out, and in manifests also namespaces that they don't describe.
+    """Each exact principal in the sources of an AuthorizationPolicy in scope must have the form
+    DOMAIN/ns/NAMESPACE/sa/NAME and name an existing ServiceAccount. The account default always exists. In manifests, so
+    does an account that a workload runs as, or that an IstioOperator creates for a gateway. Each exact namespace must
+    exist too. Patterns with * and other trust domains are skipped, and so are namespaces that the manifests don't
+    describe.
     """
-    known = {account.key for account in snapshot.of(ServiceAccount)}
+    accounts = {account.key for account in snapshot.list_objects(ServiceAccount)}
     if not snapshot.live:
-        known |= {(w.namespace, w.spec.account) for w in workloads.everywhere()}
-        for part in parts(snapshot):
-            known.add((str(part.subject.spec.get("namespace") or "istio-system"), f"{part.name}-service-account"))
-    for policy in mesh.of(AuthorizationPolicy):
-        for place, rule in numbered("spec.rules", policy.declared.rules):
-            for path, origin in numbered(f"{place}.from", rule.from_):
+        accounts |= {(w.namespace, w.spec.effective_service_account) for w in workloads.in_all_namespaces()}
+        for component in installed_components(snapshot):
+            accounts.add(
+                (str(component.subject.spec.get("namespace") or "istio-system"), f"{component.name}-service-account")
+            )
+    for policy in mesh.list_objects(AuthorizationPolicy):
+        for rule_path, rule in with_field_paths("spec.rules", policy.typed_spec.rules):
+            for path, origin in with_field_paths(f"{rule_path}.from", rule.from_):
                 for principal in origin.source.principals or ():
                     if "*" not in principal:
-                        _principal(policy, f"{path}.source.principals", principal, known, mesh, expect)
+                        _check_principal(policy, f"{path}.source.principals", principal, accounts, mesh, expect)
                 for namespace in origin.source.namespaces or ():
                     if "*" not in namespace and snapshot.live:
-                        exists = snapshot.named(Namespace, "", namespace)
+                        exists = snapshot.get_object(Namespace, "", namespace)
                         message = f"there is no namespace {namespace}"
                         expect(policy, exists, message, path=f"{path}.source.namespaces", value=namespace)
 
 
-def _principal(
-    policy: AuthorizationPolicy, path: str, principal: str, known: set[tuple[str, str]], mesh: Mesh, expect: Expect
+def _check_principal(
+    policy: AuthorizationPolicy, path: str, principal: str, accounts: set[tuple[str, str]], mesh: Mesh, expect: Expect
 ) -> None:
     match = _PRINCIPAL.match(principal)
     if match is None:
@@ -106,17 +110,17 @@ def _principal(
     domain, namespace, account = match.groups()
     if domain not in ("cluster.local", _trust_domain(mesh)):
         expect.note(f"{policy.reference}: {principal} belongs to another mesh and was not checked")
-    elif not in_sight(mesh.snapshot, namespace):
+    elif not covers_namespace(mesh.snapshot, namespace):
         expect.note(f"{policy.reference}: {principal} was not checked: these manifests don't describe its namespace")
     else:
-        there = (namespace, account) in known or (account == "default" and not mesh.snapshot.live)
+        exists = (namespace, account) in accounts or (account == "default" and not mesh.snapshot.live)
         message = f"there is no ServiceAccount {namespace}/{account}"
-        expect(policy, there, message, path=path, value=principal)
+        expect(policy, exists, message, path=path, value=principal)
 
 
 def _trust_domain(mesh: Mesh) -> str:
-    """From the mesh's ConfigMap; empty where it says nothing."""
-    config = mesh.snapshot.named(ConfigMap, mesh.profile.mesh.root_namespace, "istio")
+    """Return the trust domain from the mesh's ConfigMap, or "" if it sets none."""
+    config = mesh.snapshot.get_object(ConfigMap, mesh.profile.mesh.root_namespace, "istio")
     settings = ((config.data if config is not None else None) or {}).get("mesh", "")
     match = re.search(r"^trustDomain:\s*[\"']?([^\s\"']+)", settings, re.MULTILINE)
     return match[1] if match else ""

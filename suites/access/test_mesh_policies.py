@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.access.mesh import Policy, full, splits
-from evenkeel.audit.nouns import Expect, Mesh, Profile, control
-from evenkeel.kube.objects.access import Service
-from evenkeel.kube.objects.base import numbered
+from evenkeel.audit.access.mesh import EffectivePolicy, qualified_host, route_destinations
+from evenkeel.audit.fixtures import Expect, Mesh, Profile, control
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.istio import DestinationRule, OutlierDetection, Subset, VirtualService
+from evenkeel.kube.objects.networking import Service
 
-CONSECUTIVE = 5  # errors in a row that eject an endpoint, where nothing is said
-MOST_EJECTED = 10  # percent of the endpoints, where nothing is said
+DEFAULT_CONSECUTIVE_ERRORS = 5  # Istio's default for consecutive5xxErrors
+DEFAULT_MAX_EJECTION_PERCENT = 10  # Istio's default for maxEjectionPercent
 
 
 @control(
@@ -22,25 +22,30 @@ MOST_EJECTED = 10  # percent of the endpoints, where nothing is said
     remedy="Correct the subset's labels, or run two or more pods of every version that gets traffic.",
     source="S3-2",
 )
-def test_subsets_have_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None:
-    """Each subset of a DestinationRule in scope that some VirtualService sends to with a weight above 0 (or as the only
-    destination): the Ready pods that the host's Service selects and that have the subset's labels are at least the
-    profile's `min_endpoints`. Subsets without traffic, and hosts that are not a Service, are left out.
+def test_subsets_have_two_ready_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None:
+    """This control checks each subset of a DestinationRule in scope that a VirtualService routes to with a weight above
+    0, or as its only destination. At least the profile's `min_endpoints` Ready pods must be selected by the host's
+    Service and have the subset's labels. Subsets without traffic, and hosts that are not a Service, are skipped.
     """
-    used = set()
-    for virtual in mesh.snapshot.of(VirtualService):
-        for _, split in splits(virtual):
-            for each in split:
-                if each.weight > 0 or len(split) == 1:
-                    used.add((full(each.destination.host, virtual.namespace), each.destination.subset))
-    for rule in mesh.of(DestinationRule):
-        host = full(rule.declared.host, rule.namespace)
+    routed_subsets = set()
+    for virtual_service in mesh.snapshot.list_objects(VirtualService):
+        for _, destinations in route_destinations(virtual_service):
+            for weighted in destinations:
+                if weighted.weight > 0 or len(destinations) == 1:
+                    routed_subsets.add(
+                        (
+                            qualified_host(weighted.destination.host, virtual_service.namespace),
+                            weighted.destination.subset,
+                        )
+                    )
+    for rule in mesh.list_objects(DestinationRule):
+        host = qualified_host(rule.typed_spec.host, rule.namespace)
         service = mesh.service(host)
-        for path, subset in numbered("spec.subsets", rule.declared.subsets):
-            if service is not None and (host, subset.name) in used:
-                ready = sum(pod.ready and _of(subset, pod.labels) for pod in mesh.services.pods(service))
-                what = f"Ready pod(s) in subset {subset.name}"
-                expect.enough(rule, ready, profile.min_endpoints, what, path=f"{path}.labels", value=subset.labels)
+        for path, subset in with_field_paths("spec.subsets", rule.typed_spec.subsets):
+            if service is not None and (host, subset.name) in routed_subsets:
+                ready = sum(pod.ready and _in_subset(subset, pod.labels) for pod in mesh.services.pods(service))
+                unit = f"Ready pod(s) in subset {subset.name}"
+                expect.at_least(rule, ready, profile.min_endpoints, unit, path=f"{path}.labels", value=subset.labels)
 
 
 @control(
@@ -56,63 +61,72 @@ def test_subsets_have_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None
     source="S3-9, S4-22",
 )
 def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
-    """Services in scope with meshed pods behind them, or named by a route or DestinationRule: a DestinationRule sets
-    outlierDetection for the host, and again in each of its portLevelSettings, which don't inherit it; subsets do. It
-    can eject one of n endpoints (the Ready ones; in manifests the fewest replicas): 100 / n is at most
-    maxEjectionPercent (10 by default), and the rest are at least minHealthPercent. At the profile's
-    `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects an endpoint (5 by default) is reached
-    within `recovery_budget_s`.
+    """This control checks Services in scope that have meshed pods, or that a route or DestinationRule names. A
+    DestinationRule must set outlierDetection for the host, and again in each of its portLevelSettings, which don't
+    inherit it (subsets do). It must be able to eject one of n endpoints: 100 / n is at most maxEjectionPercent (10 by
+    default), and the remaining share is at least minHealthPercent. Here n counts the Ready endpoints, or the minimum
+    replicas in manifests. At the profile's `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects
+    an endpoint (5 by default) must be reached within `recovery_budget_s`.
     """
-    for service in mesh.called():
+    for service in mesh.routed_services():
         policies = list(mesh.policies(service))
         expect(service, policies, "has no DestinationRule, so no outlier detection", path="metadata.name")
         for policy in policies:
-            path, detection = f"{policy.path}.outlierDetection", policy.outlier_detection
+            path = f"{policy.path}.outlierDetection"
+            detection = policy.outlier_detection
             if detection is None:
                 expect(policy.rule, False, f"no outlier detection for {service.reference}", path=path)
                 continue
-            for field, value, wrong in (_slow(detection, mesh.profile), _toothless(detection, mesh, service, policy)):
-                expect(policy.rule, not wrong, wrong, path=f"{path}.{field}", value=value)
+            for field, value, problem in (
+                _ejection_delay_problem(detection, mesh.profile),
+                _ejection_limit_problem(detection, mesh, service, policy),
+            ):
+                expect(policy.rule, not problem, problem, path=f"{path}.{field}", value=value)
 
 
-def _slow(detection: OutlierDetection, profile: Profile) -> tuple[str, int | None, str]:
-    """Why consecutive errors don't lead to an ejection in time, "" when they do; after the field and its value."""
-    given = detection.consecutive_5xx_errors
-    limits = (CONSECUTIVE if given is None else given, detection.consecutive_gateway_errors or 0)
-    least = min((limit for limit in limits if limit > 0), default=0)
-    rate, budget = profile.mesh.requests_per_endpoint_s, profile.recovery_budget_s
-    wrong = ""
-    if not least:
-        wrong = "consecutive errors eject no endpoint: consecutive5xxErrors is 0"
-    elif least / rate > budget:
-        takes = f"{least} consecutive errors take {least / rate:g} s at {rate:g} requests/s per endpoint"
-        wrong = f"{takes}, allowed are {budget:g} s"
-    return "consecutive5xxErrors", given, wrong
+def _ejection_delay_problem(detection: OutlierDetection, profile: Profile) -> tuple[str, int | None, str]:
+    """Return a field, its value, and why consecutive errors don't eject an endpoint in time ("" if they do)."""
+    configured = detection.consecutive_5xx_errors
+    limits = (
+        DEFAULT_CONSECUTIVE_ERRORS if configured is None else configured,
+        detection.consecutive_gateway_errors or 0,
+    )
+    threshold = min((limit for limit in limits if limit > 0), default=0)
+    rate = profile.mesh.requests_per_endpoint_s
+    objective_s = profile.recovery_budget_s
+    problem = ""
+    if not threshold:
+        problem = "consecutive errors eject no endpoint: consecutive5xxErrors is 0"
+    elif threshold / rate > objective_s:
+        detail = f"{threshold} consecutive errors take {threshold / rate:g} s at {rate:g} requests/s per endpoint"
+        problem = f"{detail}, the limit is {objective_s:g} s"
+    return "consecutive5xxErrors", configured, problem
 
 
-def _toothless(
-    detection: OutlierDetection, mesh: Mesh, service: Service, policy: Policy
+def _ejection_limit_problem(
+    detection: OutlierDetection, mesh: Mesh, service: Service, policy: EffectivePolicy
 ) -> tuple[str, int | None, str]:
-    """Why no endpoint can be ejected, "" when one can, or when there is only one or nobody knows how many; after the
-    field and its value.
+    """Return a field, its value, and why no endpoint can be ejected. The reason is empty if an endpoint can be ejected,
+    if there is only one, or if their number is unknown.
     """
     if mesh.snapshot.live:
-        count = sum(pod.ready and _of(policy.subset, pod.labels) for pod in mesh.services.pods(service))
+        count = sum(pod.ready and _in_subset(policy.subset, pod.labels) for pod in mesh.services.pods(service))
     else:
-        workloads = [w for w in mesh.services.workloads(service) if _of(policy.subset, w.pod_labels)]
+        workloads = [w for w in mesh.services.workloads(service) if _in_subset(policy.subset, w.pod_labels)]
         count = sum(w.effective_replicas for w in workloads) if all(w.replicated for w in workloads) else 0
-    given, healthy = detection.max_ejection_percent, detection.min_health_percent
-    most = MOST_EJECTED if given is None else given
-    if count > 1 and most * count < 100:
-        wrong = f"{most} % of {count} endpoints (maxEjectionPercent) is less than one: none is ever ejected"
-        return "maxEjectionPercent", given, wrong
-    if count > 1 and (count - 1) * 100 < (healthy or 0) * count:
-        left = f"fewer than {healthy} % (minHealthPercent) are left"
-        return "minHealthPercent", healthy, f"with one of {count} ejected, {left}: all are used again"
-    return "maxEjectionPercent", given, ""
+    configured = detection.max_ejection_percent
+    min_health_percent = detection.min_health_percent
+    max_percent = DEFAULT_MAX_EJECTION_PERCENT if configured is None else configured
+    if count > 1 and max_percent * count < 100:
+        problem = f"{max_percent} % of {count} endpoints (maxEjectionPercent) is less than one: none is ever ejected"
+        return "maxEjectionPercent", configured, problem
+    if count > 1 and (count - 1) * 100 < (min_health_percent or 0) * count:
+        detail = f"fewer than {min_health_percent} % (minHealthPercent) are left"
+        return "minHealthPercent", min_health_percent, f"with one of {count} ejected, {detail}: all are used again"
+    return "maxEjectionPercent", configured, ""
 
 
-def _of(subset: Subset | None, labels: dict[str, str]) -> bool:
+def _in_subset(subset: Subset | None, labels: dict[str, str]) -> bool:
     return subset is None or not subset.labels or subset.labels.items() <= labels.items()
 
 
@@ -127,12 +141,12 @@ def _of(subset: Subset | None, labels: dict[str, str]) -> bool:
     source="S3-8, S4-22, S4-24",
 )
 def test_connection_limits(mesh: Mesh, expect: Expect) -> None:
-    """The services of ACC-26: some DestinationRule sets a connectionPool with tcp.maxConnections,
-    http.http1MaxPendingRequests or http.http2MaxRequests, for the host, each of its portLevelSettings and each subset,
-    inherited as in ACC-26. maxRequestsPerConnection and timeouts don't count: they limit how long a connection is used,
-    not how many requests wait.
+    """For every Service that ACC-26 checks, a DestinationRule must set a connectionPool with tcp.maxConnections,
+    http.http1MaxPendingRequests or http.http2MaxRequests. This applies to the host, each of its portLevelSettings and
+    each subset, with inheritance as in ACC-26. Timeouts and maxRequestsPerConnection don't count, because they limit
+    how long a connection is used, not how many requests wait.
     """
-    for service in mesh.called():
+    for service in mesh.routed_services():
         policies = list(mesh.policies(service))
         expect(service, policies, "has no DestinationRule, so no limits", path="metadata.name")
         for policy in policies:

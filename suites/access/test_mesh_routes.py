@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from evenkeel.audit.access.mesh import MESH, full, service_of, splits
-from evenkeel.audit.access.routes import of_mesh
-from evenkeel.audit.nouns import Expect, Mesh, Profile, Routes, control
-from evenkeel.kube.objects.base import numbered
+from evenkeel.audit.access.mesh import MESH_GATEWAY, qualified_host, route_destinations, service_key
+from evenkeel.audit.access.routes import is_mesh_route
+from evenkeel.audit.fixtures import Expect, Mesh, Profile, Routes, control
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.gateway_api import Route
 from evenkeel.kube.objects.istio import Destination, HTTPRoute, IstioGateway, VirtualService
-from evenkeel.snapshot.sight import in_sight
+from evenkeel.snapshot.namespace_coverage import covers_namespace
 from evenkeel.snapshot.views.control_plane import duration_s
-from evenkeel.snapshot.views.operators import maker
+from evenkeel.snapshot.views.operators import possible_owner
 
 
 @control(
@@ -25,81 +25,96 @@ from evenkeel.snapshot.views.operators import maker
     "ServiceEntry, or the subset to the host's DestinationRule.",
     source="S3-2, S3-25",
 )
-def test_hosts_and_subsets(mesh: Mesh, expect: Expect) -> None:
-    """Each destination and mirror of a VirtualService: its host, resolved as Istio does (a name without dots in the
-    VirtualService's namespace, any other as it is), is a Service, Knative's included, or a ServiceEntry that is
-    exported to the namespace; its port, where given, is one of the Service's; its subset is in a DestinationRule for
-    that host. Its own hosts inside the mesh exist if their names look like a Service's, and so do the Gateways and
-    delegates that it names. In manifests, namespaces that they don't describe are left out.
+def test_hosts_and_subsets_exist(mesh: Mesh, expect: Expect) -> None:
+    """The host of each destination and mirror of a VirtualService must be a Service (including Knative's), or a
+    ServiceEntry that is exported to the namespace. Hosts are resolved as Istio does: a name without dots in the
+    VirtualService's namespace, any other name as written. The port, if set, must be one of the Service's, and the
+    subset must be defined in a DestinationRule for that host. The VirtualService's own hosts inside the mesh must exist
+    if they look like Service names, and so must the Gateways and delegates that it names. Namespaces that the manifests
+    don't describe are skipped.
     """
-    for virtual in mesh.of(VirtualService):
-        _applies_to(mesh, virtual, expect)
-        for path, destination in _destinations(virtual):
-            _leads_to(mesh, virtual, path, destination, expect)
+    for virtual_service in mesh.list_objects(VirtualService):
+        _check_hosts_and_gateways(mesh, virtual_service, expect)
+        for path, destination in _destinations(virtual_service):
+            _check_destination(mesh, virtual_service, path, destination, expect)
 
 
-def _destinations(virtual: VirtualService) -> Iterator[tuple[str, Destination]]:
-    for path, split in splits(virtual):
-        for place, each in numbered(path, split):
-            yield f"{place}.destination", each.destination
-    for path, http in numbered("spec.http", virtual.declared.http):
+def _destinations(virtual_service: VirtualService) -> Iterator[tuple[str, Destination]]:
+    for path, destinations in route_destinations(virtual_service):
+        for item_path, weighted in with_field_paths(path, destinations):
+            yield f"{item_path}.destination", weighted.destination
+    for path, http in with_field_paths("spec.http", virtual_service.typed_spec.http):
         if http.mirror is not None:
             yield f"{path}.mirror", http.mirror
-        for place, mirror in numbered(f"{path}.mirrors", http.mirrors):
-            yield f"{place}.destination", mirror.destination
+        for item_path, mirror in with_field_paths(f"{path}.mirrors", http.mirrors):
+            yield f"{item_path}.destination", mirror.destination
 
 
-def _leads_to(mesh: Mesh, virtual: VirtualService, path: str, destination: Destination, expect: Expect) -> None:
-    snapshot, named = mesh.snapshot, destination.host
-    host = full(named, virtual.namespace)
-    key = service_of(host)
-    if key is not None and not in_sight(snapshot, key[0]):
-        expect.note(f"{virtual.reference}: {named} was not checked: these manifests don't describe its namespace")
+def _check_destination(
+    mesh: Mesh, virtual_service: VirtualService, path: str, destination: Destination, expect: Expect
+) -> None:
+    snapshot = mesh.snapshot
+    declared_host = destination.host
+    host = qualified_host(declared_host, virtual_service.namespace)
+    key = service_key(host)
+    if key is not None and not covers_namespace(snapshot, key[0]):
+        expect.note(
+            f"{virtual_service.reference}: {declared_host} was not checked: "
+            "these manifests don't describe its namespace"
+        )
         return
-    if mesh.knows(host, virtual.namespace):
-        expect(virtual, True)
-        service, number = mesh.service(host), destination.port.number if destination.port is not None else 0
-        if service is not None and number:
+    if mesh.host_exists(host, virtual_service.namespace):
+        expect(virtual_service, True)
+        service = mesh.service(host)
+        port_number = destination.port.number if destination.port is not None else 0
+        if service is not None and port_number:
             ports = [port.port for port in service.spec.ports or ()]
-            message = f"{service.reference} has no port {number}; it has {ports}"
-            expect(virtual, number in ports, message, path=f"{path}.port.number", value=number)
-    elif key and (operated := maker(snapshot, *key)):
-        expect.uncertain(virtual, f"{named} is not in these manifests, but {operated} may make it")
+            message = f"{service.reference} has no port {port_number}; it has {ports}"
+            expect(virtual_service, port_number in ports, message, path=f"{path}.port.number", value=port_number)
+    elif key and (owner := possible_owner(snapshot, *key)):
+        expect.uncertain(virtual_service, f"{declared_host} is not in these manifests, but {owner} may create it")
     else:
-        whole = f"{named}.svc.cluster.local"  # Istio does not expand `name.namespace`
-        instead = f"; write {whole}" if named.count(".") == 1 and mesh.service(whole) is not None else ""
-        if key is None and not snapshot.live and not instead:
-            expect.uncertain(virtual, f"these manifests have no ServiceEntry for {named}")
+        full_name = f"{declared_host}.svc.cluster.local"  # Istio does not expand `name.namespace`
+        hint = f"; write {full_name}" if declared_host.count(".") == 1 and mesh.service(full_name) is not None else ""
+        if key is None and not snapshot.live and not hint:
+            expect.uncertain(virtual_service, f"these manifests have no ServiceEntry for {declared_host}")
         else:
-            expect(virtual, False, f"host {host} does not exist{instead}", path=f"{path}.host", value=named)
+            expect(
+                virtual_service, False, f"host {host} does not exist{hint}", path=f"{path}.host", value=declared_host
+            )
     if destination.subset:
-        names = [s.name for rule in mesh.rules(host) for s in rule.declared.subsets or ()]
-        there = f"its DestinationRule has {', '.join(names)}" if names else "no DestinationRule defines any"
-        message = f"{named} has no subset {destination.subset}: {there}"
-        expect(virtual, destination.subset in names, message, path=f"{path}.subset", value=destination.subset)
+        names = [s.name for rule in mesh.destination_rules(host) for s in rule.typed_spec.subsets or ()]
+        detail = f"its DestinationRule has {', '.join(names)}" if names else "no DestinationRule defines any"
+        message = f"{declared_host} has no subset {destination.subset}: {detail}"
+        expect(virtual_service, destination.subset in names, message, path=f"{path}.subset", value=destination.subset)
 
 
-def _applies_to(mesh: Mesh, virtual: VirtualService, expect: Expect) -> None:
-    """The hosts whose calls it routes, its gateways and its delegates."""
-    snapshot, declared, own = mesh.snapshot, virtual.declared, virtual.namespace
-    for path, host in numbered("spec.hosts", declared.hosts if MESH in (declared.gateways or [MESH]) else ()):
-        key = service_of(full(host, own))
-        if key is not None and in_sight(snapshot, key[0]):
-            known = mesh.knows(full(host, own), own)
-            if known or not maker(snapshot, *key):
-                expect(virtual, known, f"its host {host} does not exist", path=path, value=host)
-    for path, name in numbered("spec.gateways", declared.gateways):
-        namespace, _, plain = name.rpartition("/")
-        namespace = own if namespace in ("", ".") else namespace
-        if name != MESH and "." not in plain and in_sight(snapshot, namespace):
-            found = snapshot.named(IstioGateway, namespace, plain)
-            message = f"there is no Gateway {namespace}/{plain}"
-            expect(virtual, found, message, path=path, value=name)
-    for path, http in numbered("spec.http", declared.http):
-        if http.delegate is not None and in_sight(snapshot, http.delegate.namespace or own):
-            wanted = (http.delegate.namespace or own, http.delegate.name)
-            there, message = snapshot.named(VirtualService, *wanted), f"there is no VirtualService {'/'.join(wanted)}"
-            expect(virtual, there, message, path=f"{path}.delegate", value=wanted[1])
+def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expect: Expect) -> None:
+    """Check that the hosts, gateways and delegates that the VirtualService names exist."""
+    snapshot = mesh.snapshot
+    spec = virtual_service.typed_spec
+    own_namespace = virtual_service.namespace
+    for path, host in with_field_paths(
+        "spec.hosts", spec.hosts if MESH_GATEWAY in (spec.gateways or [MESH_GATEWAY]) else ()
+    ):
+        key = service_key(qualified_host(host, own_namespace))
+        if key is not None and covers_namespace(snapshot, key[0]):
+            host_exists = mesh.host_exists(qualified_host(host, own_namespace), own_namespace)
+            if host_exists or not possible_owner(snapshot, *key):
+                expect(virtual_service, host_exists, f"its host {host} does not exist", path=path, value=host)
+    for path, name in with_field_paths("spec.gateways", spec.gateways):
+        namespace, _, gateway_name = name.rpartition("/")
+        namespace = own_namespace if namespace in ("", ".") else namespace
+        if name != MESH_GATEWAY and "." not in gateway_name and covers_namespace(snapshot, namespace):
+            gateway = snapshot.get_object(IstioGateway, namespace, gateway_name)
+            message = f"there is no Gateway {namespace}/{gateway_name}"
+            expect(virtual_service, gateway, message, path=path, value=name)
+    for path, http in with_field_paths("spec.http", spec.http):
+        if http.delegate is not None and covers_namespace(snapshot, http.delegate.namespace or own_namespace):
+            delegate_key = (http.delegate.namespace or own_namespace, http.delegate.name)
+            delegate = snapshot.get_object(VirtualService, *delegate_key)
+            message = f"there is no VirtualService {'/'.join(delegate_key)}"
+            expect(virtual_service, delegate, message, path=f"{path}.delegate", value=delegate_key[1])
 
 
 @control(
@@ -111,28 +126,30 @@ def _applies_to(mesh: Mesh, virtual: VirtualService, expect: Expect) -> None:
     remedy="Give the destinations of a route weights of 0 or more that add up to 100.",
     source="S3-2",
 )
-def test_weights(mesh: Mesh, routes: Routes, expect: Expect) -> None:
-    """For each route of a VirtualService: no weight is negative, and where it has several destinations their weights
-    add up to more than 0 (0 by default; a single destination gets all requests whatever its weight). A sum other than
-    100 is valid, since weights are relative; the report notes it. For each rule of a Gateway API route: no weight is
-    negative, and they (1 by default) add up to more than 0.
+def test_route_weights_are_valid(mesh: Mesh, routes: Routes, expect: Expect) -> None:
+    """No route of a VirtualService may have a negative weight. If it has several destinations, their weights (0 by
+    default) must add up to more than 0; a single destination gets all requests whatever its weight. A sum other than
+    100 is valid, because weights are relative, and the report notes it. In each rule of a Gateway API route, no weight
+    may be negative, and the weights (1 by default) must add up to more than 0.
     """
-    for virtual in mesh.of(VirtualService):
-        for path, split in splits(virtual):
-            weights = [each.weight for each in split]
-            _weigh(virtual, path, weights, len(weights) == 1, expect)
+    for virtual_service in mesh.list_objects(VirtualService):
+        for path, destinations in route_destinations(virtual_service):
+            weights = [weighted.weight for weighted in destinations]
+            _check_weights(virtual_service, path, weights, len(weights) == 1, expect)
             if len(weights) > 1 and sum(weights) not in (0, 100):
-                expect.note(f"{virtual.reference} {path}: weights {weights} add up to {sum(weights)}, not 100")
-    for route in routes.of_gateways():
-        for path, rule in numbered("spec.rules", route.spec.rules):
+                expect.note(f"{virtual_service.reference} {path}: weights {weights} add up to {sum(weights)}, not 100")
+    for route in routes.gateway_api_routes():
+        for path, rule in with_field_paths("spec.rules", route.spec.rules):
             weights = [backend.weight for backend in rule.backend_refs or ()]
-            _weigh(route, f"{path}.backendRefs", weights, False, expect)
+            _check_weights(route, f"{path}.backendRefs", weights, False, expect)
 
 
-def _weigh(subject: VirtualService | Route, path: str, weights: list[int], alone: bool, expect: Expect) -> None:
+def _check_weights(
+    subject: VirtualService | Route, path: str, weights: list[int], is_single_destination: bool, expect: Expect
+) -> None:
     if weights and expect(subject, min(weights) >= 0, f"negative weight in {weights}", path=path, value=weights):
         message = f"weights {weights} add up to 0: no request is served"
-        expect(subject, alone or sum(weights) > 0, message, path=path, value=weights)
+        expect(subject, is_single_destination or sum(weights) > 0, message, path=path, value=weights)
 
 
 @control(
@@ -151,30 +168,39 @@ def test_timeouts_and_retries(mesh: Mesh, routes: Routes, profile: Profile, expe
     is 2), and a perTryTimeout not longer than the timeout. Each rule of an HTTPRoute or GRPCRoute on a Service has a
     request timeout, or one for backend requests. ACC-09 checks Gateway API routes through a gateway.
     """
-    for virtual in mesh.of(VirtualService):
-        for path, http in numbered("spec.http", virtual.declared.http):
+    for virtual_service in mesh.list_objects(VirtualService):
+        for path, http in with_field_paths("spec.http", virtual_service.typed_spec.http):
             if http.route and http.redirect is None and http.direct_response is None:
-                _bounded(virtual, path, http, profile, expect)
-    for route in routes.of_gateways():
-        if of_mesh(route) and route.kind in ("HTTPRoute", "GRPCRoute"):
-            for path, rule in numbered("spec.rules", route.spec.rules):
-                given = [rule.timeouts.request, rule.timeouts.backend_request] if rule.timeouts else []
-                timed = any(duration_s(each) for each in given if each)
-                expect(route, timed, "a route has no timeout", path=f"{path}.timeouts", value=given)
+                _check_timeout_and_retries(virtual_service, path, http, profile, expect)
+    for route in routes.gateway_api_routes():
+        if is_mesh_route(route) and route.kind in ("HTTPRoute", "GRPCRoute"):
+            for path, rule in with_field_paths("spec.rules", route.spec.rules):
+                timeouts = [rule.timeouts.request, rule.timeouts.backend_request] if rule.timeouts else []
+                has_timeout = any(duration_s(timeout) for timeout in timeouts if timeout)
+                expect(route, has_timeout, "a route has no timeout", path=f"{path}.timeouts", value=timeouts)
 
 
-def _bounded(virtual: VirtualService, path: str, http: HTTPRoute, profile: Profile, expect: Expect) -> None:
+def _check_timeout_and_retries(
+    virtual_service: VirtualService, path: str, http: HTTPRoute, profile: Profile, expect: Expect
+) -> None:
     timeout = duration_s(http.timeout) if http.timeout else 0.0
     if timeout is None:
-        expect.uncertain(virtual, f"{path}.timeout {http.timeout!r} is not a duration")
+        expect.uncertain(virtual_service, f"{path}.timeout {http.timeout!r} is not a duration")
         return
-    expect(virtual, timeout > 0, "a route has no timeout", path=f"{path}.timeout", value=http.timeout)
+    expect(virtual_service, timeout > 0, "a route has no timeout", path=f"{path}.timeout", value=http.timeout)
     if http.retries is not None:
-        attempts, most = http.retries.attempts or 0, profile.mesh.max_retry_attempts
-        message = f"{attempts} retries, allowed are {most}"
-        expect(virtual, 0 <= attempts <= most, message, path=f"{path}.retries.attempts", value=attempts)
-        stated = http.retries.per_try_timeout
-        each = duration_s(stated)
-        if each and timeout:
-            message = f"one try may take {each:g} s, but all together {timeout:g} s: there is no time for a retry"
-            expect(virtual, each <= timeout, message, path=f"{path}.retries.perTryTimeout", value=stated)
+        attempts = http.retries.attempts or 0
+        max_attempts = profile.mesh.max_retry_attempts
+        message = f"{attempts} retries, the limit is {max_attempts}"
+        expect(virtual_service, 0 <= attempts <= max_attempts, message, path=f"{path}.retries.attempts", value=attempts)
+        per_try_timeout = http.retries.per_try_timeout
+        per_try_s = duration_s(per_try_timeout)
+        if per_try_s and timeout:
+            message = f"one try may take {per_try_s:g} s, but all together {timeout:g} s: there is no time for a retry"
+            expect(
+                virtual_service,
+                per_try_s <= timeout,
+                message,
+                path=f"{path}.retries.perTryTimeout",
+                value=per_try_timeout,
+            )

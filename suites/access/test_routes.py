@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.access.routes import Target
-from evenkeel.audit.nouns import Expect, Routes, Snapshot, control
-from evenkeel.kube.objects.access import Service
-from evenkeel.kube.objects.base import numbered
+from evenkeel.audit.access.routes import RouteTarget
+from evenkeel.audit.fixtures import Expect, Routes, Snapshot, control
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.gateway_api import GROUP, Gateway, ReferenceGrant, Route
 from evenkeel.kube.objects.knative import KnativeService
-from evenkeel.snapshot.sight import in_sight
-from evenkeel.snapshot.views.operators import maker
+from evenkeel.kube.objects.networking import Service
+from evenkeel.snapshot.namespace_coverage import covers_namespace
+from evenkeel.snapshot.views.operators import possible_owner
 
 
 @control(
@@ -21,69 +21,76 @@ from evenkeel.snapshot.views.operators import maker
     "ReferenceGrant there.",
     source="S4-4, S0-32",
 )
-def test_routes_lead_somewhere(routes: Routes, snapshot: Snapshot, expect: Expect) -> None:
-    """Each backend of an Ingress, and each of an HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or UDPRoute, mirrors
-    included: the Service exists in the namespace named and has the port, by number or name; in another namespace a
-    ReferenceGrant allows the reference. An ExternalName Service without ports accepts any port. On a cluster each
-    route's Gateway (and its listener, where named) exists too, and no condition of the route's status is Accepted or
-    ResolvedRefs False. In manifests, namespaces that they don't describe are not checked; the report notes them.
+def test_route_backends_exist(routes: Routes, snapshot: Snapshot, expect: Expect) -> None:
+    """This control checks each backend and mirror of an Ingress, HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or UDPRoute.
+    The Service must exist and have the port, by number or name; an ExternalName Service without ports accepts any port.
+    A reference to another namespace needs a ReferenceGrant. On a cluster, each route's Gateway (and its listener, if
+    named) must exist too, and the route's conditions Accepted and ResolvedRefs must not be False. Namespaces that the
+    manifests don't describe are not checked, and the report notes them.
     """
     for target in routes.targets():
-        _judge(target, snapshot, expect)
-    for route in routes.of_gateways() if snapshot.live else ():
-        _parents(route, snapshot, expect)
+        _check_backend(target, snapshot, expect)
+    for route in routes.gateway_api_routes() if snapshot.live else ():
+        _check_parents(route, snapshot, expect)
 
 
-def _judge(target: Target, snapshot: Snapshot, expect: Expect) -> None:
-    route, wanted, (namespace, name) = target.route, "/".join(target.service), target.service
-    service = snapshot.named(Service, *target.service)
+def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> None:
+    route = target.route
+    service_name = "/".join(target.service)
+    namespace, name = target.service
+    service = snapshot.get_object(Service, *target.service)
     if not name:
         expect(route, False, "has a backend without a Service", path=target.path)
-    elif not in_sight(snapshot, namespace):
-        unseen = "was not checked: these manifests don't describe its namespace"
-        expect.note(f"{route.reference}: Service {wanted} {unseen}")
+    elif not covers_namespace(snapshot, namespace):
+        detail = "was not checked: these manifests don't describe its namespace"
+        expect.note(f"{route.reference}: Service {service_name} {detail}")
     elif service is not None:
         ports = service.spec.ports or []
-        there = ", ".join(f"{p.name} {p.port}".strip() for p in ports) or "none"
+        port_list = ", ".join(f"{p.name} {p.port}".strip() for p in ports) or "none"
         any_port = service.spec.type == "ExternalName" and not ports
-        has = any_port or any(target.port in (each.port, each.name) for each in ports)
-        wrong = f"Service {wanted} has no port {target.port}" if target.port else f"names no port of Service {wanted}"
-        expect(route, has, f"{wrong}; it has {there}", path=f"{target.path}.port", value=target.port)
-        message = f"no ReferenceGrant in {namespace} allows it to use {wanted}"
-        expect(route, _granted(target, snapshot), message, path=target.path, value=wanted)
-    elif snapshot.named(KnativeService, *target.service):
-        expect(route, True)  # Knative makes it
-    elif operated := maker(snapshot, namespace, name):
-        expect.uncertain(route, f"Service {wanted} is not in these manifests, but {operated} may make it")
+        has_port = any_port or any(target.port in (port.port, port.name) for port in ports)
+        problem = (
+            f"Service {service_name} has no port {target.port}"
+            if target.port
+            else f"names no port of Service {service_name}"
+        )
+        expect(route, has_port, f"{problem}; it has {port_list}", path=f"{target.path}.port", value=target.port)
+        message = f"no ReferenceGrant in {namespace} allows it to use {service_name}"
+        expect(route, _has_reference_grant(target, snapshot), message, path=target.path, value=service_name)
+    elif snapshot.get_object(KnativeService, *target.service):
+        expect(route, True)  # Knative creates it
+    elif owner := possible_owner(snapshot, namespace, name):
+        expect.uncertain(route, f"Service {service_name} is not in these manifests, but {owner} may create it")
     else:
-        expect(route, False, f"there is no Service {wanted}", path=target.path, value=name)
+        expect(route, False, f"there is no Service {service_name}", path=target.path, value=name)
 
 
-def _granted(target: Target, snapshot: Snapshot) -> bool:
-    """Whether a ReferenceGrant allows the route to use the Service. In the same namespace none is needed."""
-    route, (namespace, name) = target.route, target.service
+def _has_reference_grant(target: RouteTarget, snapshot: Snapshot) -> bool:
+    """Return whether a ReferenceGrant allows the route to use the Service. None is needed within a namespace."""
+    route = target.route
+    namespace, name = target.service
     if namespace == route.namespace:
         return True
     return any(
         any((f.group, f.kind, f.namespace) == (GROUP, route.kind, route.namespace) for f in grant.spec.from_ or ())
         and any(t.group in ("", "core") and t.kind == "Service" and t.name in ("", name) for t in grant.spec.to or ())
-        for grant in snapshot.of(ReferenceGrant)
+        for grant in snapshot.list_objects(ReferenceGrant)
         if grant.namespace == namespace
     )
 
 
-def _parents(route: Route, snapshot: Snapshot, expect: Expect) -> None:
-    for path, parent in numbered("spec.parentRefs", route.spec.parent_refs):
+def _check_parents(route: Route, snapshot: Snapshot, expect: Expect) -> None:
+    for path, parent in with_field_paths("spec.parentRefs", route.spec.parent_refs):
         if (parent.group, parent.kind) != (GROUP, "Gateway"):
             continue
-        gateway = snapshot.named(Gateway, parent.namespace or route.namespace, parent.name)
+        gateway = snapshot.get_object(Gateway, parent.namespace or route.namespace, parent.name)
         if gateway is None:
             expect(route, False, f"there is no Gateway {parent.name}", path=path, value=parent.name)
         else:
-            listeners = [each.name for each in gateway.spec.listeners or ()]
-            found = not parent.section_name or parent.section_name in listeners
+            listeners = [listener.name for listener in gateway.spec.listeners or ()]
+            listener_exists = not parent.section_name or parent.section_name in listeners
             message = f"{gateway.reference} has no listener {parent.section_name}; it has {', '.join(listeners)}"
-            expect(route, found, message, path=f"{path}.sectionName", value=parent.section_name)
+            expect(route, listener_exists, message, path=f"{path}.sectionName", value=parent.section_name)
     for status in route.status.parents or ():
         for condition in status.conditions or ():
             if condition.type in ("Accepted", "ResolvedRefs"):

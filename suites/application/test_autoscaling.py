@@ -6,15 +6,15 @@ from collections import Counter
 
 from evenkeel.audit.application import resources
 from evenkeel.audit.application.autoscaling import Autoscaler
-from evenkeel.audit.nouns import Autoscalers, Expect, Profile, Snapshot, Workload, control
-from evenkeel.kube.loose import text
+from evenkeel.audit.fixtures import Autoscalers, Expect, Profile, Snapshot, Workload, control
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
+from evenkeel.kube.unstructured import text
 from evenkeel.snapshot.views.workloads import REPLICATED
 
 
 @control(
     "APP-23",
-    "Every autoscaler has a target of its own, room to grow, and keeps at least two replicas",
+    "Every autoscaler has its own target, can scale up, and keeps at least two replicas",
     severity="high",
     advice=True,
     reason="An autoscaler without a target or a metric scales nothing. With a minimum of one, it leaves a single "
@@ -23,73 +23,84 @@ from evenkeel.snapshot.views.workloads import REPLICATED
     "spec.replicas out of the manifest, and set the resource requests that utilization is measured against.",
     source="S0-5, S0-31",
 )
-def test_autoscaler_makes_sense(autoscalers: Autoscalers, profile: Profile, expect: Expect) -> None:
-    """For HorizontalPodAutoscalers and KEDA's ScaledObjects (not the HorizontalPodAutoscalers that KEDA makes of them):
-    the target exists; no other autoscaler scales it; the minimum (1 unless given) is at least the profile's
-    `min_replicas`, unless KEDA may scale to zero; the maximum is more than the minimum. The target's spec.replicas is
-    not fixed in its manifest, or in what kubectl applied last. Utilization is measured against requests, so every
-    container measured has one. Targets of kinds that are not read are unknown, unless a cluster says AbleToScale.
+def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Profile, expect: Expect) -> None:
+    """This control checks HorizontalPodAutoscalers and KEDA ScaledObjects, but not the HorizontalPodAutoscalers that
+    KEDA generates. The target must exist, and no other autoscaler may scale it. The minimum (1 by default) must be at
+    least the profile's `min_replicas`, unless KEDA may scale to zero, and the maximum must be above the minimum. The
+    target must not set spec.replicas in its manifest or in its last-applied configuration. Utilization is measured
+    against requests, so every measured container needs one. A target of a kind that is not read is unknown, unless a
+    live cluster reports AbleToScale.
     """
-    scalers = autoscalers.written()
-    rivals = Counter((scaler.namespace, scaler.target.kind, scaler.target.name) for scaler in scalers)
+    scalers = autoscalers.user_defined()
+    count_by_target = Counter((scaler.namespace, scaler.target.kind, scaler.target.name) for scaler in scalers)
     for scaler in scalers:
-        target, workload = scaler.target, autoscalers.workload(scaler)
-        there = workload is not None or autoscalers.exists(scaler)
-        named, path = f"{target.kind} {target.name}", "spec.scaleTargetRef.name"
-        if there is None:
-            expect.uncertain(scaler, f"can't tell whether {named} exists")
+        target = scaler.target
+        workload = autoscalers.workload(scaler)
+        target_exists = workload is not None or autoscalers.target_exists(scaler)
+        target_name = f"{target.kind} {target.name}"
+        path = "spec.scaleTargetRef.name"
+        if target_exists is None:
+            expect.uncertain(scaler, f"can't tell whether {target_name} exists")
         else:
-            expect(scaler, there, f"its target {named} does not exist", path=path, value=target.name)
-        count = rivals[scaler.namespace, target.kind, target.name]
-        expect(scaler, count == 1, f"{count} autoscalers scale {named}: keep one", path=path, value=named)
-        _bounds(scaler, profile, expect)
+            expect(scaler, target_exists, f"its target {target_name} does not exist", path=path, value=target.name)
+        count = count_by_target[scaler.namespace, target.kind, target.name]
+        expect(scaler, count == 1, f"{count} autoscalers scale {target_name}: keep one", path=path, value=target_name)
+        _check_replica_bounds(scaler, profile, expect)
         if workload is not None:
-            fixed = _fixed_replicas(workload)
+            fixed_replicas = _fixed_replicas(workload)
             message = f"is fixed in the manifest: each apply resets what {scaler.reference} scaled"
-            expect(workload, fixed in (None, 0), message, path="spec.replicas", value=fixed)
-            lacking = _unmeasurable(scaler, workload)
-            message = f"can't compute utilization: no resource request for {', '.join(lacking)}"
-            expect(scaler, not lacking, message, path="spec.metrics", value=lacking)
+            expect(workload, fixed_replicas in (None, 0), message, path="spec.replicas", value=fixed_replicas)
+            missing_requests = _missing_requests(scaler, workload)
+            message = f"can't compute utilization: no resource request for {', '.join(missing_requests)}"
+            expect(scaler, not missing_requests, message, path="spec.metrics", value=missing_requests)
 
 
-def _bounds(scaler: Autoscaler, profile: Profile, expect: Expect) -> None:
-    keda, floor, ceiling = isinstance(scaler, ScaledObject), scaler.floor, scaler.ceiling
-    low, high = ("spec.minReplicaCount", "spec.maxReplicaCount") if keda else ("spec.minReplicas", "spec.maxReplicas")
-    if keda and floor == 0:
+def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) -> None:
+    is_keda = isinstance(scaler, ScaledObject)
+    minimum = scaler.min_replicas
+    maximum = scaler.max_replicas
+    min_path, max_path = (
+        ("spec.minReplicaCount", "spec.maxReplicaCount") if is_keda else ("spec.minReplicas", "spec.maxReplicas")
+    )
+    if is_keda and minimum == 0:
         expect.note(f"{scaler.reference} scales to zero")
     else:
-        expect.enough(scaler, floor, profile.min_replicas, "replica(s) as its minimum", path=low, value=floor)
-    message = f"can't scale up: its minimum is {floor}, its maximum {ceiling}"
-    expect(scaler, ceiling > floor, message, path=high, value=ceiling)
+        expect.at_least(
+            scaler, minimum, profile.min_replicas, "replica(s) as its minimum", path=min_path, value=minimum
+        )
+    message = f"can't scale up: its minimum is {minimum}, its maximum {maximum}"
+    expect(scaler, maximum > minimum, message, path=max_path, value=maximum)
 
 
 def _fixed_replicas(workload: Workload) -> int | None:
-    """spec.replicas as it is written down for the next apply: in the manifest, or in what kubectl applied last."""
+    """Return the spec.replicas that the next apply would set, from the manifest or the last-applied configuration."""
     if not workload.snapshot.live:
         return workload.object.spec.replicas if isinstance(workload.object, REPLICATED) else None
     applied = workload.object.metadata.applied
     return applied.replicas if applied is not None else None
 
 
-def _unmeasurable(scaler: Autoscaler, workload: Workload) -> list[str]:
-    """Container and resource of each missing request that utilization is computed against; without metrics it is the
-    CPU of all.
-    """
+def _missing_requests(scaler: Autoscaler, workload: Workload) -> list[str]:
+    """Return "container: resource" for each missing request that the autoscaler needs to compute utilization."""
     if isinstance(scaler, ScaledObject):
         return []
-    usual = {"resource": {"name": "cpu", "target": {"type": "Utilization"}}}
-    defaults = workload.snapshot.derive(resources.defaults).get(workload.namespace, resources.NONE)
-    found = []
-    for metric in scaler.spec.metrics or [usual]:
+    # Without spec.metrics, an autoscaler uses the CPU utilization of all containers.
+    default_metric = {"resource": {"name": "cpu", "target": {"type": "Utilization"}}}
+    defaults = workload.snapshot.derive(resources.limit_range_defaults).get(workload.namespace, resources.NO_AMOUNTS)
+    missing = []
+    for metric in scaler.spec.metrics or [default_metric]:
         source = metric.get("resource") or metric.get("containerResource")
-        name, only = text(source, "name"), text(source, "container")
+        name = text(source, "name")
+        container_name = text(source, "container")
         if text(source, "target.type") != "Utilization":
             continue
         for container in workload.spec.containers or ():
-            amounts = resources.effective(container, defaults)
-            if only in ("", container.name) and resources.missing(amounts, workload.spec, [f"requests.{name}"]):
-                found.append(f"{container.name}: {name}")
-    return found
+            amounts = resources.effective_amounts(container, defaults)
+            if container_name in ("", container.name) and resources.missing_resources(
+                amounts, workload.spec, [f"requests.{name}"]
+            ):
+                missing.append(f"{container.name}: {name}")
+    return missing
 
 
 @control(
@@ -102,25 +113,28 @@ def _unmeasurable(scaler: Autoscaler, workload: Workload) -> list[str]:
     "nodes.",
     source="S0-5, S0-7",
 )
-def test_autoscaler_works(autoscalers: Autoscalers, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For HorizontalPodAutoscalers, KEDA's too: the conditions ScalingActive and AbleToScale are True (a target scaled
-    to zero disables it: left out), and it has not been held at maxReplicas (ScalingLimited with TooManyReplicas) for
-    longer than the profile's `application.max_at_ceiling_s`. One without conditions is unknown: its controller has not
-    processed it yet.
+def test_autoscaler_is_active(autoscalers: Autoscalers, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
+    """Every HorizontalPodAutoscaler, including KEDA's, must have the conditions ScalingActive and AbleToScale set to
+    True. It must not have been held at maxReplicas (ScalingLimited with reason TooManyReplicas) for longer than the
+    profile's `application.max_at_ceiling_s`. An autoscaler that is disabled because its target is scaled to zero is
+    skipped. One without conditions is unknown, because its controller has not processed it yet.
     """
-    for scaler in autoscalers.of(HorizontalPodAutoscaler):
+    for scaler in autoscalers.list_objects(HorizontalPodAutoscaler):
         conditions = {condition.type: condition for condition in scaler.status.conditions or ()}
         if not conditions:
             expect.uncertain(scaler, "its controller has not reported any condition yet")
-        if any(each.reason == "ScalingDisabled" for each in conditions.values()):
+        if any(condition.reason == "ScalingDisabled" for condition in conditions.values()):
             continue
         for name in ("AbleToScale", "ScalingActive"):
             if condition := conditions.get(name):
-                message, path = f"{condition.reason}: {condition.message}", f"status.conditions[{name}]"
+                message = f"{condition.reason}: {condition.message}"
+                path = f"status.conditions[{name}]"
                 expect(scaler, condition.status == "True", message, path=path, value=condition.status)
-        limited, ceiling = conditions.get("ScalingLimited"), scaler.ceiling
-        held = limited is not None and limited.status == "True" and limited.reason == "TooManyReplicas"
-        if limited is not None and held and (scaler.status.current_replicas or 0) >= ceiling:
-            longest, age_s = profile.application.max_at_ceiling_s, snapshot.age_s(limited.last_transition_time) or 0
-            message = f"at its maximum of {ceiling} replicas since {limited.last_transition_time}"
-            expect(scaler, age_s <= longest, message, path="spec.maxReplicas", value=ceiling)
+        limited = conditions.get("ScalingLimited")
+        maximum = scaler.max_replicas
+        at_maximum = limited is not None and limited.status == "True" and limited.reason == "TooManyReplicas"
+        if limited is not None and at_maximum and (scaler.status.current_replicas or 0) >= maximum:
+            limit_s = profile.application.max_at_ceiling_s
+            age_s = snapshot.age_s(limited.last_transition_time) or 0
+            message = f"at its maximum of {maximum} replicas since {limited.last_transition_time}"
+            expect(scaler, age_s <= limit_s, message, path="spec.maxReplicas", value=maximum)

@@ -1,14 +1,14 @@
-"""Disruption budgets: they keep enough pods running during a drain, without blocking it."""
+"""PodDisruptionBudgets: they keep enough pods running during a drain, without blocking it."""
 
 from __future__ import annotations
 
 import msgspec
 
 from evenkeel.audit import redundancy
-from evenkeel.audit.nouns import Budgets, Expect, Profile, Snapshot, Workloads, control
+from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.quantities import Malformed
-from evenkeel.snapshot.views.operators import maker
+from evenkeel.kube.quantities import InvalidValueError
+from evenkeel.snapshot.views.operators import possible_owner
 
 
 @control(
@@ -20,35 +20,36 @@ from evenkeel.snapshot.views.operators import maker
     remedy="Add a PodDisruptionBudget (policy/v1) that selects the pods, with maxUnavailable 1.",
     source="S0-31; Kubernetes: Disruptions",
 )
-def test_budget_present(workloads: Workloads, expect: Expect) -> None:
-    """For every workload that runs with at least two pods, some PodDisruptionBudget of its namespace selects its pod
-    template's labels. An absent selector selects nothing, an empty one the whole namespace.
+def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -> None:
+    """For every workload with at least two pods, a PodDisruptionBudget in its namespace must select the labels of its
+    pod template. An absent selector selects nothing, and an empty one selects the whole namespace.
     """
     for workload in workloads.serving():
         if workload.effective_replicas >= 2:
-            redundancy.budgeted(workload, expect)
+            redundancy.check_disruption_budget(workload, expect)
 
 
 @control(
     "APP-13",
-    "Disruption budgets leave room for a drain",
+    "Disruption budgets allow at least one eviction, so that nodes can be drained",
     severity="high",
     advice=True,
     reason="A budget that allows no disruption blocks every drain, so nodes can't be repaired or upgraded.",
-    remedy="Use maxUnavailable 1, or keep minAvailable below the fewest replicas; then repair pods that aren't Ready.",
+    remedy="Use maxUnavailable 1, or keep minAvailable below the minimum replica count; then repair pods that aren't "
+    "Ready.",
     source="Kubernetes: Specifying a Disruption Budget",
 )
-def test_budget_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
-    """With all pods healthy, the budget lets at least one go: counted as the disruption controller counts, with
-    percentages rounded up, against the sum of the fewest replicas of all workloads that the budget selects. On a
-    cluster its status is checked too: disruptionsAllowed is at least 1 while all expected pods are healthy, and the
-    controller could compute it. Of budgets that select nothing that runs (APP-15), manifests show those that would keep
-    every pod, whatever their number.
+def test_pdb_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
+    """With all pods healthy, the budget must allow at least one eviction. It is computed as the disruption controller
+    does, with percentages rounded up, against the sum of the minimum replicas of all selected workloads. On a cluster,
+    the controller must also have computed the status, and disruptionsAllowed must be at least 1 while all expected pods
+    are healthy. In manifests, a budget that selects no running workload (APP-15) is reported if it would block
+    evictions for any number of pods.
     """
-    for budget in budgets.of(PodDisruptionBudget):
-        room = budgets.room(budget)
-        if room is not None:
-            expect(budget, not room.wrong, room.wrong, path=room.path, value=room.value)
+    for budget in budgets.list_objects(PodDisruptionBudget):
+        eviction = budgets.check_eviction(budget)
+        if eviction is not None:
+            expect(budget, not eviction.problem, eviction.problem, path=eviction.path, value=eviction.value)
 
 
 @control(
@@ -59,23 +60,27 @@ def test_budget_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
     remedy="Use maxUnavailable 1 (or minAvailable of at least 1) instead of 100 %, 0, or more than there are pods.",
     source="S0-31; Kubernetes: Specifying a Disruption Budget",
 )
-def test_budget_protects(budgets: Budgets, expect: Expect) -> None:
-    """Of the fewest replicas of all workloads that it selects, the budget keeps at least one, with percentages rounded
-    up. For pods that no known workload makes, status.desiredHealthy of a live cluster counts. A budget without
-    minAvailable and maxUnavailable keeps none. Single pods are left out: a budget could only keep them by blocking the
-    drain (APP-01 reports them).
+def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
+    """The budget must keep at least one of the minimum replicas of all selected workloads, with percentages rounded up.
+    For pods without a known owner, status.desiredHealthy of a live cluster is used. A budget without minAvailable and
+    maxUnavailable keeps no pod. Single pods are skipped, because a budget could only keep them by blocking the drain
+    (APP-01 reports them).
     """
-    for budget in budgets.of(PodDisruptionBudget):
+    for budget in budgets.list_objects(PodDisruptionBudget):
         try:
-            kept = budgets.kept(budget)
-        except Malformed:
-            continue  # APP-13 names it
-        if kept is not None:
-            path, value = "spec.minAvailable", budget.spec.min_available
+            required_and_total = budgets.required_and_total(budget)
+        except InvalidValueError:
+            continue  # APP-13 reports it
+        if required_and_total is not None:
+            path = "spec.minAvailable"
+            value = budget.spec.min_available
             if budget.spec.max_unavailable is not None:
-                path, value = "spec.maxUnavailable", budget.spec.max_unavailable
-            message = f"keeps {kept[0]} of {kept[1]} pods: a drain may stop all of them at once"
-            expect(budget, kept[0] >= 1, message, path=path, value=value)
+                path = "spec.maxUnavailable"
+                value = budget.spec.max_unavailable
+            message = (
+                f"keeps {required_and_total[0]} of {required_and_total[1]} pods: a drain may stop all of them at once"
+            )
+            expect(budget, required_and_total[0] >= 1, message, path=path, value=value)
 
 
 @control(
@@ -87,26 +92,31 @@ def test_budget_protects(budgets: Budgets, expect: Expect) -> None:
     remedy="Let each budget select the pods of one workload; delete budgets whose workload is gone.",
     source="Kubernetes: Disruptions",
 )
-def test_one_budget_a_pod(budgets: Budgets, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """Selectors are compared with the labels of pod templates, of a live StatefulSet's own pods, and of live pods that
-    no known workload makes. A budget selects at least one template (scaled to zero or not) or pod; on manifests, one
-    that selects nothing is unknown where custom objects or the cluster itself (`scope.system`) may make such pods.
+def test_pdbs_select_pods_and_do_not_overlap(
+    budgets: Budgets, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """Selectors are compared with the labels of pod templates, of a live StatefulSet's pods, and of live pods without a
+    known owner. At most one budget may select each of them, and every budget must select at least one pod or template,
+    even if that is scaled to zero. In manifests, a budget that selects nothing is unknown if custom resources or the
+    cluster itself (`scope.system`) may create matching pods.
     """
-    for budget in budgets.of(PodDisruptionBudget):
-        if budgets.selected(budget):
+    for budget in budgets.list_objects(PodDisruptionBudget):
+        if budgets.selects_any_pod(budget):
             expect(budget, True)
             continue
-        brought = not snapshot.live and profile.scope.brought(budget.namespace)
-        if other := "the cluster itself" if brought else maker(snapshot, budget.namespace):
-            expect.uncertain(budget, f"selects nothing in these manifests, but {other} may make such pods")
+        is_system_namespace = not snapshot.live and profile.scope.is_system(budget.namespace)
+        if owner := "the cluster itself" if is_system_namespace else possible_owner(snapshot, budget.namespace):
+            expect.uncertain(budget, f"selects nothing in these manifests, but {owner} may create such pods")
             continue
         value = msgspec.to_builtins(budget.spec.selector)
         message = "selects no pod" if value is not None else "has no selector, so it selects no pod"
         expect(budget, False, message, path="spec.selector", value=value)
-    for subject, found in budgets.over():
-        names = sorted(budget.name for budget in found)
-        message = f"its pods can't be evicted, because {len(found)} disruption budgets select them: {', '.join(names)}"
-        expect(subject, len(found) == 1, message, path="metadata.labels", value=names)
+    for subject, matching in budgets.covered_workloads():
+        names = sorted(budget.name for budget in matching)
+        message = (
+            f"its pods can't be evicted, because {len(matching)} disruption budgets select them: {', '.join(names)}"
+        )
+        expect(subject, len(matching) == 1, message, path="metadata.labels", value=names)
 
 
 @control(
@@ -118,12 +128,16 @@ def test_one_budget_a_pod(budgets: Budgets, snapshot: Snapshot, profile: Profile
     remedy="Set spec.unhealthyPodEvictionPolicy: AlwaysAllow.",
     source="Kubernetes: Specifying a Disruption Budget",
 )
-def test_unhealthy_pods_may_go(budgets: Budgets, snapshot: Snapshot, expect: Expect) -> None:
-    """spec.unhealthyPodEvictionPolicy is AlwaysAllow; absent means IfHealthyBudget. Budgets that an operator owns are
-    left out: the operator would reset the value; so are those that select nothing, which APP-15 reports.
+def test_pdb_allows_evicting_unhealthy_pods(budgets: Budgets, snapshot: Snapshot, expect: Expect) -> None:
+    """The field spec.unhealthyPodEvictionPolicy must be AlwaysAllow; the default is IfHealthyBudget. Budgets that an
+    operator owns are skipped, because the operator would reset the value. So are budgets that select nothing, which
+    APP-15 reports.
     """
-    for budget in budgets.of(PodDisruptionBudget):
-        if budget.controller is None and (budgets.selected(budget) or maker(snapshot, budget.namespace)):
-            policy, path = budget.spec.unhealthy_pod_eviction_policy, "spec.unhealthyPodEvictionPolicy"
+    for budget in budgets.list_objects(PodDisruptionBudget):
+        if budget.controller is None and (
+            budgets.selects_any_pod(budget) or possible_owner(snapshot, budget.namespace)
+        ):
+            policy = budget.spec.unhealthy_pod_eviction_policy
+            path = "spec.unhealthyPodEvictionPolicy"
             message = f"is {policy or 'IfHealthyBudget'}: pods that are not Ready can block a drain"
             expect(budget, policy == "AlwaysAllow", message, path=path, value=policy)

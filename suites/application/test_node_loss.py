@@ -1,21 +1,21 @@
-"""When a node is lost: its pods are replaced soon on other nodes, the critical ones first."""
+"""Node failures: the pods of a failed node are replaced quickly on other nodes, critical ones first."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import groupby
 
-from evenkeel.audit.application.eviction import DEAD, FOREVER, tolerated_s
-from evenkeel.audit.nouns import Expect, Profile, Routes, Services, Snapshot, Workload, Workloads, control
+from evenkeel.audit.application.eviction import INDEFINITE_S, NODE_FAILURE_TAINTS, eviction_delay_s
+from evenkeel.audit.fixtures import Expect, Profile, Routes, Services, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.policy import PriorityClass
-from evenkeel.profile import among
+from evenkeel.profile import matches_any_glob
 
-BUILT_IN = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
+BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
 
 @control(
     "APP-21",
-    "Pods of a failed node are replaced within the recovery budget",
+    "Pods of a failed node are replaced within the recovery objective",
     severity="medium",
     advice=True,
     reason="By default a pod of a failed node is replaced only after five minutes. Until then the service has one "
@@ -24,30 +24,34 @@ BUILT_IN = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_
     "with small tolerationSeconds, or set the API servers' --default-*-toleration-seconds.",
     source="S0-3, S0-11",
 )
-def test_dead_node_tolerated_briefly(
+def test_node_failure_tolerations_are_short(
     workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """For Deployments, StatefulSets and ReplicaSets that run: the tolerationSeconds of both taints are at most the
-    profile's `application.max_toleration_s`, by default its `recovery_budget_s`. On a cluster the pods are read, which
-    have the tolerations that admission added; in manifests an absent toleration means the default of 300 s. A
-    toleration without tolerationSeconds holds for ever. SYS-30 checks the time until the node's failure is noticed,
-    which comes before this.
+    """For every running Deployment, StatefulSet and ReplicaSet, the tolerationSeconds for the not-ready and unreachable
+    taints must be at most the profile's `application.max_toleration_s`, which defaults to its `recovery_budget_s`. On a
+    cluster the pods are read, because they have the tolerations that admission added. In manifests an absent toleration
+    means the default of 300 s. A toleration without tolerationSeconds never expires. SYS-30 checks the preceding time,
+    until the node failure is detected.
     """
-    most = profile.application.max_toleration_s
-    most = profile.recovery_budget_s if most is None else most
+    limit_s = profile.application.max_toleration_s
+    limit_s = profile.recovery_budget_s if limit_s is None else limit_s
     for workload in workloads.serving():
         specs = [pod.spec for pod in workload.pods] if snapshot.live else [workload.spec]
         if not specs:
             expect.uncertain(workload, "it has no pods, which would show the tolerations that admission adds")
             continue
-        root = "pods.spec" if snapshot.live else workload.spec_path
-        different = [each for each, _ in groupby(spec.tolerations for spec in specs)]  # replicas mostly have the same
-        for taint in DEAD:
-            seconds = max(tolerated_s(each, taint, admitted=snapshot.live) for each in different)
-            said, value = ("for ever", None) if seconds == FOREVER else (f"for {seconds:g} s", seconds)
-            message = f"pods stay on a failed node {said}, allowed are {most:g} s"
-            path = f"{root}.tolerations[{taint}].tolerationSeconds"
-            expect(workload, seconds <= most, message, path=path, value=value)
+        spec_path = "pods.spec" if snapshot.live else workload.spec_path
+        distinct_tolerations = [
+            tolerations for tolerations, _ in groupby(spec.tolerations for spec in specs)
+        ]  # replicas mostly have the same
+        for taint in NODE_FAILURE_TAINTS:
+            seconds = max(
+                eviction_delay_s(tolerations, taint, admitted=snapshot.live) for tolerations in distinct_tolerations
+            )
+            duration, value = ("forever", None) if seconds == INDEFINITE_S else (f"for {seconds:g} s", seconds)
+            message = f"pods stay on a failed node {duration}, the limit is {limit_s:g} s"
+            path = f"{spec_path}.tolerations[{taint}].tolerationSeconds"
+            expect(workload, seconds <= limit_s, message, path=path, value=value)
 
 
 @control(
@@ -55,40 +59,58 @@ def test_dead_node_tolerated_briefly(
     "Critical workloads have a priority above the others",
     severity="low",
     advice=True,
-    reason="When a node is lost and the others are full, the scheduler evicts pods of lower priority to make room. "
-    "With equal priorities, a critical pod may stay Pending because of a batch job.",
-    remedy="Make a PriorityClass with a value above 0 and name it as priorityClassName of the critical workloads.",
+    reason="When a node is lost and the others are full, the scheduler preempts pods of lower priority to free "
+    "capacity. With equal priorities, a critical pod may stay Pending because of a batch job.",
+    remedy="Create a PriorityClass with a value above 0 and name it as priorityClassName of the critical workloads.",
     source="Kubernetes: Pod Priority and Preemption",
 )
-def test_priority(workloads: Workloads, services: Services, routes: Routes, snapshot: Snapshot, expect: Expect) -> None:
-    """Critical workloads are those in the profile's `application.critical`; where it is empty, those behind a Service
-    of type LoadBalancer or NodePort, an Ingress or a Gateway's route. Each names a PriorityClass whose value is above
-    that of pods without one (the globalDefault class's value, else 0). A class that isn't in the manifests is unknown.
+def test_critical_workloads_have_higher_priority(
+    workloads: Workloads, services: Services, routes: Routes, snapshot: Snapshot, expect: Expect
+) -> None:
+    """Every critical workload must name a PriorityClass whose value is above the default priority (the value of the
+    globalDefault class, otherwise 0). The profile's `application.critical` lists the critical workloads. If it is
+    empty, they are those behind a LoadBalancer or NodePort Service, an Ingress or a Gateway API route. A class that is
+    not in the manifests is unknown.
     """
-    classes = {each.name: each.value for each in snapshot.of(PriorityClass)} | BUILT_IN
-    usual = max((each.value for each in snapshot.of(PriorityClass) if each.global_default), default=0)
-    for workload in _critical(workloads, services, routes):
+    classes = {
+        priority_class.name: priority_class.value for priority_class in snapshot.list_objects(PriorityClass)
+    } | BUILT_IN_PRIORITIES
+    default_priority = max(
+        (
+            priority_class.value
+            for priority_class in snapshot.list_objects(PriorityClass)
+            if priority_class.global_default
+        ),
+        default=0,
+    )
+    for workload in _critical_workloads(workloads, services, routes):
         name = workload.spec.priority_class_name
         value = classes.get(name)
         if name and value is None and not snapshot.live:
             expect.uncertain(workload, f"PriorityClass {name} is not in these manifests")
             continue
-        message = f"PriorityClass {name} is {value}, not above the default priority ({usual})"
+        message = f"PriorityClass {name} is {value}, not above the default priority ({default_priority})"
         if not name:
-            message = f"is critical, but has no priority class: its priority is the default ({usual})"
+            message = f"is critical, but has no priority class: its priority is the default ({default_priority})"
         elif value is None:
             message = f"there is no PriorityClass {name}"
         path = f"{workload.spec_path}.priorityClassName"
-        expect(workload, name and value is not None and value > usual, message, path=path, value=name)
+        expect(workload, name and value is not None and value > default_priority, message, path=path, value=name)
 
 
-def _critical(workloads: Workloads, services: Services, routes: Routes) -> Iterator[Workload]:
+def _critical_workloads(workloads: Workloads, services: Services, routes: Routes) -> Iterator[Workload]:
     if globs := workloads.profile.application.critical:
-        yield from (each for each in workloads.long_running() if among("/".join(each.key), globs))
+        yield from (
+            workload for workload in workloads.long_running() if matches_any_glob("/".join(workload.key), globs)
+        )
         return
-    named = {target.service for target in routes.targets()}
-    found: dict[Workload, None] = {}
-    for service in services.selecting():
-        if service.spec.type in ("LoadBalancer", "NodePort") or service.key in named:
-            found.update(dict.fromkeys(services.workloads(service)))
-    yield from (each for each in found if each.kind == "DaemonSet" or (each.replicated and not each.asleep))
+    routed_services = {target.service for target in routes.targets()}
+    exposed: dict[Workload, None] = {}
+    for service in services.with_selector():
+        if service.spec.type in ("LoadBalancer", "NodePort") or service.key in routed_services:
+            exposed.update(dict.fromkeys(services.workloads(service)))
+    yield from (
+        workload
+        for workload in exposed
+        if workload.kind == "DaemonSet" or (workload.replicated and not workload.scaled_to_zero)
+    )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.application import controllers, probes
-from evenkeel.audit.nouns import Expect, Profile, Workloads, control
+from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
 from evenkeel.kube.objects.pod import Container, PodSpec
 from evenkeel.snapshot.views.ports import serving_containers
 
@@ -13,21 +13,24 @@ from evenkeel.snapshot.views.ports import serving_containers
     "Every serving container has a readiness probe",
     severity="high",
     reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
-    "when it can't answer.",
+    "when it can't respond.",
     remedy="Add a readinessProbe that succeeds only when the container can serve requests.",
     source="S0-4, S0-20",
 )
-def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
-    """Checked for each container that a Service's port leads to, sidecars included; where no container declares that
-    port, at least one of the pod's must have the probe. Where no Service selects the pods, the containers that declare
-    a port. Ports that are called metrics, prom or prometheus, also as a part (http-metrics), don't count, nor those of
-    kube-rbac-proxy, which guards metrics. Jobs don't serve; DaemonSets do when a Service selects their pods.
+def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: Expect) -> None:
+    """Every container or sidecar that a Service port targets must have a readinessProbe. If no container declares that
+    port, at least one container of the pod must have the probe. If no Service selects the pods, the containers that
+    declare a port are checked. Ports whose name is or contains metrics, prom or prometheus (such as http-metrics) are
+    ignored, and so are those of kube-rbac-proxy, which guards metrics. Jobs are skipped, and DaemonSets are checked
+    only if a Service selects their pods.
     """
     for workload in workloads.all():
-        if workload.kind not in ("Job", "CronJob") and not workload.asleep:
-            for place, container in serving_containers(workload):
+        if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
+            for container_path, container in serving_containers(workload):
                 message = f"container {container.name} serves without a readiness probe"
-                expect(workload, container.readiness_probe is not None, message, path=f"{place}.readinessProbe")
+                expect(
+                    workload, container.readiness_probe is not None, message, path=f"{container_path}.readinessProbe"
+                )
 
 
 @control(
@@ -39,26 +42,31 @@ def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
     remedy="Add a livenessProbe that checks only the process itself, or that fails later than the readinessProbe.",
     source="S0-21",
 )
-def test_liveness_probe(workloads: Workloads, expect: Expect) -> None:
-    """For the same containers as APP-04: a livenessProbe is there. Where it makes the same check as the readinessProbe
-    (same handler, port names resolved), its period x failureThreshold + timeout is longer, so that an overloaded
-    container gets no more traffic before it is restarted. Controllers, whose service account may watch objects and
-    change some, are left out of this: their work does not come as requests.
+def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Expect) -> None:
+    """Every container that APP-04 checks must have a livenessProbe. If it makes the same check as the readinessProbe
+    (the same handler, with port names resolved), its period x failureThreshold + timeout must be longer, so that an
+    overloaded container stops receiving traffic before it is restarted. Controllers, whose service account may watch
+    objects and modify some, are exempt from this comparison, because their work does not arrive as requests.
     """
     for workload in workloads.long_running():
-        for place, container in serving_containers(workload):
-            path, name = f"{place}.livenessProbe", f"container {container.name}"
-            liveness, readiness = container.liveness_probe, container.readiness_probe
+        for container_path, container in serving_containers(workload):
+            path = f"{container_path}.livenessProbe"
+            name = f"container {container.name}"
+            liveness = container.liveness_probe
+            readiness = container.readiness_probe
             if liveness is None:
                 expect(workload, False, f"{name} has no liveness probe", path=path)
-            elif readiness is None or probes.check(liveness, container) != probes.check(readiness, container):
+            elif readiness is None or probes.probe_signature(liveness, container) != probes.probe_signature(
+                readiness, container
+            ):
                 expect(workload, True)
             else:
-                kills, relieves = probes.detection_s(liveness), probes.detection_s(readiness)
-                late = f"liveness fails after {kills} s, readiness after {relieves} s"
-                message = f"{name}: makes the same liveness and readiness check, but {late}"
-                fine = kills > relieves or controllers.permissions(workload).controls
-                expect(workload, fine, message, path=path, value=kills)
+                liveness_s = probes.detection_s(liveness)
+                readiness_s = probes.detection_s(readiness)
+                detail = f"liveness fails after {liveness_s} s, readiness after {readiness_s} s"
+                message = f"{name}: makes the same liveness and readiness check, but {detail}"
+                acceptable = liveness_s > readiness_s or controllers.permissions(workload).is_controller
+                expect(workload, acceptable, message, path=path, value=liveness_s)
 
 
 @control(
@@ -71,46 +79,57 @@ def test_liveness_probe(workloads: Workloads, expect: Expect) -> None:
     "succeeds.",
     source="Kubernetes: Configure Liveness, Readiness and Startup Probes",
 )
-def test_slow_start(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """For every container with a liveness probe: the earliest time at which it can kill the container, initialDelay +
-    period x (failureThreshold - 1), taken from the startup probe where there is one, is at least the profile's
-    `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds.
+def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """The earliest time at which a probe can kill a container is initialDelay + period x (failureThreshold - 1), taken
+    from the startup probe if there is one. For every container with a liveness probe, this time must be at least the
+    profile's `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds.
     """
     for workload in workloads.long_running():
-        for place, container in workload.containers:
-            startup, readiness = container.startup_probe, container.readiness_probe
-            first = startup or container.liveness_probe
-            if first is not None and container.liveness_probe is not None:
-                patience = first.initial_delay_seconds + probes.period_s(first) * (probes.failures(first) - 1)
-                wanted = max(profile.application.start_allowance_s, readiness.initial_delay_seconds if readiness else 0)
-                killed = f"container {container.name} is killed if not started within {patience} s"
-                message = f"{killed}; wanted at least {wanted:g} s"
-                path = f"{place}.{'startupProbe' if startup else 'livenessProbe'}"
-                expect(workload, patience >= wanted, message, path=path, value=patience)
+        for container_path, container in workload.containers:
+            startup = container.startup_probe
+            readiness = container.readiness_probe
+            first_probe = startup or container.liveness_probe
+            if first_probe is not None and container.liveness_probe is not None:
+                earliest_kill_s = first_probe.initial_delay_seconds + probes.period_s(first_probe) * (
+                    probes.failure_threshold(first_probe) - 1
+                )
+                required_s = max(
+                    profile.application.start_allowance_s, readiness.initial_delay_seconds if readiness else 0
+                )
+                detail = f"container {container.name} is killed if not started within {earliest_kill_s} s"
+                message = f"{detail}; wanted at least {required_s:g} s"
+                path = f"{container_path}.{'startupProbe' if startup else 'livenessProbe'}"
+                expect(workload, earliest_kill_s >= required_s, message, path=path, value=earliest_kill_s)
 
 
 @control(
     "APP-07",
-    "A container that can't serve is noticed within the recovery budget",
+    "A container that can't serve is detected within the recovery objective",
     severity="medium",
     advice=True,
-    reason="Until the readiness probe has failed often enough, requests still go to a container that can't answer.",
+    reason="Until the readiness probe has failed often enough, requests still go to a container that can't respond.",
     remedy="Lower the readinessProbe's periodSeconds and failureThreshold: with 1 s and 2, a failure is noticed "
     "within 3 s.",
     source="S0-3, S3-23",
 )
-def test_readiness_detects_in_time(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """For the readiness probes of APP-04's containers: period x failureThreshold + timeout, the longest time until a
-    failure is noticed, is at most the profile's `recovery_budget_s`.
+def test_readiness_probe_detects_failure_in_time(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """A readiness probe takes up to period x failureThreshold + timeout to detect a failure. For every container that
+    APP-04 checks, this time must be at most the profile's `recovery_budget_s`.
     """
-    budget = profile.recovery_budget_s
+    objective_s = profile.recovery_budget_s
     for workload in workloads.long_running():
-        for place, container in serving_containers(workload):
+        for container_path, container in serving_containers(workload):
             if container.readiness_probe is not None:
                 seconds = probes.detection_s(container.readiness_probe)
-                late = f"container {container.name}: a failure is noticed after up to {seconds} s"
-                path = f"{place}.readinessProbe"
-                expect(workload, seconds <= budget, f"{late}, allowed are {budget:g} s", path=path, value=seconds)
+                detail = f"container {container.name}: a failure is noticed after up to {seconds} s"
+                path = f"{container_path}.readinessProbe"
+                expect(
+                    workload,
+                    seconds <= objective_s,
+                    f"{detail}, the limit is {objective_s:g} s",
+                    path=path,
+                    value=seconds,
+                )
 
 
 @control(
@@ -123,29 +142,34 @@ def test_readiness_detects_in_time(workloads: Workloads, profile: Profile, expec
     "often, or use gRPC or HTTP.",
     source="Kubernetes: Configure Liveness, Readiness and Startup Probes",
 )
-def test_probe_ports(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """For every probe of every long-running container: a named port is declared by the container itself, for TCP. A
-    number need not be declared, but no container of the pod declares it for another protocol only. Calls to another
-    host are left out. An exec probe's period is at least the profile's `application.min_exec_period_s`, except for
-    startup probes, which stop.
+def test_probe_ports_and_periods_are_valid(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """This control checks every probe of every long-running container. A named port must be declared for TCP by the
+    container itself. A port number need not be declared, but the pod must not declare it only for another protocol.
+    Probes of another host are skipped. The period of an exec probe must be at least the profile's
+    `application.min_exec_period_s`, except for startup probes, which stop after they succeed.
     """
-    least = profile.application.min_exec_period_s
+    min_period_s = profile.application.min_exec_period_s
     for workload in workloads.all():
-        for place, container in workload.containers:
-            for field, probe in probes.named(container):
-                path, name = f"{place}.{field}", f"container {container.name}"
+        for container_path, container in workload.containers:
+            for field, probe in probes.probes_by_field(container):
+                path = f"{container_path}.{field}"
+                name = f"container {container.name}"
                 if probe.exec is not None and field != "startupProbe":
                     period = probes.period_s(probe)
-                    message = f"{name} runs a probe command every {period} s; wanted at least {least:g} s between runs"
-                    expect(workload, period >= least, message, path=f"{path}.periodSeconds", value=period)
-                port = probes.port_of(probe)
+                    message = (
+                        f"{name} runs a probe command every {period} s; wanted at least {min_period_s:g} s between runs"
+                    )
+                    expect(workload, period >= min_period_s, message, path=f"{path}.periodSeconds", value=period)
+                port = probes.probe_port(probe)
                 if port is not None:
                     message = f"{name}: {field} uses port {port}, which is not declared for TCP"
-                    expect(workload, _answers(port, container, workload.spec), message, path=path, value=port)
+                    expect(
+                        workload, _is_valid_probe_port(port, container, workload.spec), message, path=path, value=port
+                    )
 
 
-def _answers(port: int | str, container: Container, spec: PodSpec) -> bool:
-    """Whether a probe's port may answer it, as far as the declared ports tell."""
+def _is_valid_probe_port(port: int | str, container: Container, spec: PodSpec) -> bool:
+    """Return whether the declared ports allow a TCP probe of `port` to succeed."""
     if isinstance(port, str) and not port.isdecimal():
         return any(declared.name == port and declared.protocol == "TCP" for declared in container.ports or ())
     number = int(port)

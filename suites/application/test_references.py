@@ -1,19 +1,19 @@
-"""What manifests refer to: images by their versions, and servers by their names."""
+"""References in manifests: images are pinned to versions, and servers are addressed by name."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
 from evenkeel.audit.application import addresses
-from evenkeel.audit.nouns import Expect, Snapshot, Workload, Workloads, control
+from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.pod import Pod, PodSpec
-from evenkeel.snapshot.views.ports import INJECTED
-from evenkeel.snapshot.views.workloads import HELMS_HOOK
+from evenkeel.snapshot.views.ports import ISTIO_AUTO_IMAGE
+from evenkeel.snapshot.views.workloads import HELM_HOOK_ANNOTATION
 
-MOVING = frozenset(
+MUTABLE_TAGS = frozenset(
     {"latest", "stable", "main", "master", "develop", "dev", "edge", "nightly", "canary", "current", "lts"}
 )
 """Tags that usually move to each new image."""
@@ -28,42 +28,49 @@ MOVING = frozenset(
     remedy="Name a version in the tag; better, add its digest (image:1.2.3@sha256:…), which never changes.",
     source="S1-10, S0-2",
 )
-def test_images_pinned(workloads: Workloads, expect: Expect) -> None:
-    """Every container of every workload, Jobs and init containers too, of pods without one, and in manifests of Knative
-    services: its image has a digest, or a tag that is not known to move (latest, stable, main, master, develop, dev,
-    edge, nightly, canary, current, lts). No tag means latest. What a build tool (ko://…) or Istio's injector (auto)
-    replaces is unknown. The report notes how many have a digest.
+def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
+    """Every image must have a digest, or a tag that is not known to be mutable (latest, stable, main, master, develop,
+    dev, edge, nightly, canary, current, lts). A missing tag means latest. This applies to all containers, including
+    init containers, of workloads, Jobs, bare pods and, in manifests, Knative Services. An image that a build tool
+    (ko://…) or Istio's injector (auto) replaces is unknown. The report notes how many images have a digest.
     """
-    total, exact = 0, 0
-    for subject, path, spec in _specs(workloads):
-        for place, container in spec.all_containers:
+    total = 0
+    with_digest = 0
+    for subject, path, spec in _pod_specs(workloads):
+        for container_path, container in spec.all_containers:
             reference = container.image
-            if "://" in reference or reference == INJECTED:  # a real reference has no scheme
-                expect.uncertain(subject, f"{reference} is replaced later: audit what comes of it")
-            elif reference:  # APP-33 names those without
-                named, _, digest = reference.partition("@")
-                tag = named.rpartition("/")[2].partition(":")[2] or ("" if digest else "latest")
-                total, exact = total + 1, exact + bool(digest)
-                pinned = digest or tag.lower() not in MOVING
+            if "://" in reference or reference == ISTIO_AUTO_IMAGE:  # a real reference has no scheme
+                expect.uncertain(subject, f"{reference} is replaced later: audit the final manifests")
+            elif reference:  # APP-33 reports containers without an image
+                name_and_tag, _, digest = reference.partition("@")
+                tag = name_and_tag.rpartition("/")[2].partition(":")[2] or ("" if digest else "latest")
+                total = total + 1
+                with_digest = with_digest + bool(digest)
+                pinned = digest or tag.lower() not in MUTABLE_TAGS
                 name = f"container {container.name}: " if container.name else ""
                 message = f"{name}tag {tag!r} can move to another version"
-                expect(subject, pinned, message, path=f"{path}.{place}.image", value=reference)
+                expect(subject, pinned, message, path=f"{path}.{container_path}.image", value=reference)
     if total:
-        expect.note(f"{exact} of {total} images are pinned by digest")
+        expect.note(f"{with_digest} of {total} images are pinned by digest")
 
 
-def _specs(workloads: Workloads) -> Iterator[tuple[Workload | Object, str, PodSpec]]:
-    """With owner and field: of workloads, of pods without one and, in manifests, of Knative services."""
+def _pod_specs(workloads: Workloads) -> Iterator[tuple[Workload | Object, str, PodSpec]]:
+    """Yield the owner, field path and pod spec of workloads, bare pods and, in manifests, Knative Services."""
     for workload in workloads.all():
         yield workload, workload.spec_path, workload.spec
-    for pod in workloads.of(Pod):
-        if pod.controller is None and not pod.static and not pod.finished and HELMS_HOOK not in pod.annotations:
+    for pod in workloads.list_objects(Pod):
+        if (
+            pod.controller is None
+            and not pod.static
+            and not pod.finished
+            and HELM_HOOK_ANNOTATION not in pod.annotations
+        ):
             yield pod, "spec", pod.spec
-    for service in workloads.of(KnativeService) if not workloads.snapshot.live else ():
+    for service in workloads.list_objects(KnativeService) if not workloads.snapshot.live else ():
         yield service, "spec.template.spec", service.spec.template.spec
 
 
-MADE_BY_KUBERNETES = frozenset({"kube-root-ca.crt"})
+GENERATED_CONFIG_MAPS = frozenset({"kube-root-ca.crt"})
 
 
 @control(
@@ -73,49 +80,59 @@ MADE_BY_KUBERNETES = frozenset({"kube-root-ca.crt"})
     cluster_wide=True,
     reason="A replaced pod or node gets a new address. Whatever was configured with the old one keeps failing, even "
     "after the replacement is Ready.",
-    remedy="Use the name of a Service; for a server outside the cluster, make an ExternalName Service, or a Service "
+    remedy="Use the name of a Service; for a server outside the cluster, create an ExternalName Service, or a Service "
     "with EndpointSlices of your own.",
     source="S4-3, S4-33",
 )
-def test_no_addresses(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """Literal addresses used as hosts in the variables and command lines of all containers, and in ConfigMaps (the
-    whole of a short entry; in longer ones what follows a scheme or comes before a port). On a cluster, an address is a
-    finding if a node or a pod has it, or if it lies in a node's pod network; ACC-12 checks other private addresses.
-    Manifests don't show whose address it is: there every private address (RFC 1918, RFC 6598, fc00::/7) is a finding.
-    Networks (10.0.0.0/8) and public, local and link-local addresses are left out.
+def test_no_hard_coded_pod_or_node_addresses(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
+    """This control looks for literal IP addresses used as hosts in the environment variables and command lines of all
+    containers, and in ConfigMaps (the whole of a short entry; in longer entries, what follows a scheme or precedes a
+    port). On a cluster, an address is a finding if it belongs to a node or a pod, or lies in a node's pod CIDR; ACC-12
+    checks other private addresses. Manifests don't show who owns an address, so there every private address (RFC 1918,
+    RFC 6598, fc00::/7) is a finding. Networks (10.0.0.0/8) and public, local and link-local addresses are skipped.
     """
-    known = snapshot.derive(addresses.cluster) if snapshot.live else None
+    address_index = snapshot.derive(addresses.build_address_index) if snapshot.live else None
     for workload in workloads.all():
         expect(workload, True)
-        for path, text in _texts(workload):
-            _judge(workload, path, addresses.hosts(text), known, expect)
-    for each in workloads.of(ConfigMap):
-        if each.name not in MADE_BY_KUBERNETES:
-            expect(each, True)
-            for key, text in (each.data or {}).items():
-                _judge(each, f"data[{key}]", dict.fromkeys(addresses.hosts_in_file(text)), known, expect)
+        for path, text in _address_candidates(workload):
+            _check_addresses(workload, path, addresses.find_addresses(text), address_index, expect)
+    for config_map in workloads.list_objects(ConfigMap):
+        if config_map.name not in GENERATED_CONFIG_MAPS:
+            expect(config_map, True)
+            for key, text in (config_map.data or {}).items():
+                _check_addresses(
+                    config_map,
+                    f"data[{key}]",
+                    dict.fromkeys(addresses.find_addresses_in_file(text)),
+                    address_index,
+                    expect,
+                )
 
 
-def _texts(workload: Workload) -> Iterator[tuple[str, str]]:
-    """Field and value of what may hold an address."""
-    for place, container in workload.spec.all_containers:
-        path = f"{workload.spec_path}.{place}"
-        for number, variable in enumerate(container.env or ()):
-            if addresses.possible(variable.value):
-                yield f"{path}.env[{number}].value", variable.value
+def _address_candidates(workload: Workload) -> Iterator[tuple[str, str]]:
+    """Yield the field path and value of each variable and argument that may contain an IP address."""
+    for container_path, container in workload.spec.all_containers:
+        path = f"{workload.spec_path}.{container_path}"
+        for index, variable in enumerate(container.env or ()):
+            if addresses.may_contain_address(variable.value):
+                yield f"{path}.env[{index}].value", variable.value
         for name, words in (("command", container.command), ("args", container.args)):
-            for number, word in enumerate(words or ()):
-                if addresses.possible(word):
-                    yield f"{path}.{name}[{number}]", word
+            for index, word in enumerate(words or ()):
+                if addresses.may_contain_address(word):
+                    yield f"{path}.{name}[{index}]", word
 
 
-def _judge(
-    subject: Workload | ConfigMap, path: str, found: Iterable[str], known: addresses.Cluster | None, expect: Expect
+def _check_addresses(
+    subject: Workload | ConfigMap,
+    path: str,
+    literals: Iterable[str],
+    address_index: addresses.AddressIndex | None,
+    expect: Expect,
 ) -> None:
-    for text in found:
-        address = addresses.parsed(text)
-        if address is not None and known is not None and (owner := known.owner(address)):
+    for text in literals:
+        address = addresses.parse_address(text)
+        if address is not None and address_index is not None and (owner := address_index.owner(address)):
             expect(subject, False, f"{text} is the address of {owner}", path=path, value=text)
-        elif address is not None and known is None and addresses.private(address):
+        elif address is not None and address_index is None and addresses.is_private(address):
             message = f"{text} is a private address, which can change: use a name"
             expect(subject, False, message, path=path, value=text)

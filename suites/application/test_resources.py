@@ -6,8 +6,13 @@ from collections.abc import Iterator
 from itertools import chain
 
 from evenkeel.audit.application import resources
-from evenkeel.audit.application.promises import Promise, meant_for, promised, promising
-from evenkeel.audit.nouns import Expect, Snapshot, Workload, Workloads, control
+from evenkeel.audit.application.resource_settings import (
+    ResourceSetting,
+    config_maps_named_after,
+    namespaces_with_settings,
+    parse_settings,
+)
+from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.pod import Container
 from evenkeel.snapshot.views.references import config_maps
@@ -23,54 +28,57 @@ from evenkeel.snapshot.views.references import config_maps
     remedy="Set resources.requests.cpu, requests.memory and limits.memory; configure heap sizes below the limit.",
     source="S3-6, S3-11, S3-21",
 )
-def test_resources(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """Every container and sidecar of a long-running workload has all three, set by itself, by its pod as a whole, by
-    the namespace's LimitRange, or on a cluster in all of its pods (as a vertical autoscaler does). A limit without
-    request counts as both. What its variables, arguments and the ConfigMaps it reads say about memory or CPU
-    (memory-limit, -Xmx, --max-old-space-size, GOMEMLIMIT) is not above its limit; a heap is below it. A ConfigMap that
-    no container reads counts for the workload that it is named after.
+def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
+    """Every container and sidecar of a long-running workload must have a CPU request, a memory request and a memory
+    limit. They may come from the container, the pod-level resources, the namespace's LimitRange or, on a cluster, from
+    all of its pods (as a vertical autoscaler sets them). A limit without a request counts as both. Memory and CPU
+    settings in its variables, arguments and ConfigMaps (memory-limit, -Xmx, --max-old-space-size, GOMEMLIMIT) must not
+    exceed its limit, and a heap must be below it. A ConfigMap that no container reads counts for the workload that it
+    is named after.
     """
-    every = snapshot.derive(resources.defaults)
+    defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
     for workload in workloads.long_running():
-        defaults = every.get(workload.namespace, resources.NONE)
-        for place, container in workload.containers:
-            amounts = resources.effective(container, defaults)
-            missing = resources.missing(amounts, workload.spec)
+        defaults = defaults_by_namespace.get(workload.namespace, resources.NO_AMOUNTS)
+        for container_path, container in workload.containers:
+            amounts = resources.effective_amounts(container, defaults)
+            missing = resources.missing_resources(amounts, workload.spec)
             if missing and workload.pods:
                 missing = _missing_in_pods(workload, container.name)
-            given = container.resources
-            shown = {"requests": given.requests or {}, "limits": given.limits or {}}
+            declared = container.resources
+            evidence = {"requests": declared.requests or {}, "limits": declared.limits or {}}
             message = f"container {container.name} has no {', '.join(missing)}"
-            expect(workload, not missing, message, path=f"{place}.resources", value=shown)
-            for source, promise in _promises(workload, container):
-                limit = amounts.get(f"limits.{promise.resource}")
-                message = f"{source} sets {promise.text}, but the limit of container {container.name} is {limit}"
-                path = f"{place}.resources.limits.{promise.resource}"
-                expect(workload, promise.kept(limit), message, path=path, value=limit)
+            expect(workload, not missing, message, path=f"{container_path}.resources", value=evidence)
+            for source, setting in _resource_settings(workload, container):
+                limit = amounts.get(f"limits.{setting.resource}")
+                message = f"{source} sets {setting.text}, but the limit of container {container.name} is {limit}"
+                path = f"{container_path}.resources.limits.{setting.resource}"
+                expect(workload, setting.is_within(limit), message, path=path, value=limit)
 
 
 def _missing_in_pods(workload: Workload, name: str) -> list[str]:
-    found: dict[str, None] = {}
+    missing: dict[str, None] = {}
     for pod in workload.pods:
         for container in pod.spec.running_containers:
             if container.name == name:
-                found.update(dict.fromkeys(resources.missing(resources.effective(container), pod.spec)))
-    return list(found)
+                missing.update(
+                    dict.fromkeys(resources.missing_resources(resources.effective_amounts(container), pod.spec))
+                )
+    return list(missing)
 
 
-def _promises(workload: Workload, container: Container) -> Iterator[tuple[str, Promise]]:
-    """What its variables, its command line and its ConfigMaps say, and where."""
+def _resource_settings(workload: Workload, container: Container) -> Iterator[tuple[str, ResourceSetting]]:
+    """Yield the source and value of each resource setting in the container's variables, arguments and ConfigMaps."""
     for variable in container.env or ():
-        for promise in promised(variable.name, variable.value):
-            yield f"variable {variable.name}", promise
-    for word in (*(container.command or ()), *(container.args or ())):
-        for promise in promised("", word):
-            yield "its command line", promise
-    if workload.namespace not in workload.snapshot.derive(promising):
+        for setting in parse_settings(variable.name, variable.value):
+            yield f"variable {variable.name}", setting
+    for argument in (*(container.command or ()), *(container.args or ())):
+        for setting in parse_settings("", argument):
+            yield "its command line", setting
+    if workload.namespace not in workload.snapshot.derive(namespaces_with_settings):
         return
     names = sorted(config_maps(container, workload.spec))
-    read = (workload.snapshot.named(ConfigMap, workload.namespace, name) for name in names)
-    for config in chain(filter(None, read), meant_for(workload)):
+    referenced = (workload.snapshot.get_object(ConfigMap, workload.namespace, name) for name in names)
+    for config in chain(filter(None, referenced), config_maps_named_after(workload)):
         for key, value in (config.data or {}).items():
-            for promise in promised(key, value):
-                yield f"ConfigMap {config.name}", promise
+            for setting in parse_settings(key, value):
+                yield f"ConfigMap {config.name}", setting

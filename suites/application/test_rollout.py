@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from evenkeel.audit.application import probes, singletons
-from evenkeel.audit.application.rollout import exceeds, rollout
-from evenkeel.audit.application.shutdown import end_of
-from evenkeel.audit.nouns import Budgets, Expect, Profile, Workloads, control
+from evenkeel.audit.application.rollout import find_budget_violation, rollout_bounds
+from evenkeel.audit.application.shutdown import shutdown_config
+from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
-from evenkeel.kube.quantities import Malformed
+from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.snapshot.views.ports import serving_containers
 
 
@@ -22,23 +22,30 @@ from evenkeel.snapshot.views.ports import serving_containers
     "keeps all replicas).",
     source="S0-26, S0-27",
 )
-def test_rolling_update(workloads: Workloads, expect: Expect) -> None:
-    """For Deployments and StatefulSets that run: the strategy is RollingUpdate; maxUnavailable, a percentage rounded
-    down against the fewest replicas, leaves at least one; and it is not zero together with maxSurge. Absent means 25 %
-    of both for a Deployment, 1 pod for a StatefulSet. A StatefulSet's OnDelete, unless an operator owns it, and a
-    partition that excludes every pod are findings too: the pods are never updated. A StatefulSet of one pod can't be
-    updated without an outage, nor can a Deployment of one pod that a second one would harm; APP-01 reports them.
+def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect) -> None:
+    """Every running Deployment and StatefulSet must use the RollingUpdate strategy. Its maxUnavailable (a percentage is
+    rounded down against the minimum replica count) must leave at least one pod, and must not be zero together with
+    maxSurge. The defaults are 25 % of both for a Deployment, and 1 pod for a StatefulSet. A StatefulSet with OnDelete
+    (unless an operator owns it) or with a partition that excludes every pod is a finding too, because its pods are
+    never updated. A StatefulSet of one pod can't be updated without an outage, nor can a Deployment of one pod that a
+    second pod would harm; APP-01 reports them.
     """
     for workload in workloads.serving():
         try:
-            plan = rollout(workload)
-        except Malformed as error:
+            rollout = rollout_bounds(workload)
+        except InvalidValueError as error:
             expect(workload, False, str(error))
             continue
-        if plan is not None:
-            # of some the old pod must be gone before the new one starts
-            harmed = plan.replicas == plan.unavailable == 1 and plan.wrong and singletons.harm(workload)
-            expect(workload, harmed or not plan.wrong, plan.wrong, path=plan.path, value=plan.value)
+        if rollout is not None:
+            # For some single-pod workloads, the old pod must be gone before the new one starts.
+            must_recreate = (
+                rollout.replicas == rollout.unavailable == 1
+                and rollout.problem
+                and singletons.second_replica_risk(workload)
+            )
+            expect(
+                workload, must_recreate or not rollout.problem, rollout.problem, path=rollout.path, value=rollout.value
+            )
 
 
 @control(
@@ -51,28 +58,32 @@ def test_rolling_update(workloads: Workloads, expect: Expect) -> None:
     remedy="Set the strategy's maxUnavailable no higher than the budget allows; 0 with maxSurge 1 always fits.",
     source="S0-26, S0-27; Kubernetes: Disruptions",
 )
-def test_rollout_keeps_the_budget(workloads: Workloads, budgets: Budgets, expect: Expect) -> None:
-    """For every budget over a Deployment or StatefulSet, with every number of replicas between the fewest and the most
-    that its autoscaler may choose: replicas - maxUnavailable of the strategy (a percentage rounded down) is at least
-    what the budget keeps (rounded up). Other workloads under the same budget count with their fewest replicas, all
-    Ready. APP-13 reports budgets that keep every pod, APP-09 strategies that leave none.
+def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets, expect: Expect) -> None:
+    """For every budget that selects a Deployment or StatefulSet, replicas - maxUnavailable of the strategy (a
+    percentage is rounded down) must be at least the number of pods that the budget requires (rounded up). This must
+    hold for every replica count that an autoscaler may choose. Other workloads under the same budget count with their
+    minimum replicas, all Ready. APP-13 reports budgets that allow no eviction, and APP-09 reports strategies that leave
+    no pod.
     """
     for workload in workloads.serving():
         if not isinstance(workload.object, Deployment | StatefulSet):
             continue
-        field, strategy = "strategy", workload.object.spec.strategy if isinstance(workload.object, Deployment) else None
+        field = "strategy"
+        strategy = workload.object.spec.strategy if isinstance(workload.object, Deployment) else None
         if isinstance(workload.object, StatefulSet):
-            field, strategy = "updateStrategy", workload.object.spec.update_strategy
-        given = strategy.rolling_update if strategy is not None else None
+            field = "updateStrategy"
+            strategy = workload.object.spec.update_strategy
+        configured = strategy.rolling_update if strategy is not None else None
         for budget in workload.budgets:
-            others = budgets.replicas(budget) - workload.effective_replicas
+            other_replicas = budgets.replicas(budget) - workload.effective_replicas
             try:
-                count, left, stay = exceeds(workload, budget, others) or (0, 0, 0)
-            except Malformed:
-                continue  # APP-09 or APP-13 names it
-            message = f"with {count} pods an update leaves {left}, but budget {budget.name} requires {stay}"
-            path, value = f"spec.{field}.rollingUpdate.maxUnavailable", given.max_unavailable if given else None
-            expect(workload, left >= stay, message, path=path, value=value)
+                count, remaining, required = find_budget_violation(workload, budget, other_replicas) or (0, 0, 0)
+            except InvalidValueError:
+                continue  # APP-09 or APP-13 reports it
+            message = f"with {count} pods an update leaves {remaining}, but budget {budget.name} requires {required}"
+            path = f"spec.{field}.rollingUpdate.maxUnavailable"
+            value = configured.max_unavailable if configured else None
+            expect(workload, remaining >= required, message, path=path, value=value)
 
 
 @control(
@@ -86,24 +97,25 @@ def test_rollout_keeps_the_budget(workloads: Workloads, budgets: Budgets, expect
     "probe allows.",
     source="S0-26; Kubernetes: Deployments",
 )
-def test_rollout_timing(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """For Deployments and StatefulSets: minReadySeconds is at least the profile's `application.min_ready_s`. For
-    Deployments, progressDeadlineSeconds (600 unless given) is more than minReadySeconds, and more than the longest time
-    that the probes allow for starting: the startup probe's initialDelay + period x failureThreshold, or readiness'
-    initialDelay.
+def test_min_ready_seconds_and_progress_deadline(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """The minReadySeconds of Deployments and StatefulSets must be at least the profile's `application.min_ready_s`. A
+    Deployment's progressDeadlineSeconds (600 by default) must exceed minReadySeconds plus the longest startup time that
+    the probes allow. That time is the startup probe's initialDelay + period x failureThreshold, or the readiness
+    probe's initialDelay.
     """
-    least = profile.application.min_ready_s
+    required_s = profile.application.min_ready_s
     for workload in workloads.serving():
-        maker = workload.object
-        if isinstance(maker, Deployment | StatefulSet):
-            wait = maker.spec.min_ready_seconds
-            message = f"a pod counts as available after {wait} s of being Ready, wanted {least:g} s"
-            expect(workload, wait >= least, message, path="spec.minReadySeconds", value=wait)
-        if isinstance(maker, Deployment):
-            given, room = maker.spec.progress_deadline_seconds, probes.start_room_s(workload.spec) + wait
-            deadline = 600 if given is None else given
-            message = f"the rollout is reported as failed after {deadline} s, but a pod may take {room} s to start"
-            expect(workload, deadline > room, message, path="spec.progressDeadlineSeconds", value=given)
+        resource = workload.object
+        if isinstance(resource, Deployment | StatefulSet):
+            min_ready_s = resource.spec.min_ready_seconds
+            message = f"a pod counts as available after {min_ready_s} s of being Ready, wanted {required_s:g} s"
+            expect(workload, min_ready_s >= required_s, message, path="spec.minReadySeconds", value=min_ready_s)
+        if isinstance(resource, Deployment):
+            configured = resource.spec.progress_deadline_seconds
+            startup_s = probes.startup_allowance_s(workload.spec) + min_ready_s
+            deadline = 600 if configured is None else configured
+            message = f"the rollout is reported as failed after {deadline} s, but a pod may take {startup_s} s to start"
+            expect(workload, deadline > startup_s, message, path="spec.progressDeadlineSeconds", value=configured)
 
 
 @control(
@@ -116,26 +128,28 @@ def test_rollout_timing(workloads: Workloads, profile: Profile, expect: Expect) 
     "of a bare ReplicaSet or ReplicationController.",
     source="S0-2; Kubernetes: Deployments",
 )
-def test_rollback(workloads: Workloads, expect: Expect) -> None:
-    """For Deployments, StatefulSets and DaemonSets: revisionHistoryLimit is not 0 (absent means 10). A Deployment is
-    not paused; a DaemonSet that no operator owns does not update OnDelete (APP-09 checks StatefulSets). A ReplicaSet or
-    ReplicationController that nothing owns never replaces its pods.
+def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: Expect) -> None:
+    """The revisionHistoryLimit (10 by default) of Deployments, StatefulSets and DaemonSets must not be 0. A Deployment
+    must not be paused. A DaemonSet must not use the OnDelete strategy, unless an operator owns it; APP-09 checks this
+    for StatefulSets. A ReplicaSet or ReplicationController without an owner is a finding, because it never updates its
+    pods.
     """
     for workload in workloads.long_running():
-        maker = workload.object
-        if isinstance(maker, ReplicaSet | ReplicationController):
-            message = f"existing pods never get a changed template: a {maker.kind} does not replace them"
-            expect(workload, False, message, path="kind", value=maker.kind)
-        elif isinstance(maker, Deployment | StatefulSet | DaemonSet):
-            limit, path = maker.spec.revision_history_limit, "spec.revisionHistoryLimit"
+        resource = workload.object
+        if isinstance(resource, ReplicaSet | ReplicationController):
+            message = f"existing pods never get a changed template: a {resource.kind} does not replace them"
+            expect(workload, False, message, path="kind", value=resource.kind)
+        elif isinstance(resource, Deployment | StatefulSet | DaemonSet):
+            limit = resource.spec.revision_history_limit
+            path = "spec.revisionHistoryLimit"
             expect(workload, limit != 0, "no old revision is kept to roll back to", path=path, value=limit)
-        if isinstance(maker, Deployment):
+        if isinstance(resource, Deployment):
             message = "is paused: changes are not rolled out until someone resumes it"
-            expect(workload, not maker.spec.paused, message, path="spec.paused", value=maker.spec.paused)
-        if isinstance(maker, DaemonSet) and maker.controller is None:
-            kind = maker.spec.update_strategy.type
-            message = f"update strategy {kind}: each pod keeps the old version until someone deletes it"
-            expect(workload, kind == "RollingUpdate", message, path="spec.updateStrategy.type", value=kind)
+            expect(workload, not resource.spec.paused, message, path="spec.paused", value=resource.spec.paused)
+        if isinstance(resource, DaemonSet) and resource.controller is None:
+            strategy = resource.spec.update_strategy.type
+            message = f"update strategy {strategy}: each pod keeps the old version until someone deletes it"
+            expect(workload, strategy == "RollingUpdate", message, path="spec.updateStrategy.type", value=strategy)
 
 
 @control(
@@ -149,35 +163,41 @@ def test_rollback(workloads: Workloads, expect: Expect) -> None:
     "longer than this sleep and the longest request together.",
     source="S0-26; Kubernetes: Pod Lifecycle",
 )
-def test_graceful_end(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """terminationGracePeriodSeconds (30 unless given) is more than the preStop hook's sleep. For containers behind a
-    Service it is more than the sleep, the configured shutdown delay and the time to finish open requests together; that
-    time is what the container is configured with, else the profile's `application.drain_s`. Sleep and delay together
-    last at least `application.deregister_s`. They are read from preStop hooks, and from flags and variables about
-    shutdown or draining. Any other preStop hook, and a configured drain, are accepted without a number. With none of
-    these, what the program does on SIGTERM can't be seen: unknown; ELA-06 measures it.
+def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """A pod's terminationGracePeriodSeconds (30 by default) must exceed the sleep of its preStop hook. For containers
+    behind a Service it must exceed the sum of that sleep, the configured shutdown delay and the time to finish open
+    requests. The last is taken from the container's configuration, otherwise from the profile's `application.drain_s`.
+    Sleep and delay together must last at least `application.deregister_s`. They are read from preStop hooks, and from
+    flags and variables about shutdown or draining. Any other preStop hook, and a configured drain, are accepted without
+    a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it.
     """
-    bounds = profile.application
+    limits = profile.application
     for workload in workloads.long_running():
-        grace, path = workload.spec.grace_seconds, f"{workload.spec_path}.terminationGracePeriodSeconds"
-        behind = {place for place, _ in serving_containers(workload)} if workload.services else set()
-        for place, container in workload.containers:
-            end, name = end_of(container), container.name
-            if place not in behind:
-                message = f"is killed after {grace} s, but the preStop hook of {name} sleeps for {end.hook_s:g} s"
-                if end.hook or grace == 0:
-                    expect(workload, grace > end.hook_s, message, path=path, value=grace)
+        grace_s = workload.spec.grace_seconds
+        path = f"{workload.spec_path}.terminationGracePeriodSeconds"
+        serving_paths = (
+            {container_path for container_path, _ in serving_containers(workload)} if workload.services else set()
+        )
+        for container_path, container in workload.containers:
+            shutdown = shutdown_config(container)
+            name = container.name
+            if container_path not in serving_paths:
+                message = (
+                    f"is killed after {grace_s} s, but the preStop hook of {name} sleeps for {shutdown.hook_s:g} s"
+                )
+                if shutdown.has_pre_stop_hook or grace_s == 0:
+                    expect(workload, grace_s > shutdown.hook_s, message, path=path, value=grace_s)
                 continue
-            serves = end.serves_s
-            needed = serves + (end.drain_s or bounds.drain_s)
-            message = f"is killed after {grace} s, but {name} needs more than {needed:g} s to shut down"
-            if not expect(workload, grace > needed, message, path=path, value=grace):
+            serving_s = shutdown.keeps_serving_s
+            needed_s = serving_s + (shutdown.drain_s or limits.drain_s)
+            message = f"is killed after {grace_s} s, but {name} needs more than {needed_s:g} s to shut down"
+            if not expect(workload, grace_s > needed_s, message, path=path, value=grace_s):
                 continue
-            if not end.hook and end.delay_s is None and end.drain_s is None:
-                lacks = "it has no preStop hook and no flag for a graceful shutdown"
-                expect.uncertain(workload, f"can't tell what {name} does on SIGTERM: {lacks}")
+            if not shutdown.has_pre_stop_hook and shutdown.delay_s is None and shutdown.drain_s is None:
+                detail = "it has no preStop hook and no flag for a graceful shutdown"
+                expect.uncertain(workload, f"can't tell what {name} does on SIGTERM: {detail}")
                 continue
-            measurable = end.drain_s is None and (end.delay_s is not None or end.hook_s > 0)
-            message = f"{name} stops serving {serves:g} s after SIGTERM, wanted at least {bounds.deregister_s:g} s"
-            enough = not measurable or serves >= bounds.deregister_s
-            expect(workload, enough, message, path=f"{place}.lifecycle.preStop", value=serves)
+            measurable = shutdown.drain_s is None and (shutdown.delay_s is not None or shutdown.hook_s > 0)
+            message = f"{name} stops serving {serving_s:g} s after SIGTERM, wanted at least {limits.deregister_s:g} s"
+            enough = not measurable or serving_s >= limits.deregister_s
+            expect(workload, enough, message, path=f"{container_path}.lifecycle.preStop", value=serving_s)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from evenkeel.audit.application import state
-from evenkeel.audit.lifecycle.storage import SHARED
-from evenkeel.audit.nouns import Expect, Snapshot, Workload, Workloads, control
-from evenkeel.kube.objects.access import Service
+from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
+from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.views import indexes, mounts
@@ -22,49 +22,54 @@ from evenkeel.snapshot.views.software import image_name
     "a StatefulSet with volumeClaimTemplates, or with their operator.",
     source="S4-7, S4-31, S0-37",
 )
-def test_no_state(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """For Deployments and bare ReplicaSets that run: with two or more replicas, each claim that they use can be mounted
-    by several nodes (ReadWriteMany or ReadOnlyMany); a claim that isn't found is unknown. No container can write to a
-    directory of the node (except devices, sockets, /dev, /sys, /proc and /run). No database, queue or registry
-    (recognised by its image) keeps its files in an emptyDir or in the container's own file system.
+def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
+    """This control checks running Deployments and bare ReplicaSets. With two or more replicas, each claim that they use
+    must be mountable by several nodes (ReadWriteMany or ReadOnlyMany); a claim that is not found is unknown. No
+    container may write to a hostPath, except devices, sockets, /dev, /sys, /proc and /run. No database, queue or
+    registry (recognised by its image) may keep its files in an emptyDir or in the container's file system.
     """
     for workload in workloads.serving():
         if isinstance(workload.object, StatefulSet):
             continue
         expect(workload, True)
-        _claims(workload, snapshot, expect)
-        for number, volume, container, mount in state.written(workload):
-            path = f"{workload.spec_path}.volumes[{number}]"
-            directory = state.on_the_node(volume)
-            written = f"container {container.name} can write to {directory} on its node"
-            message = f"{written}: use a volume that is not tied to the node"
+        _check_shared_claims(workload, snapshot, expect)
+        for index, volume, container, mount in state.writable_volumes(workload):
+            path = f"{workload.spec_path}.volumes[{index}]"
+            directory = state.host_data_path(volume)
+            host_path_detail = f"container {container.name} can write to {directory} on its node"
+            message = f"{host_path_detail}: use a volume that is not tied to the node"
             expect(workload, not directory, message, path=f"{path}.hostPath.path", value=directory)
-            kept = f"container {container.name} keeps {mount.mount_path} in an emptyDir"
-            lost, message = state.scratch(volume, mount), f"{kept}, which is deleted with the pod"
-            expect(workload, not lost, message, path=f"{path}.emptyDir", value=mount.mount_path)
-        for place, container, name in state.systems(workload):
-            directory = state.DATA[name]
-            keeping = mounts.keeps(workload, container, directory)
-            said = keeping == "empty" and directory in state.DATA_PATHS  # found above, as a volume
-            safe = said or keeping not in ("none", "empty") or mounts.persistent(workload, container)
+            empty_dir_detail = f"container {container.name} keeps {mount.mount_path} in an emptyDir"
+            is_ephemeral = state.stores_data_in_empty_dir(volume, mount)
+            message = f"{empty_dir_detail}, which is deleted with the pod"
+            expect(workload, not is_ephemeral, message, path=f"{path}.emptyDir", value=mount.mount_path)
+        for container_path, container, name in state.stateful_containers(workload):
+            directory = state.DATA_DIR_BY_IMAGE[name]
+            storage_type = mounts.storage_type_at(workload, container, directory)
+            already_reported = storage_type == "empty" and directory in state.DATA_PATHS  # by the volume check above
+            safe = (
+                already_reported
+                or storage_type not in ("none", "empty")
+                or mounts.has_persistent_mount(workload, container)
+            )
             message = f"{name} has no volume for {directory}: its data is lost with the pod"
-            expect(workload, safe, message, path=f"{place}.volumeMounts", value=container.image)
+            expect(workload, safe, message, path=f"{container_path}.volumeMounts", value=container.image)
 
 
-def _claims(workload: Workload, snapshot: Snapshot, expect: Expect) -> None:
-    """Those that several replicas share can be mounted by several nodes."""
+def _check_shared_claims(workload: Workload, snapshot: Snapshot, expect: Expect) -> None:
+    """Check that claims shared by several replicas can be mounted by several nodes."""
     count = workload.effective_replicas
-    for number, volume in workload.volumes if count >= 2 else ():
+    for index, volume in workload.volumes if count >= 2 else ():
         if volume.persistent_volume_claim is not None:
             name = volume.persistent_volume_claim.claim_name
-            claim = snapshot.named(PersistentVolumeClaim, workload.namespace, name)
+            claim = snapshot.get_object(PersistentVolumeClaim, workload.namespace, name)
             if claim is None:
                 expect.uncertain(workload, f"claim {name} was not found, so its access modes are unknown")
             else:
                 modes = claim.spec.access_modes or []
                 message = f"its {count} replicas share claim {name}, which only one node at a time can mount"
-                path = f"{workload.spec_path}.volumes[{number}].persistentVolumeClaim"
-                expect(workload, SHARED.intersection(modes), message, path=path, value=modes)
+                path = f"{workload.spec_path}.volumes[{index}].persistentVolumeClaim"
+                expect(workload, MULTI_NODE_ACCESS_MODES.intersection(modes), message, path=path, value=modes)
 
 
 @control(
@@ -78,42 +83,50 @@ def _claims(workload: Workload, snapshot: Snapshot, expect: Expect) -> None:
     "members.",
     source="S4-32, S0-19",
 )
-def test_stateful_sets(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """For StatefulSets that run: serviceName names a Service of the namespace that is headless (clusterIP None) and
-    selects the pods; there are volumeClaimTemplates, or a claim as a volume, where some container writes to an
-    emptyDir or is a database or queue, except for memcached, Sentinels and shards, which store nothing. Software with
-    a quorum (recognised by its image: etcd, ZooKeeper, Consul, RabbitMQ, Nacos, CockroachDB) has an odd number of at
-    least three members. Of StatefulSets that an operator made, only the quorum is checked.
+def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
+    """The serviceName of every running StatefulSet must name a headless Service (clusterIP None) in its namespace that
+    selects its pods. If a container writes to an emptyDir or is a database or queue, the StatefulSet must have
+    volumeClaimTemplates or mount a claim; memcached, Sentinels and shards store nothing and are exempt. Software with a
+    quorum (recognised by its image: etcd, ZooKeeper, Consul, RabbitMQ, Nacos, CockroachDB) must have an odd number of
+    at least three members. For StatefulSets that an operator owns, only the quorum is checked.
     """
     for workload in workloads.serving():
-        maker = workload.object
-        if not isinstance(maker, StatefulSet):
+        stateful_set = workload.object
+        if not isinstance(stateful_set, StatefulSet):
             continue
-        if maker.controller is None:
-            _names(workload, maker.spec.service_name, snapshot, expect)
-            held = any(volume.persistent_volume_claim is not None for volume in workload.spec.volumes or ())
-            forgetful = all(image_name(c.image) in state.FORGETFUL for c in workload.spec.containers or ())
-            writes = any(volume.empty_dir is not None for _, volume, _, _ in state.written(workload))
-            own = maker.spec.volume_claim_templates or held or forgetful or not (writes or any(state.systems(workload)))
+        if stateful_set.controller is None:
+            _check_headless_service(workload, stateful_set.spec.service_name, snapshot, expect)
+            has_claim = any(volume.persistent_volume_claim is not None for volume in workload.spec.volumes or ())
+            stores_nothing = all(image_name(c.image) in state.STATELESS_IMAGES for c in workload.spec.containers or ())
+            writes_to_empty_dir = any(
+                volume.empty_dir is not None for _, volume, _, _ in state.writable_volumes(workload)
+            )
+            data_is_safe = (
+                stateful_set.spec.volume_claim_templates
+                or has_claim
+                or stores_nothing
+                or not (writes_to_empty_dir or any(state.stateful_containers(workload)))
+            )
             message = "has no persistent volumes: its data is lost with each pod"
-            expect(workload, own, message, path="spec.volumeClaimTemplates")
-        count, (path, value) = workload.effective_replicas, workload.replicas_evidence
-        for _, _, name in state.systems(workload):
-            if name in state.QUORUM:
+            expect(workload, data_is_safe, message, path="spec.volumeClaimTemplates")
+        count = workload.effective_replicas
+        path, value = workload.replicas_evidence
+        for _, _, name in state.stateful_containers(workload):
+            if name in state.QUORUM_IMAGES:
                 message = f"{name} has {count} member(s); a quorum needs an odd number of at least 3"
                 expect(workload, count >= 3 and count % 2 == 1, message, path=path, value=value)
 
 
-def _names(workload: Workload, name: str, snapshot: Snapshot, expect: Expect) -> None:
-    """Its members get them from a headless Service."""
-    service = snapshot.named(Service, workload.namespace, name)
-    wrong = ""
+def _check_headless_service(workload: Workload, name: str, snapshot: Snapshot, expect: Expect) -> None:
+    """Check that the StatefulSet has a headless Service, which gives its pods their DNS names."""
+    service = snapshot.get_object(Service, workload.namespace, name)
+    problem = ""
     if not name:
-        wrong = "has no serviceName: its pods get no DNS names"
+        problem = "has no serviceName: its pods get no DNS names"
     elif service is None:
-        wrong = f"its Service {name} does not exist"
+        problem = f"its Service {name} does not exist"
     elif not service.headless:
-        wrong = f"its Service {name} is not headless (clusterIP None): its pods get no DNS names"
+        problem = f"its Service {name} is not headless (clusterIP None): its pods get no DNS names"
     elif not indexes.selects(service, workload.pod_labels):
-        wrong = f"its Service {name} does not select its pods"
-    expect(workload, not wrong, wrong, path="spec.serviceName", value=name)
+        problem = f"its Service {name} does not select its pods"
+    expect(workload, not problem, problem, path="spec.serviceName", value=name)

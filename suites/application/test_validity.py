@@ -9,10 +9,10 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.audit.application import validity, versions
-from evenkeel.audit.nouns import Expect, Snapshot, Workload, Workloads, control
-from evenkeel.kube.objects.access import Ingress, Service
+from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.objects.networking import Ingress, Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
 
@@ -27,56 +27,64 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionB
     source="S3-21",
 )
 def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """Every workload with a selector: it is there, not empty, and matches the template's labels. Of manifests besides:
-    broken YAML and fields of a wrong type; names and labels; containers, images, ports, probes, hooks, mounts, spread
-    constraints, backends and quantities that are missing, malformed, doubled or contradict each other; restart
-    policies; API versions that Kubernetes doesn't serve. No two manifests in one folder define an object differently;
-    those in several folders are noted, since they may be meant for several clusters. Patches for kustomize are unknown.
-    Objects of a live cluster have already been accepted. Unknown fields are not checked.
+    """Every workload that needs a selector must have one that is not empty and matches its template's labels. Manifests
+    are also checked for broken YAML, fields of a wrong type, invalid names, labels and restart policies, and API
+    versions that Kubernetes doesn't serve. Containers, images, ports, probes, hooks, mounts, spread constraints,
+    backends and quantities must not be missing, malformed, duplicated or contradictory. No two manifests in one folder
+    may define an object differently; duplicates in several folders are only noted, because they may be meant for
+    different clusters. Kustomize patches are unknown. Objects of a live cluster have already been accepted by the API
+    server. Unknown fields are not checked.
     """
     for workload in workloads.all():
         expect(workload, True)
-        _judge(workload, validity.selector(workload), expect)
+        _report_errors(workload, validity.validate_selector(workload), expect)
     if snapshot.live:
         return
     for problem in snapshot.problems:
         if not problem.patch:
             expect(problem, False, problem.message)
-    _defined_once(workloads, expect)
+    _check_duplicates(workloads, expect)
     for workload in workloads.all():
-        _judge(workload.object, chain(validity.mistakes(workload.object), validity.workload(workload)), expect)
+        _report_errors(
+            workload.object,
+            chain(validity.validate_object(workload.object), validity.validate_workload(workload)),
+            expect,
+        )
     for model in (Pod, Service, Ingress, PodDisruptionBudget, HorizontalPodAutoscaler, ConfigMap):
-        for each in workloads.of(model):
-            of_pod = validity.mounts(each.spec, "spec.", set()) if isinstance(each, Pod) else ()
-            _judge(each, chain(validity.mistakes(each), of_pod), expect)
-    for each in chain(*snapshot.objects.values(), snapshot.others):
-        if wrong := versions.wrong(each.api_version, each.kind):
-            _judge(each, [("apiVersion", each.api_version, wrong)], expect)
+        for resource in workloads.list_objects(model):
+            mount_errors = validity.validate_mounts(resource.spec, "spec.", set()) if isinstance(resource, Pod) else ()
+            _report_errors(resource, chain(validity.validate_object(resource), mount_errors), expect)
+    for resource in chain(*snapshot.objects.values(), snapshot.other_objects):
+        if version_problem := versions.api_version_problem(resource.api_version, resource.kind):
+            _report_errors(resource, [("apiVersion", resource.api_version, version_problem)], expect)
 
 
-def _judge(subject: Object | Workload, mistakes: Iterable[validity.Mistake], expect: Expect) -> None:
-    for path, value, wrong in mistakes:
-        expect(subject, False, f"{path} {wrong}", path=path, value=value)
+def _report_errors(subject: Object | Workload, errors: Iterable[validity.FieldError], expect: Expect) -> None:
+    for path, value, problem in errors:
+        expect(subject, False, f"{path} {problem}", path=path, value=value)
 
 
-def _defined_once(workloads: Workloads, expect: Expect) -> None:
-    """No object has the name of another one that says otherwise."""
-    elsewhere: set[str] = set()
+def _check_duplicates(workloads: Workloads, expect: Expect) -> None:
+    """Check that no two manifests define the same object differently."""
+    in_several_folders: set[str] = set()
     for model in workloads.snapshot.objects:
-        first: dict[tuple[str, str], Object] = {}
-        for again in workloads.of(model):
-            before = first.setdefault(again.key, again) if again.metadata.name else again
-            if before is again or _anywhere(before) == _anywhere(again):
+        first_by_key: dict[tuple[str, str], Object] = {}
+        for current in workloads.list_objects(model):
+            earlier = first_by_key.setdefault(current.key, current) if current.metadata.name else current
+            if earlier is current or _without_location(earlier) == _without_location(current):
                 continue
-            if Path(before.file).parent == Path(again.file).parent:
-                message = f"is defined differently in {before.file}:{before.line}: only what is applied last stays"
-                expect(again, False, message, path="metadata.name", value=again.name)
+            if Path(earlier.file).parent == Path(current.file).parent:
+                message = f"is defined differently in {earlier.file}:{earlier.line}: only what is applied last stays"
+                expect(current, False, message, path="metadata.name", value=current.name)
             else:
-                elsewhere.add(again.reference)
-    if elsewhere:
-        some = f"{len(elsewhere)} object(s) are defined differently in several folders, such as {min(elsewhere)}"
-        expect.note(f"{some}: audit only what is applied together")
+                in_several_folders.add(current.reference)
+    if in_several_folders:
+        summary = (
+            f"{len(in_several_folders)} object(s) are defined differently in several folders, "
+            f"such as {min(in_several_folders)}"
+        )
+        expect.note(f"{summary}: audit only what is applied together")
 
 
-def _anywhere(subject: Object) -> Object:
+def _without_location(subject: Object) -> Object:
     return msgspec.structs.replace(subject, file="", line=0)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.expect import NotApplicable
-from evenkeel.audit.nouns import Expect, control
+from evenkeel.audit.fixtures import Expect, control
 from evenkeel.load.plugin import Load
 
 
@@ -18,10 +18,10 @@ from evenkeel.load.plugin import Load
     source="S0-5",
     set="complete",
 )
-def test_a_service_grows_with_its_load(load: Load) -> None:
-    """A service made for the run has an autoscaler on CPU; locust sends it many times as many requests as before. The
-    times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 is within
-    its target again must be within the profile's budgets for ELA-01. No request may fail.
+def test_service_scales_up_under_load(load: Load) -> None:
+    """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
+    The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 is
+    within its target again must be within the profile's limits for ELA-01. No request may fail.
     """
     load("autoscaling", "ELA-01")
 
@@ -37,10 +37,10 @@ def test_a_service_grows_with_its_load(load: Load) -> None:
     source="S0-5",
     set="complete",
 )
-def test_a_service_shrinks_again_after_its_load(load: Load) -> None:
-    """The same run as for ELA-01: after the load has ended, the service must be back at its minimum within the
-    profile's budget for ELA-02, but not before its stabilization window is over, and without scaling up again in
-    between. No request may fail.
+def test_service_scales_down_after_load(load: Load) -> None:
+    """This control uses the same run as ELA-01. After the load has ended, the service must be back at its minimum
+    within the profile's limit for ELA-02, but not before its stabilization window is over, and without scaling up again
+    in between. No request may fail.
     """
     load("autoscaling", "ELA-02")
 
@@ -56,7 +56,7 @@ def test_a_service_shrinks_again_after_its_load(load: Load) -> None:
     source="S0-5",
     set="complete",
 )
-def test_services_grow_by_memory_and_by_metrics_of_their_own(load: Load, expect: Expect) -> None:
+def test_services_scale_on_memory_and_custom_metrics(load: Load, expect: Expect) -> None:
     """In the first test a pod uses two and a half times its autoscaler's memory target (from the metrics API). In the
     second a gateway gets two and a half times the requests per second that one pod should handle (from Prometheus
     through KEDA; a lab without KEDA uses a stand-in, and the report says so). Each time a second pod must be Ready
@@ -65,8 +65,8 @@ def test_services_grow_by_memory_and_by_metrics_of_their_own(load: Load, expect:
     load("other-metrics", "ELA-03", "memory")
     try:
         load("other-metrics", "ELA-03", "external")
-    except NotApplicable as absent:
-        expect.note(f"{absent}: a stand-in served the external metric instead")
+    except NotApplicable as reason:
+        expect.note(f"{reason}: a stand-in served the external metric instead")
         load("other-metrics", "ELA-03", "stand-in")
 
 
@@ -79,10 +79,10 @@ def test_services_grow_by_memory_and_by_metrics_of_their_own(load: Load, expect:
     source="S0-6",
     set="complete",
 )
-def test_twice_the_pods_answer_nearly_twice_as_much(load: Load) -> None:
-    """A service made for the run gets more requests than it can serve. Each of its pods has a small CPU limit, so that
-    the machine is not the bottleneck. Successful requests per second with 2N pods, divided by those with N pods, must
-    reach the profile's value for ELA-04 (`throughput-gain`, by default 1.6).
+def test_doubling_the_pods_nearly_doubles_throughput(load: Load) -> None:
+    """A service created for the run gets more requests than it can serve. Each of its pods has a small CPU limit, so
+    that the machine is not the bottleneck. Successful requests per second with 2N pods, divided by those with N pods,
+    must reach the profile's value for ELA-04 (`throughput-gain`, by default 1.6).
     """
     load("twice-the-pods", "ELA-04")
 
@@ -96,9 +96,10 @@ def test_twice_the_pods_answer_nearly_twice_as_much(load: Load) -> None:
     "until no more requests arrive (a preStop sleep is enough).",
     source="S0-5",
 )
-def test_scaling_by_hand_costs_no_request(load: Load) -> None:
-    """A service made for the run is scaled from 2 to 5 replicas and back while locust sends 100 requests a second, each
-    on a connection of its own. Errors must stay within the profile's budget for ELA-05, by default 0."""
+def test_manual_scaling_loses_no_request(load: Load) -> None:
+    """A service created for the run is scaled from 2 to 5 replicas and back while locust sends 100 requests a second,
+    each on a connection of its own. Errors must stay within the profile's limit for ELA-05, by default 0.
+    """
     load("manual-scaling", "ELA-05")
 
 
@@ -113,27 +114,27 @@ def test_scaling_by_hand_costs_no_request(load: Load) -> None:
     source="S0-34",
     set="complete",
 )
-def test_a_sleeping_service_wakes_for_the_first_request(load: Load) -> None:
+def test_service_scales_from_zero_on_the_first_request(load: Load) -> None:
     """KEDA scales a service to zero, based on the requests per second that its gateway reports to Prometheus. Then
-    locust sends requests. None may fail, the first one must be answered within 15 s by default, and the service must be
-    back at zero within 60 s. Not applicable without KEDA, if it can't be installed for the run.
+    locust sends requests. None may fail, the first one must be served within 15 s by default, and the service must be
+    back at zero within 60 s. The control is not applicable without KEDA, if it can't be installed for the run.
     """
     load("scale-to-zero", "ELA-07")
 
 
 @control(
     "ELA-09",
-    "Where nodes are autoscaled, Pending pods without room cause a new node",
+    "Where nodes are autoscaled, unschedulable pods trigger a new node",
     severity="medium",
-    reason="New replicas serve no requests while they are Pending because no node has room for them.",
+    reason="New replicas serve no requests while they are Pending because no node has free capacity for them.",
     remedy="Run a node autoscaler with a node group or pool that fits the pods' requests, zones and tolerations, and "
     "that is below its maximum and its quota. Keep spare capacity if a new node takes too long.",
     source="S4-36",
     set="complete",
 )
-def test_pods_without_room_bring_a_node(load: Load) -> None:
+def test_unschedulable_pods_trigger_a_new_node(load: Load) -> None:
     """Pods that request more than half of a node are created, one more than there are nodes, so that at least one stays
-    Pending. A new node must be added, and every pod must be Ready within 300 s by default. Not applicable without a
-    known node autoscaler (Karpenter's API, cluster-autoscaler's status).
+    Pending. A new node must be added, and every pod must be Ready within 300 s by default. The control is not
+    applicable without a known node autoscaler (Karpenter's API, cluster-autoscaler's status).
     """
     load("node-scaling", "ELA-09")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import control
+from evenkeel.audit.fixtures import control
 from evenkeel.load.plugin import Load
 
 
@@ -16,11 +16,11 @@ from evenkeel.load.plugin import Load
     source="S0-26; F-26",
     set="complete",
 )
-def test_a_rolling_update_costs_no_request(load: Load) -> None:
-    """At 100 requests per second, a service made for the run is updated, restarted, updated again during an update, and
-    updated to an image that doesn't exist and to a version that never becomes Ready; the bad updates are rolled back.
-    Errors must stay within the profile's budget for ELA-06, by default 0. At any time at least as many pods must be
-    Ready as maxUnavailable requires, and no more may exist than maxSurge allows. No pod of a bad version may get
+def test_rolling_update_loses_no_request(load: Load) -> None:
+    """At 100 requests per second, a service created for the run is updated, restarted, updated again during an update,
+    and updated to an image that doesn't exist and to a version that never becomes Ready; the bad updates are rolled
+    back. Errors must stay within the profile's limit for ELA-06, by default 0. At any time at least as many pods must
+    be Ready as maxUnavailable requires, and no more may exist than maxSurge allows. No pod of a bad version may get
     traffic.
     """
     load("rolling-update", "ELA-06")
@@ -33,17 +33,17 @@ def test_a_rolling_update_costs_no_request(load: Load) -> None:
     reason="Without a limit all requests are accepted and wait in a growing queue. Then probes time out, pods are "
     "restarted under load, and even the most important functions fail.",
     remedy="At the gateway set a rate limit for each route (429), a limit on concurrent requests with a short queue "
-    "(503), and a circuit breaker; answer with reduced content where that is enough. Reserve capacity for the core "
+    "(503), and a circuit breaker; respond with reduced content where that is enough. Reserve capacity for the core "
     "functions.",
     source="S4-22, S4-23, S4-24, S0-33",
     set="complete",
 )
-def test_overload_is_refused_and_the_core_is_served(load: Load) -> None:
+def test_overload_is_shed_and_core_requests_are_served(load: Load) -> None:
     """A gateway (HAProxy) stands in front of a service of two pods. Locust sends six times as many bulk requests as it
     can handle, requests to a function that always fails, and core requests at their usual rate. By default 99 % of the
-    refusals (429 or 503) must come within 50 ms, and every request must get an answer. 99 % of the core requests must
-    be answered within 0.3 s, and none may fail. Every pod must stay Ready without a restart, and half of the requests
-    to the failing function must be stopped at the gateway. Unknown if nothing was refused.
+    refusals (429 or 503) must come within 50 ms, and every request must get a response. 99 % of the core requests must
+    be served within 0.3 s, and none may fail. Every pod must stay Ready without a restart, and half of the requests to
+    the failing function must be stopped at the gateway. The result is unknown if nothing was refused.
     """
     load("overload", "ELA-08", "haproxy")
 
@@ -52,18 +52,18 @@ def test_overload_is_refused_and_the_core_is_served(load: Load) -> None:
     "ELA-10",
     "A retried operation is done only once, and an acknowledged one is never lost",
     severity="high",
-    reason="A request without an answer may still have succeeded. Without a retry the operation may be lost; with one "
+    reason="A request without a response may still have succeeded. Without a retry the operation may be lost; with one "
     "it may be done twice, such as a second payment.",
     remedy="Send an idempotency key with every operation, and store it with the result in one atomic write to a "
     "replicated store. Let clients and gateways retry only requests with such a key.",
     source="S4-9",
     set="complete",
 )
-def test_retried_operations_are_done_once(load: Load) -> None:
-    """Clients place orders through a gateway and a Service, each with its own key, and retry until they get an answer.
+def test_retried_operations_are_idempotent(load: Load) -> None:
+    """Clients place orders through a gateway and a Service, each with its own key, and retry until they get a response.
     Meanwhile pods of the service and of the gateway are killed and, where that is possible, a node loses power.
     Afterwards the store is read: no acknowledged order may be missing, no key may exist twice, and no client may have
-    given up. Unknown if there was no retry.
+    given up. The result is unknown if there was no retry.
     """
     load("retries", "ELA-10")
 
@@ -78,8 +78,8 @@ def test_retried_operations_are_done_once(load: Load) -> None:
     source="S4-15",
     set="complete",
 )
-def test_a_service_is_scaled_and_released_apart(load: Load) -> None:
-    """Two services are made for the run. One is scaled up, updated and scaled down again under load. The other's
+def test_services_scale_and_update_independently(load: Load) -> None:
+    """Two services are created for the run. One is scaled up, updated and scaled down again under load. The other's
     Deployment must keep its generation and its pods, and lose no request.
     """
     load("apart", "ELA-11")

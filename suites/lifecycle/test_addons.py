@@ -1,11 +1,11 @@
-"""Add-ons that were removed: they left nothing behind that blocks the cluster."""
+"""Removed add-ons: they left nothing behind that blocks the cluster."""
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, control
-from evenkeel.audit.system.webhooks import webhooks
-from evenkeel.kube.objects.access import Service
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, control
+from evenkeel.audit.system.webhooks import all_webhooks
 from evenkeel.kube.objects.extension import APIService, CustomResourceDefinition
+from evenkeel.kube.objects.networking import Service
 
 
 @control(
@@ -20,32 +20,32 @@ from evenkeel.kube.objects.extension import APIService, CustomResourceDefinition
     "CustomResourceDefinition.",
     source="S1-24",
 )
-def test_nothing_left_behind(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
+def test_removed_addons_left_nothing_behind(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """The Service of every admission webhook exists, unless its failurePolicy is Ignore: such a webhook only delays
     requests, and the report notes it. The Service of every APIService exists. No CustomResourceDefinition has been in
     deletion for longer than `lifecycle.stuck_s`: its objects wait for a controller that was removed. SYS-23 and SYS-24
     check whether the Services have Ready endpoints.
     """
-    for configuration, path, webhook in snapshot.derive(webhooks):
+    for configuration, path, webhook in snapshot.derive(all_webhooks):
         if target := webhook.client_config.service:
-            there = snapshot.named(Service, target.namespace, target.name)
+            service = snapshot.get_object(Service, target.namespace, target.name)
             name = f"{target.namespace}/{target.name}"
-            if not there and webhook.failure_policy == "Ignore":
+            if not service and webhook.failure_policy == "Ignore":
                 expect.note(f"{configuration.reference}: Service {name} of {webhook.name} does not exist")
                 continue
             message = f"Service {name} does not exist: webhook {webhook.name} blocks every request that it should check"
-            expect(configuration, there, message, path=f"{path}.clientConfig.service", value=name)
-    for api in snapshot.of(APIService):
+            expect(configuration, service, message, path=f"{path}.clientConfig.service", value=name)
+    for api in snapshot.list_objects(APIService):
         if target := api.spec.service:
-            there = snapshot.named(Service, target.namespace, target.name)
+            service = snapshot.get_object(Service, target.namespace, target.name)
             name = f"{target.namespace}/{target.name}"
             message = f"Service {name} does not exist: API discovery of its group fails, so no namespace can be deleted"
-            expect(api, there, message, path="spec.service", value=name)
-    for kind in snapshot.of(CustomResourceDefinition):
-        age = snapshot.age_s(kind.metadata.deletion_timestamp) or 0.0
+            expect(api, service, message, path="spec.service", value=name)
+    for definition in snapshot.list_objects(CustomResourceDefinition):
+        age = snapshot.age_s(definition.metadata.deletion_timestamp) or 0.0
         message = (
             f"has been in deletion for {age / 60:.0f} min: some of its objects still have finalizers that no "
             "controller removes"
         )
         stuck = age > profile.lifecycle.stuck_s
-        expect(kind, not stuck, message, path="metadata.deletionTimestamp", value=kind.metadata.finalizers)
+        expect(definition, not stuck, message, path="metadata.deletionTimestamp", value=definition.metadata.finalizers)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Set
 
+from evenkeel.audit.fixtures import Expect, View, control
 from evenkeel.audit.lifecycle import alerting, monitoring, watched_metrics
-from evenkeel.audit.nouns import Expect, View, control
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.snapshot.snapshot import Unreadable
 
-WORDS = {
+SUBJECT_DESCRIPTIONS = {
     "node": "a node that is not Ready",
     "etcd-leader": "etcd without a leader, or changing it often",
     "errors": "failed requests (5xx)",
@@ -29,69 +29,81 @@ WORDS = {
     source="S3-28, S4-25",
 )
 def test_alert_rules(view: View, expect: Expect) -> None:
-    """All rules of PrometheusRules and of rule files in ConfigMaps: each expression is valid. No alert compares a rate
-    of failed requests (known by a status label of 5xx, or by name) with a number other than 0 without dividing it by
-    all requests; expressions of recording rules are followed. On a cluster, every metric that an alert uses exists in
-    Prometheus or is recorded by a rule, except metrics in `absent()` and after `unless`. Each subject in
-    `lifecycle.alerts` has an alert: nodes and etcd's leader where there is a Prometheus (etcd unless the control plane
-    is hidden), an autoscaler at its maximum where there are autoscalers, failed requests always. In manifests without
-    an alert on nodes the subjects are unknown: those rules are about one application.
+    """Every expression in PrometheusRules and in rule files in ConfigMaps must be valid. No alert may compare a rate of
+    failed requests (recognised by a 5xx status label, or by name) with a number other than 0 without dividing it by all
+    requests; recording rules are expanded for this. On a cluster, every metric that an alert uses must exist in
+    Prometheus or be recorded by a rule, except metrics in `absent()` and after `unless`. Each subject in
+    `lifecycle.alerts` needs an alert: nodes and the etcd leader if there is a Prometheus (etcd unless the control plane
+    is hidden), an autoscaler at its maximum if there are autoscalers, and failed requests always. In manifests without
+    an alert on nodes, the subjects are unknown, because such rules cover only one application.
     """
     snapshot = view.snapshot
-    every, wanted = snapshot.derive(alerting.rules), _wanted(view)
-    if not every and not wanted:
+    rules = snapshot.derive(alerting.all_rules)
+    required = _required_subjects(view)
+    if not rules and not required:
         expect.not_applicable("there are no alert rules and no Prometheus")
-    known = {rule.record: rule.tree for rule in every if rule.record and rule.tree is not None}
+    recorded = {rule.record: rule.tree for rule in rules if rule.record and rule.tree is not None}
     covered: set[str] = set()
-    for rule in every:
+    for rule in rules:
         if isinstance(rule.error, Unreadable):
             expect.uncertain(rule.object, f"{rule.name}: {rule.error}")
             continue
         expect(rule.object, rule.error is None, f"{rule.name}: {rule.error}", path=rule.path, value=rule.text)
         if rule.tree is None or not rule.alert:
             continue
-        covered |= watched_metrics.subjects(rule.tree, known)
-        for comparison in watched_metrics.bare_error_rates(rule.tree, known):
+        covered |= watched_metrics.alert_subjects(rule.tree, recorded)
+        for comparison in watched_metrics.absolute_error_thresholds(rule.tree, recorded):
             message = f"{rule.name} compares errors per second; divide them by all requests: {comparison}"
             expect(rule.object, False, message, path=rule.path, value=rule.text)
-    if any(isinstance(rule.error, Unreadable) for rule in every):
-        wanted = [subject for subject in wanted if subject in covered]  # a rule that was not read may cover the others
-    if not snapshot.live and "node" not in covered and not covered.issuperset(wanted):
+    if any(isinstance(rule.error, Unreadable) for rule in rules):
+        required = [
+            subject for subject in required if subject in covered
+        ]  # a rule that was not read may cover the others
+    if not snapshot.live and "node" not in covered and not covered.issuperset(required):
         expect.uncertain("alert rules", "these manifests have none about nodes; others may watch the cluster")
-        wanted = []
-    for subject in wanted:
-        expect("alert rules", subject in covered, f"no alert covers {WORDS[subject]}", path="expr", value=subject)
-    if every and snapshot.live:
-        alerts = [rule for rule in every if rule.tree is not None and rule.alert]
-        _exist(alerts, known.keys() | alerting.SYNTHETIC, view, expect)
-    elif every:
+        required = []
+    for subject in required:
+        expect(
+            "alert rules",
+            subject in covered,
+            f"no alert covers {SUBJECT_DESCRIPTIONS[subject]}",
+            path="expr",
+            value=subject,
+        )
+    if rules and snapshot.live:
+        alerts = [rule for rule in rules if rule.tree is not None and rule.alert]
+        _check_metrics_exist(alerts, recorded.keys() | alerting.SYNTHETIC_METRICS, view, expect)
+    elif rules:
         expect.note("manifests don't show whether the metrics exist")
 
 
-def _wanted(view: View) -> list[str]:
-    snapshot, profile = view.snapshot, view.profile
-    watched = monitoring.present(snapshot)
-    if not watched and not snapshot.derive(alerting.rules):
+def _required_subjects(view: View) -> list[str]:
+    snapshot = view.snapshot
+    profile = view.profile
+    has_prometheus = monitoring.is_installed(snapshot)
+    if not has_prometheus and not snapshot.derive(alerting.all_rules):
         return []
     needed = {
-        "node": watched,
-        "etcd-leader": watched and profile.control_plane != "hidden",
+        "node": has_prometheus,
+        "etcd-leader": has_prometheus and profile.control_plane != "hidden",
         "errors": True,
-        "autoscaler-at-max": bool(snapshot.of(HorizontalPodAutoscaler) or snapshot.of(ScaledObject)),
+        "autoscaler-at-max": bool(
+            snapshot.list_objects(HorizontalPodAutoscaler) or snapshot.list_objects(ScaledObject)
+        ),
     }
     return [subject for subject in profile.lifecycle.alerts if needed[subject]]
 
 
-def _exist(alerts: list[alerting.Rule], made: Set[str], view: View, expect: Expect) -> None:
-    """`made`: the metrics that Prometheus makes itself."""
+def _check_metrics_exist(alerts: list[alerting.ParsedRule], generated: Set[str], view: View, expect: Expect) -> None:
+    """Check that Prometheus has the metrics that the alerts use. `generated` holds those that it computes itself."""
     try:
-        if not view.profile.prometheus.url and not monitoring.present(view.snapshot):
-            raise Unreadable("found no Prometheus to ask whether the metrics exist")
-        there = made | set(monitoring.scraped(view).metrics)
+        if not view.profile.prometheus.url and not monitoring.is_installed(view.snapshot):
+            raise Unreadable("found no Prometheus to query for its metrics")
+        available = generated | set(monitoring.scrape_status(view).metrics)
     except Unreadable as error:
         expect.uncertain("alert rules", f"can't tell whether the metrics exist: {error}")
         return
     for rule in alerts:
-        missing = sorted(watched_metrics.needed(rule.tree) - there) if rule.tree else []
+        missing = sorted(watched_metrics.required_metrics(rule.tree) - available) if rule.tree else []
         message = f"{rule.name} uses metrics that Prometheus does not have: {', '.join(missing)}"
         expect(rule.object, not missing, message, path=rule.path, value=rule.text)

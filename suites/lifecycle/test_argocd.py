@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.audit.lifecycle import argocd, members
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, Workload, Workloads, control
-from evenkeel.kube.loose import at, mapping, text, whole
 from evenkeel.kube.objects.delivery import ArgoApplication
+from evenkeel.kube.unstructured import get_nested, integer, mapping, text
 
 
 @control(
@@ -18,47 +18,55 @@ from evenkeel.kube.objects.delivery import ArgoApplication
     remedy="Set syncPolicy.automated with prune and selfHeal, and targetRevision to a tag, commit or chart version.",
     source="S3-13, S1-1, S1-2, S1-4",
 )
-def test_applications_reconcile(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For Applications, and the template of ApplicationSets: syncPolicy.automated is set and not disabled, with prune
-    and selfHeal (both false by default); retry.limit is not 0 (5 by default); every source's targetRevision is fixed:
-    none of the profile's `lifecycle.moving_revisions`, no range, and for a chart one exact version. A revision that an
-    ApplicationSet's generator fills in is not checked. On a cluster each Application is also Synced and Healthy; one
-    that is being synced right now (Progressing) is unknown. Where the profile requires an approval
-    (`lifecycle.approvals`), sync may be manual.
+def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
+    """Applications and the templates of ApplicationSets must enable syncPolicy.automated with prune and selfHeal (both
+    false by default), and retry.limit (5 by default) must not be 0. Every source's targetRevision must be fixed: not
+    one of the profile's `lifecycle.moving_revisions`, not a range, and one exact version for a chart. A revision that
+    an ApplicationSet's generator fills in is not checked. On a cluster, each Application must also be Synced and
+    Healthy; one that is Progressing is unknown. If the profile requires an approval (`lifecycle.approvals`), the sync
+    may be manual.
     """
-    if "gitops" in profile.lifecycle.required and not snapshot.of(ArgoApplication):
+    if "gitops" in profile.lifecycle.required and not snapshot.list_objects(ArgoApplication):
         expect("cluster", False, "the profile requires GitOps, but there is no Argo CD Application")
-    for subject, spec, path in argocd.delivered(snapshot):
-        if not profile.lifecycle.approved(f"{subject.namespace}/{subject.name}"):
-            _automated(subject, spec, path, expect)
-        for source, place in argocd.sources(spec, path):
+    for subject, spec, path in argocd.application_specs(snapshot):
+        if not profile.lifecycle.requires_approval(f"{subject.namespace}/{subject.name}"):
+            _check_automated_sync(subject, spec, path, expect)
+        for source, source_path in argocd.application_sources(spec, path):
             revision = text(source, "targetRevision")
             message = f"revision {revision or 'HEAD'!r} is not fixed: use a tag, a commit or a chart version"
-            moves = argocd.moves(source, profile.lifecycle.moving_revisions)
-            expect(subject, not moves, message, path=f"{place}.targetRevision", value=revision)
+            is_mutable = argocd.has_mutable_revision(source, profile.lifecycle.moving_revisions)
+            expect(subject, not is_mutable, message, path=f"{source_path}.targetRevision", value=revision)
     if snapshot.live:
-        for application in snapshot.of(ArgoApplication):
-            _settled(application, expect)
+        for application in snapshot.list_objects(ArgoApplication):
+            _check_synced_and_healthy(application, expect)
 
 
-def _automated(subject: argocd.Delivered, spec: dict[str, object], path: str, expect: Expect) -> None:
+def _check_automated_sync(subject: argocd.ArgoResource, spec: dict[str, object], path: str, expect: Expect) -> None:
     policy = mapping(spec, "syncPolicy")
     automated = policy.get("automated")
-    here = f"{path}.syncPolicy.automated"
-    on = isinstance(automated, dict) and automated.get("enabled") is not False
-    if expect(subject, on, "changes in Git are only applied when someone syncs by hand", path=here, value=automated):
-        for name, why in (
+    automated_path = f"{path}.syncPolicy.automated"
+    enabled = isinstance(automated, dict) and automated.get("enabled") is not False
+    if expect(
+        subject,
+        enabled,
+        "changes in Git are only applied when someone syncs by hand",
+        path=automated_path,
+        value=automated,
+    ):
+        for name, consequence in (
             ("prune", "objects that were deleted in Git stay in the cluster"),
             ("selfHeal", "manual changes in the cluster are not reverted"),
         ):
-            value = at(automated, name)
-            expect(subject, value is True, f"{name} is off: {why}", path=f"{here}.{name}", value=value)
-    # five times by default (controller/appcontroller.go, autoSync), never where `retry` names no limit
-    retried = policy.get("retry") is None or whole(policy, "retry.limit")
+            value = get_nested(automated, name)
+            expect(
+                subject, value is True, f"{name} is off: {consequence}", path=f"{automated_path}.{name}", value=value
+            )
+    # Argo CD retries five times by default (controller/appcontroller.go, autoSync), and never if `retry` has no limit.
+    retried = policy.get("retry") is None or integer(policy, "retry.limit")
     expect(subject, retried, "a failed sync is not retried", path=f"{path}.syncPolicy.retry.limit", value=0)
 
 
-def _settled(application: ArgoApplication, expect: Expect) -> None:
+def _check_synced_and_healthy(application: ArgoApplication, expect: Expect) -> None:
     health = text(application.status, "health.status")
     if health == "Progressing":
         expect.uncertain(application, "it is being synced right now")
@@ -81,34 +89,34 @@ def _settled(application: ArgoApplication, expect: Expect) -> None:
     source="S1-1",
 )
 def test_argocd_is_redundant(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """In every namespace with an Argo CD server: `server` and `repo-server` each have the profile's `min_replicas` of
-    Ready pods; Redis has three Ready pods of a StatefulSet (Sentinel needs a majority), and its proxies, if any,
-    `min_replicas`; where a StatefulSet runs several controllers, ARGOCD_CONTROLLER_REPLICAS is their number: otherwise
-    each of them works on every cluster. A Redis outside the namespace is unknown.
+    """In every namespace with an Argo CD server, `server` and `repo-server` must each have the profile's `min_replicas`
+    Ready pods. Redis must have three Ready pods of a StatefulSet, because Sentinel needs a majority, and its proxies,
+    if any, must have `min_replicas`. If a StatefulSet runs several controllers, ARGOCD_CONTROLLER_REPLICAS must equal
+    their number; otherwise each of them works on every cluster. A Redis outside the namespace is unknown.
     """
-    for namespace, parts in argocd.parts(workloads.everywhere()).items():
+    for namespace, components in argocd.installations(workloads.in_all_namespaces()).items():
         name = f"Argo CD {namespace}"
-        if "repo-server" not in parts:
+        if "repo-server" not in components:
             expect(name, False, "has no running repository server")
-        if "redis" not in parts:
+        if "redis" not in components:
             expect.uncertain(name, "its Redis is not in this namespace and was not checked")
-        stores = [workload for workload in parts.get("redis", ()) if "haproxy" not in workload.name]
-        proxies = [workload for workload in parts.get("redis", ()) if "haproxy" in workload.name]
-        for workload in (*parts["server"], *parts.get("repo-server", ()), *proxies):
-            members.ready(workload, profile.min_replicas, expect)
-        for workload in stores:
+        redis_servers = [workload for workload in components.get("redis", ()) if "haproxy" not in workload.name]
+        proxies = [workload for workload in components.get("redis", ()) if "haproxy" in workload.name]
+        for workload in (*components["server"], *components.get("repo-server", ()), *proxies):
+            members.check_ready_replicas(workload, profile.min_replicas, expect)
+        for workload in redis_servers:
             message = "is a Redis without Sentinel: Argo CD stops while it is down"
             if expect(workload, workload.kind == "StatefulSet", message, path="kind", value=workload.kind):
-                members.ready(workload, profile.lifecycle.min_quorum, expect)
-        for workload in parts.get("application-controller", ()):
-            if workload.kind == "StatefulSet":  # a Deployment's controllers share the clusters out among themselves
-                _sharded(workload, expect)
+                members.check_ready_replicas(workload, profile.lifecycle.min_quorum, expect)
+        for workload in components.get("application-controller", ()):
+            if workload.kind == "StatefulSet":  # a Deployment's controllers distribute the clusters dynamically
+                _check_sharding(workload, expect)
 
 
-def _sharded(workload: Workload, expect: Expect) -> None:
+def _check_sharding(workload: Workload, expect: Expect) -> None:
     variables = [v for c in workload.spec.containers or () for v in c.env or ()]
-    told = next((v.value for v in variables if v.name == "ARGOCD_CONTROLLER_REPLICAS"), "")
-    shards = int(told) if told.isdigit() else 1
-    message = f"has {workload.replicas} controller(s), but ARGOCD_CONTROLLER_REPLICAS is {told or 'not set'}"
+    configured = next((v.value for v in variables if v.name == "ARGOCD_CONTROLLER_REPLICAS"), "")
+    shards = int(configured) if configured.isdigit() else 1
+    message = f"has {workload.replicas} controller(s), but ARGOCD_CONTROLLER_REPLICAS is {configured or 'not set'}"
     path = "spec.template.spec.containers[].env[ARGOCD_CONTROLLER_REPLICAS]"
-    expect(workload, max(shards, 1) == workload.replicas, message, path=path, value=told)
+    expect(workload, max(shards, 1) == workload.replicas, message, path=path, value=configured)

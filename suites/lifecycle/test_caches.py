@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Workloads, control
 from evenkeel.audit.lifecycle import caches
-from evenkeel.audit.nouns import Expect, Workloads, control
 
 
 @control(
@@ -16,14 +16,14 @@ from evenkeel.audit.nouns import Expect, Workloads, control
     "container's memory limit.",
     source="S3-22, S0-36, S4-14",
 )
-def test_caches(workloads: Workloads, expect: Expect) -> None:
-    """Redis and Valkey as plain workloads in scope: with `cluster-enabled yes` six members; else replication
-    (replicaof, in its command line or ConfigMaps) with a Sentinel in its namespace; Sentinels are an odd number of at
-    least `lifecycle.min_quorum`. Several replicas without either are not replicated. For operators' objects
-    (RedisFailover, RedisReplication with RedisSentinel, RedisCluster) the same is read from their fields; a standalone
-    Redis fails. Memcached, whose instances share nothing, has `min_replicas`. maxmemory (memcached's -m, 64 MB unless
-    given) is set, and below the container's memory limit; Redis' units: 1m is 10⁶, 1mb is 2²⁰. LCM-02 checks Argo CD's
-    own Redis.
+def test_caches_are_replicated(workloads: Workloads, expect: Expect) -> None:
+    """Plain Redis and Valkey workloads in scope need six members with `cluster-enabled yes`. Otherwise they need
+    replication (replicaof, in the command line or ConfigMaps) and an odd number of at least `lifecycle.min_quorum`
+    Sentinels in their namespace. Several replicas with neither count as not replicated. For operator resources
+    (RedisFailover, RedisReplication with RedisSentinel, RedisCluster) the same is read from their fields, and a
+    standalone Redis fails. Memcached, whose instances share nothing, needs `min_replicas`. The maxmemory setting
+    (memcached's -m, 64 MB by default) must be set and below the container's memory limit; in Redis units, 1m is 10⁶ and
+    1mb is 2²⁰. LCM-02 checks Argo CD's own Redis.
     """
-    caches.operated(workloads, expect)
-    caches.unmanaged(workloads, expect)
+    caches.check_operator_resources(workloads, expect)
+    caches.check_plain_workloads(workloads, expect)

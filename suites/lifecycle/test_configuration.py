@@ -5,20 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, Workload, Workloads, control
-from evenkeel.kube.loose import text
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.credentials import Certificate, ExternalSecret, SealedSecret
+from evenkeel.kube.unstructured import text
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.references import Reference, mounted, references, variables
+from evenkeel.snapshot.views.references import Reference, env_references, mounted_references, references
 from evenkeel.snapshot.views.software import image_name
 
-PUBLISHED = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt", "istio-ca-root-cert", "trusted-ca-bundle"})
+AUTO_CREATED_CONFIG_MAPS = frozenset(
+    {"kube-root-ca.crt", "openshift-service-ca.crt", "istio-ca-root-cert", "trusted-ca-bundle"}
+)
 """ConfigMaps that controllers create in every namespace."""
-ANNOTATION = "evenkeel.dev/hot-reload"
-RELOADERS = frozenset({"configmap-reload", "prometheus-config-reloader", "config-reloader", "k8s-sidecar"})
+HOT_RELOAD_ANNOTATION = "evenkeel.dev/hot-reload"
+RELOADER_IMAGES = frozenset({"configmap-reload", "prometheus-config-reloader", "config-reloader", "k8s-sidecar"})
 """Sidecars that tell the main container to reload changed files."""
-RESTARTERS = ("reloader.stakater.com/", "configmap.reloader.stakater.com/")
+RELOADER_ANNOTATION_PREFIXES = ("reloader.stakater.com/", "configmap.reloader.stakater.com/")
 """Annotations for Reloader, which restarts pods when their configuration changes."""
 
 
@@ -31,46 +33,55 @@ RESTARTERS = ("reloader.stakater.com/", "configmap.reloader.stakater.com/")
     source="S4-18",
 )
 def test_references_exist(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """For every workload in scope: ConfigMaps, Secrets, PersistentVolumeClaims and the service account that its pod
-    template names exist in its namespace, and a ConfigMap has the key that a variable uses. Left out are optional
-    references, the service account `default`, and ConfigMaps that controllers create in every namespace. A Secret
-    exists if a SealedSecret, ExternalSecret or Certificate makes it. What manifests don't have is unknown, since others
-    may bring it.
+    """The ConfigMaps, Secrets, PersistentVolumeClaims and service account that a pod template in scope names must exist
+    in its namespace, and a ConfigMap must have the key that a variable uses. Optional references, the service account
+    `default`, and ConfigMaps that controllers create in every namespace are skipped. A Secret counts as existing if a
+    SealedSecret, ExternalSecret or Certificate generates it. An object that is missing from manifests is unknown,
+    because it may exist on the cluster.
     """
     for workload in workloads.all():
-        for named in references(workload):
-            if named.optional:
+        for reference in references(workload):
+            if reference.optional:
                 continue
-            path = f"{workload.spec_path}.{named.path}"
+            path = f"{workload.spec_path}.{reference.path}"
             try:
-                wrong = _missing(snapshot, workload.namespace, named)
+                problem = _reference_problem(snapshot, workload.namespace, reference)
             except Unreadable as error:
-                expect.uncertain(workload, f"{named.kind.__name__} {named.name}: {error}")
+                expect.uncertain(workload, f"{reference.kind.__name__} {reference.name}: {error}")
                 continue
-            expect(workload, not wrong, wrong, path=path, value=named.name)
+            expect(workload, not problem, problem, path=path, value=reference.name)
 
 
-def _missing(snapshot: Snapshot, namespace: str, named: Reference) -> str:
-    """What is missing for a reference; "" if nothing is. Raises `Unreadable` for a kind that may not be listed, and for
-    what manifests don't have: others may bring it.
+def _reference_problem(snapshot: Snapshot, namespace: str, reference: Reference) -> str:
+    """Return why the reference can't be resolved, or "" if it can.
+
+    Raises:
+        Unreadable: The kind may not be listed, or the object is not in the manifests.
     """
-    found = snapshot.named(named.kind, namespace, named.name)
-    if isinstance(found, ConfigMap) and named.key and named.key not in (found.data or {}):
-        return f"ConfigMap {named.name} has no key {named.key}"  # variables never come from binaryData
-    published = named.kind is ConfigMap and named.name in PUBLISHED
-    if found or published or (named.kind is Secret and (namespace, named.name) in snapshot.derive(_made)):
+    target = snapshot.get_object(reference.kind, namespace, reference.name)
+    if isinstance(target, ConfigMap) and reference.key and reference.key not in (target.data or {}):
+        return f"ConfigMap {reference.name} has no key {reference.key}"  # variables never come from binaryData
+    auto_created = reference.kind is ConfigMap and reference.name in AUTO_CREATED_CONFIG_MAPS
+    if (
+        target
+        or auto_created
+        or (reference.kind is Secret and (namespace, reference.name) in snapshot.derive(_generated_secrets))
+    ):
         return ""
     if not snapshot.live:
         raise Unreadable("not in these manifests; it may exist on the cluster")
-    return f"there is no {named.kind.__name__} {namespace}/{named.name}"
+    return f"there is no {reference.kind.__name__} {namespace}/{reference.name}"
 
 
-def _made(snapshot: Snapshot) -> set[tuple[str, str]]:
-    """Secrets that will be made of a SealedSecret, an ExternalSecret or a Certificate."""
+def _generated_secrets(snapshot: Snapshot) -> set[tuple[str, str]]:
+    """Return the keys of the Secrets that a SealedSecret, an ExternalSecret or a Certificate generates."""
     return {
-        *(each.key for each in snapshot.of(SealedSecret)),
-        *((each.namespace, text(each.spec, "target.name") or each.name) for each in snapshot.of(ExternalSecret)),
-        *((each.namespace, text(each.spec, "secretName")) for each in snapshot.of(Certificate)),
+        *(source.key for source in snapshot.list_objects(SealedSecret)),
+        *(
+            (source.namespace, text(source.spec, "target.name") or source.name)
+            for source in snapshot.list_objects(ExternalSecret)
+        ),
+        *((source.namespace, text(source.spec, "secretName")) for source in snapshot.list_objects(Certificate)),
     }
 
 
@@ -83,45 +94,47 @@ def _made(snapshot: Snapshot) -> set[tuple[str, str]]:
     remedy="Mount the whole ConfigMap as a volume, without subPath, and leave `immutable` out.",
     source="S4-19",
 )
-def test_hot_reload(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For ConfigMaps that must hot-reload: those the profile names (`lifecycle.hot_reload`), those annotated
-    `evenkeel.dev/hot-reload: "true"`, and those mounted into a container that watches files to reload (config-reloader,
-    configmap-reload, k8s-sidecar). No container takes them as variables or mounts them by subPath, and they are not
-    immutable. Workloads that Reloader restarts (its annotations) get changes that way, and are left out.
+def test_hot_reloaded_config_is_mounted_as_a_volume(
+    workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """A ConfigMap must support hot reloading if the profile names it (`lifecycle.hot_reload`), if it is annotated
+    `evenkeel.dev/hot-reload: "true"`, or if it is mounted into a reloader sidecar (config-reloader, configmap-reload,
+    k8s-sidecar). Such a ConfigMap must not be immutable, and no container may use it for environment variables or mount
+    it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes.
     """
     watched = {
-        (workload.namespace, named.name)
+        (workload.namespace, reference.name)
         for workload in workloads.all()
         for container in workload.spec.running_containers
-        if image_name(container.image) in RELOADERS
-        for _, _, named in mounted(container, workload.spec)
-        if named.kind is ConfigMap
+        if image_name(container.image) in RELOADER_IMAGES
+        for _, _, reference in mounted_references(container, workload.spec)
+        if reference.kind is ConfigMap
     }
-    wanted: set[tuple[str, str]] = set()
-    for each in snapshot.of(ConfigMap):
-        name = f"{each.namespace}/{each.name}"
-        asked = each.annotations.get(ANNOTATION) == "true"
-        named = any(fnmatchcase(name, glob) for glob in profile.lifecycle.hot_reload)
-        if asked or named or each.key in watched:
-            wanted.add(each.key)
+    hot_reloaded: set[tuple[str, str]] = set()
+    for config_map in snapshot.list_objects(ConfigMap):
+        name = f"{config_map.namespace}/{config_map.name}"
+        annotated = config_map.annotations.get(HOT_RELOAD_ANNOTATION) == "true"
+        in_profile = any(fnmatchcase(name, glob) for glob in profile.lifecycle.hot_reload)
+        if annotated or in_profile or config_map.key in watched:
+            hot_reloaded.add(config_map.key)
             message = "must change without a restart, but is immutable"
-            expect(each, not each.immutable, message, path="immutable", value=each.immutable)
-    for workload in workloads.all() if wanted else ():
-        if not any(key.startswith(RESTARTERS) for key in workload.annotations):
-            for name, path, how in _uses(workload):
-                if (workload.namespace, name) in wanted:
-                    message = f"uses ConfigMap {name} as a {how}, which does not change without a restart"
-                    expect(workload, how == "volume", message, path=path, value=name)
+            expect(config_map, not config_map.immutable, message, path="immutable", value=config_map.immutable)
+    for workload in workloads.all() if hot_reloaded else ():
+        if not any(key.startswith(RELOADER_ANNOTATION_PREFIXES) for key in workload.annotations):
+            for name, path, usage in _config_map_uses(workload):
+                if (workload.namespace, name) in hot_reloaded:
+                    message = f"uses ConfigMap {name} as a {usage}, which does not change without a restart"
+                    expect(workload, usage == "volume", message, path=path, value=name)
 
 
-def _uses(workload: Workload) -> Iterator[tuple[str, str, str]]:
-    """Every use of a ConfigMap by its containers: the name, the field, and how it is used."""
-    for number, container in enumerate(workload.spec.containers or ()):
-        path = f"{workload.spec_path}.containers[{number}]"
-        for named in variables(container, path):
-            if named.kind is ConfigMap:
-                yield named.name, named.path, "variable"
-        for index, mount, named in mounted(container, workload.spec):
-            if named.kind is ConfigMap:
-                how = "subPath mount" if mount.sub_path else "volume"
-                yield named.name, f"{path}.volumeMounts[{index}]", how
+def _config_map_uses(workload: Workload) -> Iterator[tuple[str, str, str]]:
+    """Yield the ConfigMap name, field path and kind of use of each ConfigMap reference in the containers."""
+    for container_index, container in enumerate(workload.spec.containers or ()):
+        path = f"{workload.spec_path}.containers[{container_index}]"
+        for reference in env_references(container, path):
+            if reference.kind is ConfigMap:
+                yield reference.name, reference.path, "variable"
+        for index, mount, reference in mounted_references(container, workload.spec):
+            if reference.kind is ConfigMap:
+                usage = "subPath mount" if mount.sub_path else "volume"
+                yield reference.name, f"{path}.volumeMounts[{index}]", usage

@@ -1,22 +1,22 @@
-"""Order of delivery: objects come after those that they need, and approvals come first."""
+"""Delivery order: objects are applied after their dependencies, and approvals come first."""
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Services, Snapshot, View, Workload, Workloads, control
 from evenkeel.audit.lifecycle import delivery_order
-from evenkeel.audit.nouns import Expect, Services, Snapshot, View, Workload, Workloads, control
-from evenkeel.kube.loose import mappings, text
-from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.delivery import HelmRelease, Kustomization, VelaApplication
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.rbac import ServiceAccount
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
-from evenkeel.snapshot.sight import in_sight
+from evenkeel.kube.unstructured import mappings, text
+from evenkeel.snapshot.namespace_coverage import covers_namespace
 from evenkeel.snapshot.views import operators
 from evenkeel.snapshot.views.references import references
 
-NEEDED: tuple[type[Object], ...] = (ConfigMap, PersistentVolumeClaim, ServiceAccount)
-"""What must not be delivered after the workloads that name it."""
+DEPENDENCY_KINDS: tuple[type[Object], ...] = (ConfigMap, PersistentVolumeClaim, ServiceAccount)
+"""Kinds that must not be applied after the workloads that refer to them."""
 
 
 @control(
@@ -30,88 +30,98 @@ NEEDED: tuple[type[Object], ...] = (ConfigMap, PersistentVolumeClaim, ServiceAcc
     source="S1-14, S1-23",
 )
 def test_delivery_order(workloads: Workloads, services: Services, expect: Expect) -> None:
-    """KubeVela: the components and workflow steps that others depend on exist, without cycles; so do the policies that
-    deploy steps name, and the outputs that inputs use. On a cluster no step ran before one that it depends on.
-    Applications in the profile's `lifecycle.approvals` suspend before they deploy. Flux: dependsOn names existing
-    objects, without cycles. Argo CD's sync waves are whole numbers, and ConfigMaps, claims and service accounts are not
-    in a later wave or phase than the workload that names them; Helm's pre-install hooks count as the phase before. Init
-    containers that wait for a Service (by its full name, or with nc, nslookup, wait-for-it, pg_isready and similar
-    tools) wait for an existing one, without cycles.
+    """In KubeVela, the components and workflow steps that others depend on must exist, without cycles, and so must the
+    policies that deploy steps name and the outputs that inputs use. On a cluster, no step may have run before one that
+    it depends on. Applications in the profile's `lifecycle.approvals` must suspend before they deploy. In Flux,
+    dependsOn must name existing objects, without cycles. In Argo CD, sync waves must be integers, and ConfigMaps,
+    claims and service accounts must not be in a later wave or phase than a workload that names them; Helm pre-install
+    hooks count as the preceding phase. Init containers that wait for a Service (by its full name, or with nc, nslookup,
+    wait-for-it, pg_isready and similar tools) must wait for an existing one, without cycles.
     """
     profile = workloads.profile
-    for application in workloads.of(VelaApplication):
-        delivery_order.vela(application, expect)
-        if profile.lifecycle.approved(f"{application.namespace}/{application.name}"):
+    for application in workloads.list_objects(VelaApplication):
+        delivery_order.check_vela_application(application, expect)
+        if profile.lifecycle.requires_approval(f"{application.namespace}/{application.name}"):
             message = "needs an approval, but no step suspends the workflow before it deploys"
-            expect(application, delivery_order.asks(application), message, path="spec.workflow.steps")
-    _flux(workloads.snapshot, expect)
-    inside = [w for w in workloads.everywhere() if profile.in_scope(w.namespace)]
-    _waves(inside, workloads, expect)
-    _init(inside, services, expect)
+            expect(application, delivery_order.requires_approval(application), message, path="spec.workflow.steps")
+    _check_flux_dependencies(workloads.snapshot, expect)
+    in_scope = [w for w in workloads.in_all_namespaces() if profile.in_scope(w.namespace)]
+    _check_sync_waves(in_scope, workloads, expect)
+    _check_init_container_waits(in_scope, services, expect)
 
 
-def _flux(snapshot: Snapshot, expect: Expect) -> None:
+def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
     for kind in (Kustomization, HelmRelease):
         graph: dict[tuple[str, str], list[tuple[str, str]]] = {}
-        for each in snapshot.of(kind):
-            wanted = [
-                (text(d, "namespace") or each.namespace, text(d, "name")) for d in mappings(each.spec, "dependsOn")
+        for resource in snapshot.list_objects(kind):
+            dependencies = [
+                (text(d, "namespace") or resource.namespace, text(d, "name"))
+                for d in mappings(resource.spec, "dependsOn")
             ]
-            graph[each.key] = wanted
-            for namespace, name in wanted:
-                there = snapshot.named(kind, namespace, name)
+            graph[resource.key] = dependencies
+            for namespace, name in dependencies:
+                dependency = snapshot.get_object(kind, namespace, name)
                 message = f"depends on {namespace}/{name}, which does not exist"
-                if there or in_sight(snapshot, namespace):
-                    expect(each, there, message, path="spec.dependsOn", value=name)
+                if dependency or covers_namespace(snapshot, namespace):
+                    expect(resource, dependency, message, path="spec.dependsOn", value=name)
                 else:
-                    expect.uncertain(each, f"depends on {namespace}/{name}, which is not in these manifests")
-        circle = delivery_order.cycle(graph)
-        if circle and (first := snapshot.named(kind, *circle[0])):
-            path = " → ".join("/".join(key) for key in circle)
+                    expect.uncertain(resource, f"depends on {namespace}/{name}, which is not in these manifests")
+        cycle = delivery_order.find_cycle(graph)
+        if cycle and (first := snapshot.get_object(kind, *cycle[0])):
+            path = " → ".join("/".join(key) for key in cycle)
             expect(first, False, f"has a circular dependency: {path}", path="spec.dependsOn", value=path)
 
 
-def _waves(inside: list[Workload], view: View, expect: Expect) -> None:
-    objects: list[Object] = [workload.object for workload in inside]
-    for kind in NEEDED:
-        objects += view.of(kind)
-    turned = [each for each in objects if delivery_order.timed(each.annotations)]
-    for subject in (each for each in turned if delivery_order.WAVE in each.annotations):
-        wave = subject.annotations[delivery_order.WAVE]
+def _check_sync_waves(in_scope: list[Workload], view: View, expect: Expect) -> None:
+    objects: list[Object] = [workload.object for workload in in_scope]
+    for kind in DEPENDENCY_KINDS:
+        objects += view.list_objects(kind)
+    ordered = [resource for resource in objects if delivery_order.has_sync_order(resource.annotations)]
+    for subject in (resource for resource in ordered if delivery_order.SYNC_WAVE_ANNOTATION in resource.annotations):
+        wave = subject.annotations[delivery_order.SYNC_WAVE_ANNOTATION]
         message = f"{wave!r} is not a valid sync wave: use a whole number"
-        path = f"metadata.annotations[{delivery_order.WAVE}]"
-        expect(subject, delivery_order.NUMBER.fullmatch(wave), message, path=path, value=wave)
-    for workload in inside if turned else ():  # where nothing has a turn, nothing can be before another
-        own = delivery_order.turn(workload.annotations)
-        for named in references(workload):
-            other = view.snapshot.named(named.kind, workload.namespace, named.name) if named.kind in NEEDED else None
-            if other is None or named.optional:
+        path = f"metadata.annotations[{delivery_order.SYNC_WAVE_ANNOTATION}]"
+        expect(subject, delivery_order.INTEGER_PATTERN.fullmatch(wave), message, path=path, value=wave)
+    for workload in in_scope if ordered else ():  # without waves or hooks there is no order to check
+        workload_order = delivery_order.sync_order(workload.annotations)
+        for reference in references(workload):
+            dependency = (
+                view.snapshot.get_object(reference.kind, workload.namespace, reference.name)
+                if reference.kind in DEPENDENCY_KINDS
+                else None
+            )
+            if dependency is None or reference.optional:
                 continue
-            theirs = delivery_order.turn(other.annotations)
-            message = f"is delivered before {other.reference}, which it needs: {_turn(own)} before {_turn(theirs)}"
-            path = f"{workload.spec_path}.{named.path}"
-            expect(workload, theirs <= own, message, path=path, value=named.name)
+            dependency_order = delivery_order.sync_order(dependency.annotations)
+            message = (
+                f"is delivered before {dependency.reference}, which it needs: "
+                f"{_format_sync_order(workload_order)} before {_format_sync_order(dependency_order)}"
+            )
+            path = f"{workload.spec_path}.{reference.path}"
+            expect(workload, dependency_order <= workload_order, message, path=path, value=reference.name)
 
 
-def _turn(turn: tuple[int, int]) -> str:
-    return {-1: "before the sync, ", 0: "", 1: "after the sync, "}[turn[0]] + f"wave {turn[1]}"
+def _format_sync_order(order: tuple[int, int]) -> str:
+    return {-1: "before the sync, ", 0: "", 1: "after the sync, "}[order[0]] + f"wave {order[1]}"
 
 
-def _init(inside: list[Workload], services: Services, expect: Expect) -> None:
+def _check_init_container_waits(in_scope: list[Workload], services: Services, expect: Expect) -> None:
     snapshot = services.snapshot
-    waits: dict[str, list[str]] = {}
-    for workload in inside:
-        for namespace, name, path in delivery_order.awaited(workload):
-            service = snapshot.named(Service, namespace, name)
-            if service is None and (not in_sight(snapshot, namespace) or operators.maker(snapshot, namespace)):
+    wait_graph: dict[str, list[str]] = {}
+    for workload in in_scope:
+        for namespace, name, path in delivery_order.awaited_services(workload):
+            service = snapshot.get_object(Service, namespace, name)
+            if service is None and (
+                not covers_namespace(snapshot, namespace) or operators.possible_owner(snapshot, namespace)
+            ):
                 expect.uncertain(workload, f"waits for Service {namespace}/{name}, which is not in these manifests")
                 continue
             message = f"waits for Service {namespace}/{name}, which does not exist"
             if expect(workload, service, message, path=path, value=name) and service is not None:
-                behind = [each.reference for each in services.workloads(service)]
-                waits.setdefault(workload.reference, []).extend(behind)
-    circle = delivery_order.cycle(waits)
-    for workload in inside:
-        if circle and workload.reference == circle[0]:
-            message = f"init containers wait for each other: {' → '.join(circle)}"
-            expect(workload, False, message, path="spec.template.spec.initContainers", value=circle)
+                backends = [backend.reference for backend in services.workloads(service)]
+                wait_graph.setdefault(workload.reference, []).extend(backends)
+    cycle = delivery_order.find_cycle(wait_graph)
+    for workload in in_scope:
+        if cycle and workload.reference == cycle[0]:
+            message = f"init containers wait for each other: {' → '.join(cycle)}"
+            expect(workload, False, message, path="spec.template.spec.initContainers", value=cycle)

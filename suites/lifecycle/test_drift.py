@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from evenkeel.audit.nouns import Expect, Snapshot, View, control
+from evenkeel.audit.fixtures import Expect, Snapshot, View, control
 from evenkeel.kube.kinds import ALL
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace, Secret
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views import indexes
 
-REPLICAS = "spec.replicas"
+REPLICAS_PATH = "spec.replicas"
 
 
 @control(
@@ -25,34 +25,34 @@ REPLICAS = "spec.replicas"
     source="S1-2, S1-6, S1-5",
 )
 def test_no_drift(view: View, expect: Expect) -> None:
-    """Objects in scope, of every kind that is read. None has been in deletion for longer than `lifecycle.stuck_s`; of a
-    namespace its conditions say why. Those with a last-applied manifest (kubectl apply, Argo CD) still have every field
-    that it names, as far as controls know the field: lists are compared by name, quantities by value, spec.replicas not
-    where an autoscaler decides it, and certificates and addresses not, which others fill in. Fields that the manifest
-    leaves out are nobody's. Values of a field that may hold a secret are not shown. Of Secrets only the deletion is
-    judged, where they may be listed.
+    """This control checks the objects in scope of every kind that is read. None may have been terminating for longer
+    than `lifecycle.stuck_s`; for a namespace, the finding quotes its conditions. An object with a last-applied
+    configuration (kubectl apply, Argo CD) must still match every field of it that the controls know. Lists are compared
+    by name and quantities by value. Fields that the manifest omits are not compared, nor are an autoscaled
+    spec.replicas, or certificates and addresses that others fill in. Values of fields that may hold a secret are not
+    shown. For Secrets, only the deletion is checked, if they may be listed.
     """
-    scaled = _scaled(view.snapshot)
-    for subject in _objects(view, expect):
+    autoscaled = _autoscaled_targets(view.snapshot)
+    for subject in _readable_objects(view, expect):
         expect(subject, True)
         metadata = subject.metadata
         if metadata.deletion_timestamp and (age := view.snapshot.age_s(metadata.deletion_timestamp)) is not None:
-            message = f"has been in deletion for {age / 60:.0f} min: {_why(subject)}"
+            message = f"has been in deletion for {age / 60:.0f} min: {_stuck_reason(subject)}"
             stuck = age > view.profile.lifecycle.stuck_s
             expect(subject, not stuck, message, path="metadata.deletionTimestamp", value=metadata.finalizers)
             continue
         for difference in (metadata.applied.differences if metadata.applied else None) or ():
-            if difference.path == REPLICAS and (subject.namespace, subject.kind, subject.name) in scaled:
+            if difference.path == REPLICAS_PATH and (subject.namespace, subject.kind, subject.name) in autoscaled:
                 continue
             applied = "" if difference.applied is None else f": {difference.applied}"
             message = f"{difference.path} is not what was applied{applied}"
             expect(subject, False, message, path=difference.path, value=difference.found)
 
 
-def _objects(view: View, expect: Expect) -> Iterator[Object]:
+def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
     for kind in ALL:
         try:
-            yield from view.of(kind.model)
+            yield from view.list_objects(kind.model)
         except Unreadable as error:
             if kind.model is Secret:
                 expect.note(str(error))
@@ -60,18 +60,18 @@ def _objects(view: View, expect: Expect) -> Iterator[Object]:
                 expect.uncertain(kind.plural, str(error))
 
 
-def _scaled(snapshot: Snapshot) -> set[indexes.Key]:
-    """The targets of autoscalers, which set their replicas."""
+def _autoscaled_targets(snapshot: Snapshot) -> set[indexes.OwnerKey]:
+    """Return the targets of autoscalers, whose spec.replicas is expected to change."""
     try:
         return set(snapshot.derive(indexes.autoscalers))
     except Unreadable:
         return set()
 
 
-def _why(subject: Object) -> str:
+def _stuck_reason(subject: Object) -> str:
     if isinstance(subject, Namespace):
-        said = [c.message for c in subject.status.conditions or () if c.status == "True" and c.message]
-        if said:
-            return "; ".join(said)
+        messages = [c.message for c in subject.status.conditions or () if c.status == "True" and c.message]
+        if messages:
+            return "; ".join(messages)
     finalizers = subject.metadata.finalizers or []
-    return f"finalizer {', '.join(finalizers)}" if finalizers else "nobody finishes it"
+    return f"finalizer {', '.join(finalizers)}" if finalizers else "no controller completes the deletion"

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.audit.lifecycle import isolation
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import Namespace
-from evenkeel.snapshot.sight import UNPLACED
+from evenkeel.snapshot.namespace_coverage import NO_NAMESPACE
 
 
 @control(
@@ -20,48 +20,57 @@ from evenkeel.snapshot.sight import UNPLACED
     remedy="Give each environment a namespace, its own service accounts, ConfigMaps, and a default-deny NetworkPolicy.",
     source="S1-8, S3-14, S4-37",
 )
-def test_environments_are_apart(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For every namespace in scope with workloads, except those that a cluster brings with it (`scope.system`): it is
-    not `default`; the pods of each workload are selected for ingress by a NetworkPolicy, and none that selects all pods
-    allows everything (unknown with only Cilium's or Calico's own kinds). No workload gets a token of the namespace's
-    `default` service account: it has its own, or mounts none. All settings that name an environment (keys and variables
-    such as ENV or SPRING_PROFILES_ACTIVE, labels env and environment) name the same one throughout the namespace.
-    Manifests without a namespace go to the one that they are applied to: what that one may have is unknown.
+def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
+    """This control checks every namespace in scope that has workloads, except the system namespaces (`scope.system`).
+    It must not be `default`. A NetworkPolicy must select each workload's pods for ingress, and no policy that selects
+    all pods may allow everything; with only Cilium's or Calico's own kinds this is unknown. No workload may get a token
+    of the `default` service account: it must have its own account or mount no token. All settings that name an
+    environment (keys and variables such as ENV or SPRING_PROFILES_ACTIVE, and the labels env and environment) must
+    agree throughout the namespace. For manifests without a namespace, whatever the target namespace may provide is
+    unknown.
     """
-    found: dict[str, list[Workload]] = defaultdict(list)
-    for workload in workloads.of_tenants():
-        found[workload.namespace].append(workload)
+    workloads_by_namespace: dict[str, list[Workload]] = defaultdict(list)
+    for workload in workloads.in_tenant_namespaces():
+        workloads_by_namespace[workload.namespace].append(workload)
         message = "uses the shared service account `default` and mounts its token"
         path = f"{workload.spec_path}.serviceAccountName"
-        expect(workload, not isolation.shares_identity(workload), message, path=path, value=workload.spec.account)
-    for namespace, members in found.items():
-        subject = snapshot.named(Namespace, "", namespace) or f"Namespace {namespace}"
-        placed = not all(workload.unplaced for workload in members)
-        if placed:
+        expect(
+            workload,
+            not isolation.mounts_default_token(workload),
+            message,
+            path=path,
+            value=workload.spec.effective_service_account,
+        )
+    for namespace, members in workloads_by_namespace.items():
+        subject = snapshot.get_object(Namespace, "", namespace) or f"Namespace {namespace}"
+        has_namespace = not all(workload.unplaced for workload in members)
+        if has_namespace:
             message = f"{len(members)} workload(s) run in the default namespace: give each environment its own"
-            expect(subject, namespace != isolation.SHARED, message, path="metadata.name", value=namespace)
-        open_to_all = isolation.open_to_all(snapshot, namespace, members)
-        if open_to_all:
-            message = (
-                f"no NetworkPolicy denies ingress by default: {len(open_to_all)} of {len(members)} workload(s) accept "
-                f"all traffic, such as {open_to_all[0].reference}"
+            expect(
+                subject, namespace != isolation.DEFAULT_SERVICE_ACCOUNT, message, path="metadata.name", value=namespace
             )
-            other = isolation.other_policies(snapshot, namespace)
-            if other:
-                expect.uncertain(subject, f"{message}; {other} may deny it, but was not checked")
-            elif placed:
+        unprotected = isolation.workloads_without_ingress_policy(snapshot, namespace, members)
+        if unprotected:
+            message = (
+                f"no NetworkPolicy denies ingress by default: {len(unprotected)} of {len(members)} workload(s) accept "
+                f"all traffic, such as {unprotected[0].reference}"
+            )
+            plugin_policy = isolation.network_plugin_policy(snapshot, namespace)
+            if plugin_policy:
+                expect.uncertain(subject, f"{message}; {plugin_policy} may deny it, but was not checked")
+            elif has_namespace:
                 expect(subject, False, message, path="NetworkPolicy")
             else:
-                expect.uncertain(UNPLACED, f"{message}; the namespace that they are applied to may have one")
-    for namespace, said in isolation.stages(snapshot, workloads.of_tenants()).items():
-        names = sorted({each.name for each in said})
+                expect.uncertain(NO_NAMESPACE, f"{message}; the namespace that they are applied to may have one")
+    for namespace, markers in isolation.environment_markers(snapshot, workloads.in_tenant_namespaces()).items():
+        names = sorted({marker.name for marker in markers})
         if not profile.in_scope(namespace):
             continue
-        if len(names) > 1 and all(each.object.unplaced for each in said):
+        if len(names) > 1 and all(marker.object.unplaced for marker in markers):
             reason = f"name the environments {' and '.join(names)}, and may go to a namespace for each"
-            expect.uncertain(UNPLACED, reason)
+            expect.uncertain(NO_NAMESPACE, reason)
             continue
-        mixed = f"namespace {namespace} mixes the environments {' and '.join(names)}"
-        for each in {stage.name: stage for stage in reversed(said)}.values():  # one object for each is evidence enough
-            message = f"{mixed}; this object belongs to {each.name}"
-            expect(each.object, len(names) == 1, message, path=each.path, value=each.value)
+        summary = f"namespace {namespace} mixes the environments {' and '.join(names)}"
+        for marker in {stage.name: stage for stage in reversed(markers)}.values():  # one object per environment
+            message = f"{summary}; this object belongs to {marker.name}"
+            expect(marker.object, len(names) == 1, message, path=marker.path, value=marker.value)

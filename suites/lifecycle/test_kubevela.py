@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import kubevela, members
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, Workloads, control
-from evenkeel.kube.loose import mappings, text
 from evenkeel.kube.objects.delivery import VelaApplication
-from evenkeel.kube.quantities import Malformed, quantity
+from evenkeel.kube.quantities import InvalidValueError, quantity
+from evenkeel.kube.unstructured import mappings, text
 from evenkeel.snapshot.snapshot import Unreadable
 
-ELECTION = "enable-leader-election"  # off by default
-MOVING = ("", "starting", "rendering", "generatingPolicy", "runningWorkflow")
+LEADER_ELECTION_FLAG = "enable-leader-election"  # off by default
+IN_PROGRESS_PHASES = ("", "starting", "rendering", "generatingPolicy", "runningWorkflow")
 
 
 @control(
@@ -23,31 +23,39 @@ MOVING = ("", "starting", "rendering", "generatingPolicy", "runningWorkflow")
     remedy="Set replicaCount 2 (leader election stays on), and name two clusters in the topology policy.",
     source="S1-1, S1-15, S1-16, S1-22",
 )
-def test_kubevela(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """Workloads that run vela-core: `min_replicas` at least, with --enable-leader-election (off by default).
-    Applications that are critical (the profile's `application.critical`; where that is empty, those with a topology
-    policy and a trait that exposes them) are delivered to two clusters or more: by name in topology policies, or as the
-    controller reports. Unknown in manifests that choose clusters by label. On a cluster every Application is `running`
-    with all its services healthy; one whose workflow is still running is unknown, one that waits for an approval that
-    the profile requires passes.
+def test_kubevela_is_redundant_and_applications_run(
+    workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """Workloads that run vela-core must have at least `min_replicas` replicas, with --enable-leader-election (off by
+    default). Critical Applications must be delivered to two or more clusters, as named in topology policies or reported
+    by the controller; manifests that select clusters by label are unknown. The profile's `application.critical` lists
+    the critical Applications. If it is empty, they are those with a topology policy and a trait that exposes them. On a
+    cluster, every Application must be `running` with all its services healthy. One whose workflow is still running is
+    unknown, and one that waits for an approval that the profile requires passes.
     """
-    for software in kubevela.controllers(workloads.everywhere()):
+    for software in kubevela.core_controllers(workloads.in_all_namespaces()):
         workload = software.workload
-        members.pods(workload, profile.min_replicas, expect)
-        told = software.container.flags.get(ELECTION)
-        alone = workload.effective_replicas < 2
+        members.check_replicas(workload, profile.min_replicas, expect)
+        election_flag = software.container.flags.get(LEADER_ELECTION_FLAG)
+        single_replica = workload.effective_replicas < 2
         message = "leader election is off: several controllers would undo each other's work"
-        expect(workload, alone or told not in (None, "false"), message, path=f"{software.path}.args", value=told)
-    for application in snapshot.of(VelaApplication):
-        if kubevela.critical(application, profile):
-            _several_clusters(application, expect)
+        expect(
+            workload,
+            single_replica or election_flag not in (None, "false"),
+            message,
+            path=f"{software.path}.args",
+            value=election_flag,
+        )
+    for application in snapshot.list_objects(VelaApplication):
+        if kubevela.is_critical(application, profile):
+            _check_cluster_count(application, expect)
         if snapshot.live:
-            _runs(application, profile, expect)
+            _check_running(application, profile, expect)
 
 
-def _several_clusters(application: VelaApplication, expect: Expect) -> None:
-    clusters = kubevela.clusters(application)
-    properties = kubevela.policies(application, "topology")
+def _check_cluster_count(application: VelaApplication, expect: Expect) -> None:
+    clusters = kubevela.target_clusters(application)
+    properties = kubevela.policy_properties(application, "topology")
     if len(clusters) < 2 and any(p.get("clusterLabelSelector") or p.get("clusterSelector") for p in properties):
         expect.uncertain(application, "its clusters are chosen by label, and manifests don't show which ones match")
         return
@@ -56,18 +64,23 @@ def _several_clusters(application: VelaApplication, expect: Expect) -> None:
     expect(application, len(clusters) >= 2, message, path=path, value=clusters)
 
 
-def _runs(application: VelaApplication, profile: Profile, expect: Expect) -> None:
+def _check_running(application: VelaApplication, profile: Profile, expect: Expect) -> None:
     phase = text(application.status, "status")
-    waits = phase == "workflowSuspending" and profile.lifecycle.approved(f"{application.namespace}/{application.name}")
-    if phase in MOVING:
+    awaits_approval = phase == "workflowSuspending" and profile.lifecycle.requires_approval(
+        f"{application.namespace}/{application.name}"
+    )
+    if phase in IN_PROGRESS_PHASES:
         expect.uncertain(application, f"is still being delivered ({phase or 'not started'})")
         return
     message = f"is {phase}: {text(application.status, 'workflow.message')}".rstrip(": ")
-    if expect(application, waits or phase == "running", message, path="status.status", value=phase) and not waits:
-        for number, service in enumerate(mappings(application.status, "services")):
+    if (
+        expect(application, awaits_approval or phase == "running", message, path="status.status", value=phase)
+        and not awaits_approval
+    ):
+        for index, service in enumerate(mappings(application.status, "services")):
             message = f"service {text(service, 'name')} is unhealthy: {text(service, 'message')}".rstrip(": ")
             healthy = service.get("healthy") is True
-            expect(application, healthy, message, path=f"status.services[{number}].healthy", value=healthy)
+            expect(application, healthy, message, path=f"status.services[{index}].healthy", value=healthy)
 
 
 @control(
@@ -86,22 +99,23 @@ def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Pro
     `lifecycle.controller_cores` and `controller_memory` for up to `controller_applications` Applications (half a core
     and 200 MB for 100), in proportion for more. Unknown without the metrics API.
     """
-    if not kubevela.controllers(workloads.everywhere()):
+    if not kubevela.core_controllers(workloads.in_all_namespaces()):
         expect.not_applicable("there is no KubeVela controller")
-    bounds = profile.lifecycle
-    count = len(snapshot.of(VelaApplication))
-    scale = max(1.0, count / bounds.controller_applications)
-    cores, memory = bounds.controller_cores * scale, bounds.controller_memory * scale
-    for pod in mappings(snapshot.ask("kubevela-usage"), "pods"):
+    limits = profile.lifecycle
+    count = len(snapshot.list_objects(VelaApplication))
+    scale = max(1.0, count / limits.controller_applications)
+    cores = limits.controller_cores * scale
+    memory = limits.controller_memory * scale
+    for pod in mappings(snapshot.evidence("kubevela-usage"), "pods"):
         name = f"Pod {text(pod, 'metadata.namespace')}/{text(pod, 'metadata.name')}"
         try:
-            used, kept = (
+            used_cores, used_bytes = (
                 float(sum(quantity(text(container, f"usage.{resource}")) for container in mappings(pod, "containers")))
                 for resource in ("cpu", "memory")
             )
-        except Malformed as error:
-            raise Unreadable(f"the metrics API's answer was not understood: {error}") from error
-        message = f"uses {used:.3g} cores with {count} Application(s), allowed are {cores:.3g}"
-        expect(name, used <= cores, message, path="metrics cpu", value=round(used, 3))
-        message = f"uses {kept / 1e6:.0f} MB with {count} Application(s), allowed are {memory / 1e6:.0f}"
-        expect(name, kept <= memory, message, path="metrics memory", value=round(kept))
+        except InvalidValueError as error:
+            raise Unreadable(f"can't decode the response of the metrics API: {error}") from error
+        message = f"uses {used_cores:.3g} cores with {count} Application(s), the limit is {cores:.3g}"
+        expect(name, used_cores <= cores, message, path="metrics cpu", value=round(used_cores, 3))
+        message = f"uses {used_bytes / 1e6:.0f} MB with {count} Application(s), the limit is {memory / 1e6:.0f} MB"
+        expect(name, used_bytes <= memory, message, path="metrics memory", value=round(used_bytes))

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import logging_agents, members
-from evenkeel.audit.nouns import Expect, Nodes, Profile, Snapshot, Workloads, control
-from evenkeel.snapshot.views.mounts import OUTLIVES, keeps
-from evenkeel.snapshot.views.software import Software, plain, running
+from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
+from evenkeel.snapshot.views.software import Software, find_by_image, find_without_operator
 
 
 @control(
@@ -22,10 +22,10 @@ from evenkeel.snapshot.views.software import Software, plain, running
 def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Profile, expect: Expect) -> None:
     """Each Ready node has a Ready pod of a log agent: a DaemonSet in any namespace with known agent software that
     mounts the host's /var/log, or with any software that mounts the containers' logs. SYS-19 reports nodes that are not
-    Ready; virtual nodes have no logs of their own. A cluster without any agent is left out, unless the profile requires
+    Ready; virtual nodes have no logs of their own. A cluster without any agent is skipped, unless the profile requires
     logging.
     """
-    agents = logging_agents.agents(workloads.everywhere())
+    agents = logging_agents.log_agents(workloads.in_all_namespaces())
     if not agents:
         if "logging" not in profile.lifecycle.required:
             expect.not_applicable("no DaemonSet collects logs")
@@ -47,32 +47,37 @@ def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Pr
     remedy="Set pos_file (DB) and a file buffer on a hostPath, add an output, run two aggregators.",
     source="S3-17, S4-20",
 )
-def test_log_pipeline(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For Fluentd and Fluent Bit, from their ConfigMaps, mounted or not: every tail input has a position file; some
-    output sends records elsewhere (not null or stdout); unsent records are buffered in files. Where the workload is
-    known, those files are on a volume that outlives the pod: hostPath or a claim. Filebeat, Promtail, Vector and
-    vlagent always keep positions, so only the volume is checked. Aggregators (the same software, and Logstash, as a
-    Deployment or StatefulSet) have the profile's `min_replicas`. An agent whose configuration isn't found is unknown.
+def test_log_pipeline_survives_a_restart(
+    workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """The configuration of Fluentd and Fluent Bit is read from their ConfigMaps, mounted or not. Every tail input must
+    have a position file, an output must forward records (not null or stdout), and unsent records must be buffered in
+    files. If the workload is known, those files must be on a hostPath or a claim, which outlive the pod. Filebeat,
+    Promtail, Vector and vlagent always keep positions, so only their volume is checked. Aggregators (the same software,
+    and Logstash, as a Deployment or StatefulSet) must have the profile's `min_replicas`. An agent whose configuration
+    is not found is unknown.
     """
-    everything = workloads.everywhere()
-    seen = set()
-    for pipeline, config, software in logging_agents.pipelines(snapshot, everything):
-        pipeline.judge(config, expect)
+    all_workloads = workloads.in_all_namespaces()
+    configured = set()
+    for pipeline, config, software in logging_agents.log_pipelines(snapshot, all_workloads):
+        pipeline.check_durability(config, expect)
         if software is not None:
-            seen.add(software.workload)
-            for path in pipeline.kept:
-                _outlives(software, path, expect)
-    for software in running(logging_agents.agents(everything), logging_agents.COLLECTORS):
+            configured.add(software.workload)
+            for path in pipeline.persistent_paths:
+                _check_persistent(software, path, expect)
+    for software in find_by_image(logging_agents.log_agents(all_workloads), logging_agents.COLLECTOR_IMAGES):
         path = logging_agents.position_path(software)
-        if path and software.workload not in seen:
-            _outlives(software, path, expect)
-        elif not path and software.workload not in seen:
+        if path and software.workload not in configured:
+            _check_persistent(software, path, expect)
+        elif not path and software.workload not in configured:
             expect.uncertain(software.workload, f"found no configuration of {software.name}")
-    for software in plain(everything, logging_agents.COLLECTORS):
-        members.pods(software.workload, profile.min_replicas, expect, what="aggregator")
+    for software in find_without_operator(all_workloads, logging_agents.COLLECTOR_IMAGES):
+        members.check_replicas(software.workload, profile.min_replicas, expect, role="aggregator")
 
 
-def _outlives(software: Software, path: str, expect: Expect) -> None:
-    kept = keeps(software.workload, software.container, path)
-    message = f"{path} is lost with the pod: it is not on a hostPath or a claim (volume: {kept})"
-    expect(software.workload, kept in OUTLIVES, message, path=f"{software.path}.volumeMounts", value=path)
+def _check_persistent(software: Software, path: str, expect: Expect) -> None:
+    storage_type = storage_type_at(software.workload, software.container, path)
+    message = f"{path} is lost with the pod: it is not on a hostPath or a claim (volume: {storage_type})"
+    expect(
+        software.workload, storage_type in PERSISTENT_TYPES, message, path=f"{software.path}.volumeMounts", value=path
+    )

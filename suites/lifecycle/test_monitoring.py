@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.audit.fixtures import ControlPlane, Expect, Services, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members, monitoring
-from evenkeel.audit.nouns import ControlPlane, Expect, Services, Snapshot, Workloads, control
-from evenkeel.kube.loose import at, mappings, text, whole
-from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.observability import Alertmanager, Prometheus, ServiceMonitor
 from evenkeel.kube.objects.pod import PodSpec
-from evenkeel.snapshot.sight import in_sight
+from evenkeel.kube.unstructured import get_nested, integer, mappings, text
+from evenkeel.snapshot.namespace_coverage import covers_namespace
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.software import Software, plain
+from evenkeel.snapshot.views.software import Software, find_without_operator
 
-ASKS = "prometheus.io/scrape"
+SCRAPE_ANNOTATION = "prometheus.io/scrape"
 
 
 @control(
@@ -29,77 +29,85 @@ ASKS = "prometheus.io/scrape"
     source="S3-27, S4-25, S0-35",
 )
 def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
-    """Prometheus and Alertmanager objects of the operator, and workloads of their images in any namespace (those in
-    agent mode only scrape): replicas are at least the profile's `lifecycle.min_prometheus` and `min_alertmanagers`;
-    the operator's objects have a topologySpreadConstraint or a podAntiAffinity (APP-19 checks plain workloads); several
-    plain Alertmanagers form a cluster (--cluster.peer). Alerts go to Alertmanagers found by discovery, or to a
-    list of all of them: a single address in front of several reaches only one. The Service that the operator's
-    Prometheus names in alerting.alertmanagers exists. Configuration that isn't found is unknown.
+    """This control checks the operator's Prometheus and Alertmanager objects, and workloads with their images in any
+    namespace, except those in agent mode, which only scrape. They must have at least the profile's
+    `lifecycle.min_prometheus` and `min_alertmanagers` replicas. The operator's objects need a topologySpreadConstraint
+    or a podAntiAffinity (APP-19 checks plain workloads), and several plain Alertmanagers must form a cluster
+    (--cluster.peer). Alerts must go to Alertmanagers found by discovery, or to a list of all of them, because a single
+    address in front of several reaches only one. The Service that a Prometheus object names in alerting.alertmanagers
+    must exist. Configuration that is not found is unknown.
     """
-    snapshot, bounds = workloads.snapshot, workloads.profile.lifecycle
-    everything = workloads.everywhere()
-    if "monitoring" in bounds.required:
-        some = monitoring.present(snapshot)
-        expect("cluster", some, "the profile requires monitoring, but there is no Prometheus")
-    for custom in (*snapshot.of(Prometheus), *snapshot.of(Alertmanager)):
-        wanted = bounds.min_prometheus if isinstance(custom, Prometheus) else bounds.min_alertmanagers
-        count = members.in_spec(custom, "replicas", wanted, expect, default=1, what="replica")
-        rule = at(custom.spec, "affinity.podAntiAffinity") or custom.spec.get("topologySpreadConstraints")
+    snapshot = workloads.snapshot
+    limits = workloads.profile.lifecycle
+    all_workloads = workloads.in_all_namespaces()
+    if "monitoring" in limits.required:
+        installed = monitoring.is_installed(snapshot)
+        expect("cluster", installed, "the profile requires monitoring, but there is no Prometheus")
+    for resource in (*snapshot.list_objects(Prometheus), *snapshot.list_objects(Alertmanager)):
+        required = limits.min_prometheus if isinstance(resource, Prometheus) else limits.min_alertmanagers
+        count = members.check_spec_field(resource, "replicas", required, expect, default=1, role="replica")
+        rule = get_nested(resource.spec, "affinity.podAntiAffinity") or resource.spec.get("topologySpreadConstraints")
         message = "no rule spreads its pods over nodes: one failure can take all of them"
-        expect(custom, rule or count < 2, message, path="spec.topologySpreadConstraints")
-    for prometheus in snapshot.of(Prometheus):
-        _tells(prometheus, snapshot, expect)
-    managers = plain(everything, {"alertmanager"})
+        expect(resource, rule or count < 2, message, path="spec.topologySpreadConstraints")
+    for prometheus in snapshot.list_objects(Prometheus):
+        _check_operator_alerting(prometheus, snapshot, expect)
+    managers = find_without_operator(all_workloads, {"alertmanager"})
     for software in managers:
-        members.pods(software.workload, bounds.min_alertmanagers, expect)
-        alone = "cluster.peer" not in software.container.flags and software.workload.effective_replicas > 1
+        members.check_replicas(software.workload, limits.min_alertmanagers, expect)
+        unclustered = "cluster.peer" not in software.container.flags and software.workload.effective_replicas > 1
         message = (
             "the Alertmanagers form no cluster (--cluster.peer): notifications are sent several times, and a "
             "silence works on one only"
         )
-        expect(software.workload, not alone, message, path=f"{software.path}.args", value="--cluster.peer")
+        expect(software.workload, not unclustered, message, path=f"{software.path}.args", value="--cluster.peer")
     replicas = [m.workload.effective_replicas for m in managers]
-    replicas += [whole(each.spec, "replicas", 1) for each in snapshot.of(Alertmanager)]
-    for software in plain(everything, {"prometheus"}):
+    replicas += [integer(alertmanager.spec, "replicas", 1) for alertmanager in snapshot.list_objects(Alertmanager)]
+    for software in find_without_operator(all_workloads, {"prometheus"}):
         flags = software.container.flags
         if "agent" not in flags and "agent" not in flags.get("enable-feature", ""):  # which only forwards its samples
-            members.pods(software.workload, bounds.min_prometheus, expect)
-            _plainly_tells(software, max(replicas, default=0), expect)
+            members.check_replicas(software.workload, limits.min_prometheus, expect)
+            _check_config_file_alerting(software, max(replicas, default=0), expect)
 
 
-def _tells(prometheus: Prometheus, snapshot: Snapshot, expect: Expect) -> None:
+def _check_operator_alerting(prometheus: Prometheus, snapshot: Snapshot, expect: Expect) -> None:
     path = "spec.alerting.alertmanagers"
     entries = mappings(prometheus.spec, "alerting.alertmanagers")
     if not entries and "additionalAlertManagerConfigs" in prometheus.spec:
         expect.uncertain(prometheus, "its Alertmanagers are configured in a Secret, which is not read")
     elif not entries:
         expect(prometheus, False, "sends its alerts to no Alertmanager", path=path)
-    for number, entry in enumerate(entries):
+    for index, entry in enumerate(entries):
         name = text(entry, "name")
         namespace = text(entry, "namespace") or prometheus.namespace
-        there = snapshot.named(Service, namespace, name) or (
-            name == monitoring.OPERATED and snapshot.within(Alertmanager, namespace)
+        exists = snapshot.get_object(Service, namespace, name) or (
+            name == monitoring.ALERTMANAGER_OPERATED_SERVICE and snapshot.list_in_namespace(Alertmanager, namespace)
         )
-        if there or in_sight(snapshot, namespace):
+        if exists or covers_namespace(snapshot, namespace):
             message = f"there is no Service {namespace}/{name}"
-            expect(prometheus, there, message, path=f"{path}[{number}].name", value=name)
+            expect(prometheus, exists, message, path=f"{path}[{index}].name", value=name)
         else:
             expect.uncertain(prometheus, f"Service {namespace}/{name} is not in these manifests")
 
 
-def _plainly_tells(software: Software, managers: int, expect: Expect) -> None:
-    """`managers`: how many Alertmanagers there are."""
-    configurations = monitoring.configurations(software)
+def _check_config_file_alerting(software: Software, alertmanager_count: int, expect: Expect) -> None:
+    """Check that the prometheus.yml of a plain workload sends alerts to every Alertmanager."""
+    configurations = monitoring.prometheus_configs(software)
     if not configurations:
         expect.uncertain(software.workload, "found no prometheus.yml for it")
     for configuration in configurations:
-        to = monitoring.receivers(configuration)
+        addresses = monitoring.alertmanager_addresses(configuration)
         path = "prometheus.yml: alerting.alertmanagers"
-        if to is None:
+        if addresses is None:
             continue
-        if expect(software.workload, to, "sends its alerts to no Alertmanager", path=path):
-            message = f"sends alerts to {len(to)} address(es), but there are {managers} Alertmanagers"
-            expect(software.workload, len(to) >= managers, message, path=f"{path}.static_configs", value=to)
+        if expect(software.workload, addresses, "sends its alerts to no Alertmanager", path=path):
+            message = f"sends alerts to {len(addresses)} address(es), but there are {alertmanager_count} Alertmanagers"
+            expect(
+                software.workload,
+                len(addresses) >= alertmanager_count,
+                message,
+                path=f"{path}.static_configs",
+                value=addresses,
+            )
 
 
 @control(
@@ -112,52 +120,58 @@ def _plainly_tells(software: Software, managers: int, expect: Expect) -> None:
     "Prometheus selects.",
     source="S3-16",
 )
-def test_monitors_select(services: Services, expect: Expect) -> None:
-    """For each ServiceMonitor in scope: a Service in its namespaces has the labels that it selects, and each endpoint's
-    port is the name of one of those Services' ports (targetPort: a container's port, by name or number). For each
-    PodMonitor, the same holds for pod templates and container ports. A Prometheus object selects the monitor, by its
-    labels and those of its namespace (an absent selector selects nothing, an absent namespace selector only its own
-    namespace). Without any Prometheus object this is unknown, since other software reads monitors too; so is, in
-    manifests, a monitor that may select something in a namespace that they don't describe.
+def test_monitors_select_targets_and_are_selected(services: Services, expect: Expect) -> None:
+    """Each ServiceMonitor in scope must select a Service in its namespaces, and each endpoint's port must be the name
+    of a port of those Services (a targetPort must be a container port, by name or number). The same holds for each
+    PodMonitor, with pod templates and container ports. A Prometheus object must select the monitor by its labels and
+    those of its namespace. An absent selector selects nothing, and an absent namespace selector selects only the
+    Prometheus object's own namespace. Without any Prometheus object this is unknown, because other software reads
+    monitors too. In manifests, so is a monitor that may select something in a namespace that they don't describe.
     """
-    prometheuses = services.snapshot.of(Prometheus)
-    for monitor in monitoring.monitors(services):
-        _finds_targets(monitor, services, expect)
+    prometheuses = services.snapshot.list_objects(Prometheus)
+    for monitor in monitoring.all_monitors(services):
+        _check_monitor_targets(monitor, services, expect)
         if prometheuses:
             message = f"no Prometheus selects it; there are {', '.join(p.reference for p in prometheuses)}"
-            taken = monitoring.selected(services.snapshot, monitor)
-            expect(monitor, taken, message, path="metadata.labels", value=monitor.labels)
+            is_selected = monitoring.is_selected(services.snapshot, monitor)
+            expect(monitor, is_selected, message, path="metadata.labels", value=monitor.labels)
         else:
             expect.uncertain(monitor, "there is no Prometheus object that could select it")
 
 
-def _finds_targets(monitor: monitoring.Monitor, services: Services, expect: Expect) -> None:
+def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expect: Expect) -> None:
     snapshot = services.snapshot
-    found: Sequence[Service | PodSpec]
-    offered: set[str] = set()
+    selected: Sequence[Service | PodSpec]
+    service_port_names: set[str] = set()
     if isinstance(monitor, ServiceMonitor):
-        found = monitoring.services(snapshot, monitor)
-        pods = [spec for service in found for spec in services.backends(service)]
-        offered = {port.name for service in found for port in service.spec.ports or ()} - {""}
-        what, endpoints = "Service", "endpoints"
+        selected = monitoring.selected_services(snapshot, monitor)
+        pods = [spec for service in selected for spec in services.backends(service)]
+        service_port_names = {port.name for service in selected for port in service.spec.ports or ()} - {""}
+        target_kind = "Service"
+        endpoints = "endpoints"
     else:
-        found = pods = monitoring.pods(snapshot, monitor)
-        what, endpoints = "pod", "podMetricsEndpoints"
-    # in manifests, a namespace that they don't describe, or another than the monitor's, may have more in it
-    where = monitoring.namespaces(monitor)
-    if not found and not snapshot.live and (where != {monitor.namespace} or not in_sight(snapshot, monitor.namespace)):
+        selected = pods = monitoring.selected_pod_specs(snapshot, monitor)
+        target_kind = "pod"
+        endpoints = "podMetricsEndpoints"
+    # Manifests may not show everything in an undescribed namespace, or in one other than the monitor's.
+    namespaces = monitoring.selected_namespaces(monitor)
+    if (
+        not selected
+        and not snapshot.live
+        and (namespaces != {monitor.namespace} or not covers_namespace(snapshot, monitor.namespace))
+    ):
         expect.uncertain(monitor, "selects nothing in these manifests, which don't describe all of its namespaces")
         return
-    message = f"no {what} in its namespaces has these labels"
-    if not expect(monitor, found, message, path="spec.selector", value=monitor.spec.get("selector")):
+    message = f"no {target_kind} in its namespaces has these labels"
+    if not expect(monitor, selected, message, path="spec.selector", value=monitor.spec.get("selector")):
         return
     ports = [port for spec in pods for container in spec.running_containers for port in container.ports or ()]
     declared = ({port.name for port in ports} | {str(port.container_port) for port in ports}) - {""}
-    for number, endpoint in enumerate(mappings(monitor.spec, endpoints)):
-        field, name = monitoring.port(endpoint)
-        names = offered if what == "Service" and field == "port" else declared
-        message = f"no {what} that it selects has a port {name!r}; there are {sorted(names)}"
-        expect(monitor, name in names, message, path=f"spec.{endpoints}[{number}].{field}", value=name)
+    for index, endpoint in enumerate(mappings(monitor.spec, endpoints)):
+        field, name = monitoring.endpoint_port(endpoint)
+        names = service_port_names if target_kind == "Service" and field == "port" else declared
+        message = f"no {target_kind} that it selects has a port {name!r}; there are {sorted(names)}"
+        expect(monitor, name in names, message, path=f"spec.{endpoints}[{index}].{field}", value=name)
 
 
 @control(
@@ -170,52 +184,57 @@ def _finds_targets(monitor: monitoring.Monitor, services: Services, expect: Expe
     remedy="Look at Prometheus' target page for the error of each target, and for monitors without targets.",
     source="S4-25, S3-16",
 )
-def test_targets(workloads: Workloads, control_plane: ControlPlane, expect: Expect) -> None:
-    """Prometheus is asked for its targets: at the profile's `prometheus.url`, or through the API at a Service
-    labelled as its operator and charts do. Every target is up (one not scraped yet is unknown). Each component in
-    `lifecycle.monitored` has as many instances up as it has pods (kubelets: nodes), found by the usual job names. Each
-    ServiceMonitor and PodMonitor in scope that Prometheus selects has at least one target, and so has each Ready pod
-    annotated prometheus.io/scrape: "true", by its address. Left out where there is no Prometheus, unless the profile
-    requires monitoring.
+def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane, expect: Expect) -> None:
+    """The targets are read from Prometheus, at the profile's `prometheus.url` or through the API server at a Service
+    with the usual labels of its operator and charts. Every target must be up; one that has not been scraped yet is
+    unknown. Each component in `lifecycle.monitored`, found by its usual job names, must have as many instances up as it
+    has pods (nodes, for kubelets). Each ServiceMonitor and PodMonitor in scope that Prometheus selects must have at
+    least one target, and so must the address of each Ready pod annotated prometheus.io/scrape: "true". Without a
+    Prometheus the control is not applicable, unless the profile requires monitoring.
     """
-    snapshot, bounds = workloads.snapshot, workloads.profile.lifecycle
-    if not workloads.profile.prometheus.url and not monitoring.present(snapshot):
-        if "monitoring" not in bounds.required:
+    snapshot = workloads.snapshot
+    limits = workloads.profile.lifecycle
+    if not workloads.profile.prometheus.url and not monitoring.is_installed(snapshot):
+        if "monitoring" not in limits.required:
             expect.not_applicable("found no Prometheus in the cluster, and none is set in the profile (prometheus.url)")
         expect("cluster", False, "the profile requires monitoring, but there is no Prometheus")
         return
-    targets = monitoring.scraped(workloads).targets
+    targets = monitoring.scrape_status(workloads).targets
     for target in targets:
         name = f"target {target.job} {target.instance}"
         if target.health == "unknown":
             expect.uncertain(name, "has not been scraped yet")
         else:
             expect(name, target.health == "up", f"is down: {target.error}", path="health", value=target.health)
-    for component in bounds.monitored:
+    for component in limits.monitored:
         if component == "kubelet" or not control_plane.hidden:
-            _covered(component, targets, control_plane, expect)
-    for monitor in monitoring.monitors(workloads):
-        if monitoring.selected(snapshot, monitor):
-            start = f"{monitoring.kind(monitor)}/{monitor.namespace}/{monitor.name}/"
-            has = any(target.pool.startswith(start) for target in targets)
+            _check_component_is_scraped(component, targets, control_plane, expect)
+    for monitor in monitoring.all_monitors(workloads):
+        if monitoring.is_selected(snapshot, monitor):
+            pool_prefix = f"{monitoring.monitor_kind(monitor)}/{monitor.namespace}/{monitor.name}/"
+            has_target = any(target.pool.startswith(pool_prefix) for target in targets)
             value = monitor.spec.get("selector")
-            expect(monitor, has, "Prometheus has no target for it", path="spec.selector", value=value)
+            expect(monitor, has_target, "Prometheus has no target for it", path="spec.selector", value=value)
     hosts = {target.instance.rpartition(":")[0].strip("[]") for target in targets}
     for workload in workloads.all():
         for pod in workload.ready_pods:
-            if pod.annotations.get(ASKS) == "true":
+            if pod.annotations.get(SCRAPE_ANNOTATION) == "true":
                 address = pod.status.pod_ip
                 message = f"is annotated to be scraped, but Prometheus has no target with its address {address}"
-                expect(pod, address in hosts, message, path=f"metadata.annotations[{ASKS}]", value="true")
+                expect(pod, address in hosts, message, path=f"metadata.annotations[{SCRAPE_ANNOTATION}]", value="true")
 
 
-def _covered(component: str, targets: Sequence[monitoring.Target], control_plane: ControlPlane, expect: Expect) -> None:
-    jobs = monitoring.JOBS[component]
+def _check_component_is_scraped(
+    component: str, targets: Sequence[monitoring.ScrapeTarget], control_plane: ControlPlane, expect: Expect
+) -> None:
+    jobs = monitoring.JOB_NAMES[component]
     try:
-        wanted = len(control_plane.snapshot.of(Node) if component == "kubelet" else control_plane.pods(jobs[0]))
+        required = len(
+            control_plane.snapshot.list_objects(Node) if component == "kubelet" else control_plane.pods(jobs[0])
+        )
     except Unreadable as error:
         expect.uncertain(component, str(error))
         return
     count = len({target.instance for target in targets if target.job in jobs and target.health == "up"})
-    message = f"{count} of {wanted} instances are scraped and up; jobs searched: {', '.join(jobs)}"
-    expect(component, count >= wanted, message, path="targets", value=count)
+    message = f"{count} of {required} instances are scraped and up; jobs searched: {', '.join(jobs)}"
+    expect(component, count >= required, message, path="targets", value=count)

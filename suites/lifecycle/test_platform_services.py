@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
 from evenkeel.audit.lifecycle import members
-from evenkeel.audit.nouns import Expect, Profile, Workloads, control
-from evenkeel.snapshot.views.software import plain
+from evenkeel.snapshot.views.software import find_without_operator
 
-SERVICES = {
+IMAGES_BY_SERVICE_TYPE = {
     "configuration center": (
         "apollo-adminservice",
         "apollo-configservice",
@@ -32,8 +32,8 @@ SERVICES = {
     "identity provider": ("keycloak", "keystone"),
 }
 """Images by kind of service. Runners and agents, which only process jobs, are left out."""
-KINDS = {image: kind for kind, images in SERVICES.items() for image in images}
-QUORUM = frozenset({"nacos-server"})
+SERVICE_TYPE_BY_IMAGE = {image: kind for kind, images in IMAGES_BY_SERVICE_TYPE.items() for image in images}
+QUORUM_IMAGES = frozenset({"nacos-server"})
 """Services whose members elect a leader."""
 
 
@@ -46,14 +46,20 @@ QUORUM = frozenset({"nacos-server"})
     remedy="Run two or more replicas of each, with shared storage; waive those that can't (a Jenkins controller).",
     source="S0-35, S0-36, S4-18",
 )
-def test_platform_services(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """Workloads in scope whose image is a configuration center (Nacos, Apollo), a service registry (Eureka), an image
-    or artifact registry (Harbor, distribution, Nexus), a CI or Git server (Jenkins, GitLab, Drone, Gitea), a secret
-    store or an identity provider: at least the profile's `min_replicas`; with a quorum an odd number of at least
-    `lifecycle.min_quorum`. Runners, workloads scaled to zero and those that an operator made are left out. ACC-11
-    checks the heartbeats of service registries.
+def test_platform_services_are_redundant(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+    """This control checks workloads in scope whose image is a configuration center (Nacos, Apollo), a service registry
+    (Eureka), an image or artifact registry (Harbor, distribution, Nexus), a CI or Git server (Jenkins, GitLab, Drone,
+    Gitea), a secret store or an identity provider. They must have at least the profile's `min_replicas`, or an odd
+    number of at least `lifecycle.min_quorum` if they need a quorum. Runners, workloads scaled to zero and workloads
+    that an operator owns are skipped. ACC-11 checks the heartbeats of service registries.
     """
-    for software in plain(workloads.all(), KINDS):
-        votes = software.name in QUORUM
-        wanted = profile.lifecycle.min_quorum if votes else profile.min_replicas
-        members.pods(software.workload, wanted, expect, what=f"{KINDS[software.name]} replica", votes=votes)
+    for software in find_without_operator(workloads.all(), SERVICE_TYPE_BY_IMAGE):
+        needs_quorum = software.name in QUORUM_IMAGES
+        required = profile.lifecycle.min_quorum if needs_quorum else profile.min_replicas
+        members.check_replicas(
+            software.workload,
+            required,
+            expect,
+            role=f"{SERVICE_TYPE_BY_IMAGE[software.name]} replica",
+            needs_quorum=needs_quorum,
+        )

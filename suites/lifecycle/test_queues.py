@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Expect, Workloads, control
 from evenkeel.audit.lifecycle import queues
-from evenkeel.audit.nouns import Expect, Workloads, control
 
 
 @control(
@@ -15,15 +15,16 @@ from evenkeel.audit.nouns import Expect, Workloads, control
     "min.insync.replicas 2. RabbitMQ: pause_minority.",
     source="S0-36",
 )
-def test_queues(workloads: Workloads, expect: Expect) -> None:
-    """Kafka (Strimzi's objects, plain workloads): `lifecycle.min_quorum` brokers; controllers or ZooKeeper at least as
-    many, and an odd number; default.replication.factor at least `min_replication`, min.insync.replicas at least
-    `min_in_sync` and fewer than the copies (both 1 by default); the same for topics with their own settings. RabbitMQ
-    (its operator's object, plain workloads): an odd number of members, cluster_partition_handling pause_minority (the
-    operator's default, not RabbitMQ's). NATS: an odd number. NSQ, which has neither a quorum nor copies: `min_replicas`
-    of nsqd and nsqlookupd. All except nsqlookupd keep their data on volumes that outlive the pod. Workloads that an
-    operator made are judged by the operator's object only; configuration that isn't found is unknown.
+def test_queues_have_quorum_and_replication(workloads: Workloads, expect: Expect) -> None:
+    """Kafka (Strimzi objects and plain workloads) must have `lifecycle.min_quorum` brokers, and an odd number of at
+    least as many controllers or ZooKeeper members. Its default.replication.factor must be at least `min_replication`,
+    and min.insync.replicas must be at least `min_in_sync` and below the replication factor (both are 1 by default). The
+    same applies to topics with their own settings. RabbitMQ (operator objects and plain workloads) must have an odd
+    number of members and cluster_partition_handling pause_minority, which is the operator's default but not RabbitMQ's.
+    NATS must have an odd number of members. NSQ has neither a quorum nor replication, and needs `min_replicas` of nsqd
+    and nsqlookupd. All except nsqlookupd must keep their data on volumes that outlive the pod. Workloads that an
+    operator owns are evaluated only through the operator's object. Configuration that is not found is unknown.
     """
-    queues.strimzi(workloads, expect)
-    queues.rabbitmq_clusters(workloads, expect)
-    queues.unmanaged(workloads, expect)
+    queues.check_strimzi(workloads, expect)
+    queues.check_rabbitmq_clusters(workloads, expect)
+    queues.check_plain_workloads(workloads, expect)

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application.state import on_the_node, written
+from evenkeel.audit.application.state import host_data_path, writable_volumes
+from evenkeel.audit.fixtures import Expect, View, Workloads, control
 from evenkeel.audit.lifecycle import storage
-from evenkeel.audit.nouns import Expect, View, Workloads, control
-from evenkeel.kube.loose import at
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.observability import Prometheus
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
+from evenkeel.kube.unstructured import get_nested
 
-LATE = "WaitForFirstConsumer"
+DELAYED_BINDING = "WaitForFirstConsumer"
 
 
 @control(
@@ -23,57 +23,61 @@ LATE = "WaitForFirstConsumer"
     "nodes; don't use hostPath.",
     source="S0-37, S4-8",
 )
-def test_storage(workloads: Workloads, expect: Expect) -> None:
-    """For the namespaces in scope. On a cluster every claim is Bound; one that waits for its first consumer is
-    accepted, one younger than the profile's `lifecycle.stuck_s` is unknown. Storage classes in use whose volumes belong
-    to one zone or node (by provisioner) have WaitForFirstConsumer; for zones only where the cluster has several or its
-    nodes aren't known. A claim whose data is on one node (local or hostPath volume, local provisioner) belongs to a
-    workload with several replicas or of an operator. No StatefulSet writes to a hostPath, and no persistent volume is
-    one without a node affinity. Prometheus objects of the operator have a claim template.
+def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
+    """On a cluster, every claim in scope must be Bound. One that waits for its first consumer is accepted, and one
+    younger than the profile's `lifecycle.stuck_s` is unknown. Storage classes in use whose provisioner creates
+    node-local or zonal volumes must have WaitForFirstConsumer; for zonal volumes this applies only if the cluster has
+    several zones or its nodes are not known. A claim whose data is on one node (a local or hostPath volume, or a local
+    provisioner) must belong to a workload that has several replicas or that an operator owns. No StatefulSet may write
+    to a hostPath, and no PersistentVolume may be a hostPath without a node affinity. The operator's Prometheus objects
+    must have a claim template.
     """
-    snapshot, uses = workloads.snapshot, list(storage.uses(workloads.all()))
+    snapshot = workloads.snapshot
+    uses = list(storage.claim_uses(workloads.all()))
     if snapshot.live:
-        # A CronJob's first pod may come next month.
+        # A CronJob may not create its first pod for a long time.
         used = {use.claim.key for use in uses if use.workload.kind != "CronJob"}
-        for claim in workloads.of(PersistentVolumeClaim):
-            _bound(claim, claim.key in used, workloads, expect)
-    several = len({node.zone for node in snapshot.of(Node) if node.zone}) > 1 or not snapshot.live
-    for found in {each.name: each for use in uses if (each := storage.class_of(snapshot, use.claim))}.values():
-        where = "node" if found.provisioner in storage.NODE else "zone"
-        if where == "node" or (found.provisioner in storage.ZONE and several):
+        for claim in workloads.list_objects(PersistentVolumeClaim):
+            _check_claim_is_bound(claim, claim.key in used, workloads, expect)
+    may_be_multi_zone = len({node.zone for node in snapshot.list_objects(Node) if node.zone}) > 1 or not snapshot.live
+    for storage_class in {
+        used_class.name: used_class for use in uses if (used_class := storage.storage_class_of(snapshot, use.claim))
+    }.values():
+        topology = "node" if storage_class.provisioner in storage.NODE_LOCAL_PROVISIONERS else "zone"
+        if topology == "node" or (storage_class.provisioner in storage.ZONAL_PROVISIONERS and may_be_multi_zone):
             message = (
-                f"creates a volume before its pod has a node, perhaps in another {where}: set volumeBindingMode to "
+                f"creates a volume before its pod has a node, perhaps in another {topology}: set volumeBindingMode to "
                 "WaitForFirstConsumer"
             )
-            mode = found.volume_binding_mode
-            expect(found, mode == LATE, message, path="volumeBindingMode", value=mode)
+            mode = storage_class.volume_binding_mode
+            expect(storage_class, mode == DELAYED_BINDING, message, path="volumeBindingMode", value=mode)
     for workload, claim, path in uses:
-        node = storage.on_one_node(snapshot, claim)
-        alone = workload.replicated and workload.effective_replicas == 1 and workload.object.controller is None
-        expect(workload, not (node and alone), f"its only copy is on one node ({node})", path=path, value=node)
-    for prometheus in snapshot.of(Prometheus):
-        claims = at(prometheus.spec, "storage.volumeClaimTemplate")
+        node = storage.node_local_backing(snapshot, claim)
+        is_only_copy = workload.replicated and workload.effective_replicas == 1 and workload.object.controller is None
+        expect(workload, not (node and is_only_copy), f"its only copy is on one node ({node})", path=path, value=node)
+    for prometheus in snapshot.list_objects(Prometheus):
+        claims = get_nested(prometheus.spec, "storage.volumeClaimTemplate")
         message = "has no volumeClaimTemplate: a pod that moves to another node starts without its metrics"
         expect(prometheus, claims, message, path="spec.storage")
-    for volume in snapshot.of(PersistentVolume):
-        # Local provisioners write the node beside the path: then the pod goes where its data is.
-        host = None if volume.spec.node_affinity else volume.spec.host_path
+    for volume in snapshot.list_objects(PersistentVolume):
+        # Local provisioners add a node affinity, so that the pod is scheduled on the node with its data.
+        host_path = None if volume.spec.node_affinity else volume.spec.host_path
         message = "is a hostPath: each node has a different directory"
-        expect(volume, not host, message, path="spec.hostPath.path", value=host and host.path)
+        expect(volume, not host_path, message, path="spec.hostPath.path", value=host_path and host_path.path)
     for workload in workloads.all():
         if workload.kind == "StatefulSet" and workload.effective_replicas > 0:
-            for number, written_to, _, _ in written(workload):
-                directory = on_the_node(written_to)
-                path = f"spec.template.spec.volumes[{number}].hostPath"
+            for index, pod_volume, _, _ in writable_volumes(workload):
+                directory = host_data_path(pod_volume)
+                path = f"spec.template.spec.volumes[{index}].hostPath"
                 message = "keeps its data in a hostPath, on one node only"
                 expect(workload, not directory, message, path=path, value=directory)
 
 
-def _bound(claim: PersistentVolumeClaim, used: bool, view: View, expect: Expect) -> None:
+def _check_claim_is_bound(claim: PersistentVolumeClaim, used: bool, view: View, expect: Expect) -> None:
     phase = claim.status.phase
     if phase == "Pending":
-        found = storage.class_of(view.snapshot, claim)
-        if not used and found is not None and found.volume_binding_mode == LATE:
+        storage_class = storage.storage_class_of(view.snapshot, claim)
+        if not used and storage_class is not None and storage_class.volume_binding_mode == DELAYED_BINDING:
             expect.note(f"{claim.reference} waits for the first pod that uses it")
             return
         age = view.snapshot.age_s(claim.metadata.creation_timestamp)

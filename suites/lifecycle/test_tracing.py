@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members
-from evenkeel.audit.nouns import Expect, Profile, Snapshot, Workloads, control
-from evenkeel.kube.loose import at, mapping, text, whole, yaml_in
 from evenkeel.kube.objects.observability import Jaeger, OpenTelemetryCollector, TempoStack
-from evenkeel.snapshot.views.mounts import OUTLIVES, keeps
-from evenkeel.snapshot.views.software import Software, plain, running, texts
+from evenkeel.kube.unstructured import get_nested, integer, mapping, parse_embedded_yaml, text
+from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
+from evenkeel.snapshot.views.software import Software, config_map_entries, find_by_image, find_without_operator
 
-ALL_IN_ONE = frozenset({"all-in-one", "zipkin", "zipkin-slim"})
-COLLECTORS = frozenset({"jaeger-collector", "skywalking-oap-server"})
-PROGRAMS = ALL_IN_ONE | COLLECTORS | {"jaeger"}
-"""`jaeger` is the only program of Jaeger 2. Its configuration says whether it receives traces, keeps them, or both."""
-FLEETING = frozenset({"memory", "mem", "badger", "h2"})
-"""Storages in the process's memory or on the pod's own disk."""
+ALL_IN_ONE_IMAGES = frozenset({"all-in-one", "zipkin", "zipkin-slim"})
+COLLECTOR_IMAGES = frozenset({"jaeger-collector", "skywalking-oap-server"})
+TRACING_IMAGES = ALL_IN_ONE_IMAGES | COLLECTOR_IMAGES | {"jaeger"}
+"""All tracing images. Jaeger 2 has the single image `jaeger`, whose configuration decides its role."""
+EPHEMERAL_STORAGE_TYPES = frozenset({"memory", "mem", "badger", "h2"})
+"""Storage types that keep data in memory or on the pod's own disk."""
 
 
 @control(
@@ -29,78 +29,108 @@ FLEETING = frozenset({"memory", "mem", "badger", "h2"})
     remedy="Run two collectors; for Jaeger use strategy production (or streaming) with Elasticsearch or Cassandra.",
     source="S3-15, S0-36",
 )
-def test_tracing(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """Jaeger objects: strategy production or streaming (absent means allInOne), storage.type not memory (the default)
-    or badger, and at least `min_replicas` collectors: collector.replicas, or minReplicas where it is autoscaled (1 by
-    default). TempoStacks: at least that many distributors. OpenTelemetryCollectors of mode deployment (the default) or
-    statefulset: replicas, or autoscaler.minReplicas. Plain workloads in any namespace: Jaeger's all-in-one and Zipkin
-    with a storage set by environment or arguments, and that many collectors. Jaeger 2: that many pods, and no storage
-    in memory; Badger's files are on a claim or a hostPath.
+def test_tracing_is_redundant_and_persistent(
+    workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """A Jaeger object must use strategy production or streaming (the default is allInOne), and a storage.type other
+    than memory (the default) or badger. It needs at least `min_replicas` collectors, read from collector.replicas, or
+    from minReplicas if it is autoscaled (1 by default). A TempoStack needs that many distributors. An
+    OpenTelemetryCollector in mode deployment (the default) or statefulset needs that many replicas or
+    autoscaler.minReplicas. Among plain workloads in any namespace, Jaeger all-in-one and Zipkin must set a persistent
+    storage in their environment or arguments, and collectors need that many replicas. Jaeger 2 needs that many pods and
+    no in-memory storage, and Badger's files must be on a claim or a hostPath.
     """
-    wanted = profile.min_replicas
-    everything = workloads.everywhere()
+    required = profile.min_replicas
+    all_workloads = workloads.in_all_namespaces()
     if "tracing" in profile.lifecycle.required:
-        some = any(map(snapshot.of, (Jaeger, TempoStack, OpenTelemetryCollector))) or running(everything, PROGRAMS)
-        expect("cluster", some, "the profile requires tracing, but there is none")
-    for jaeger in snapshot.of(Jaeger):
-        _jaeger(jaeger, wanted, expect)
-    for tempo in snapshot.of(TempoStack):
-        members.in_spec(tempo, "template.distributor.replicas", wanted, expect, default=1, what="distributor")
-    for collector in snapshot.of(OpenTelemetryCollector):
+        installed = any(map(snapshot.list_objects, (Jaeger, TempoStack, OpenTelemetryCollector))) or find_by_image(
+            all_workloads, TRACING_IMAGES
+        )
+        expect("cluster", installed, "the profile requires tracing, but there is none")
+    for jaeger in snapshot.list_objects(Jaeger):
+        _check_jaeger(jaeger, required, expect)
+    for tempo in snapshot.list_objects(TempoStack):
+        members.check_spec_field(
+            tempo, "template.distributor.replicas", required, expect, default=1, role="distributor"
+        )
+    for collector in snapshot.list_objects(OpenTelemetryCollector):
         if text(collector.spec, "mode") in ("", "deployment", "statefulset"):
-            scaled = mapping(collector.spec, "autoscaler").keys() & {"minReplicas", "maxReplicas"}
-            field, fixed = "autoscaler.minReplicas" if scaled else "replicas", whole(collector.spec, "replicas", 1)
-            members.in_spec(collector, field, wanted, expect, default=fixed, what="collector")
-    for software in plain(everything, PROGRAMS):
+            autoscaled = mapping(collector.spec, "autoscaler").keys() & {"minReplicas", "maxReplicas"}
+            field = "autoscaler.minReplicas" if autoscaled else "replicas"
+            fixed = integer(collector.spec, "replicas", 1)
+            members.check_spec_field(collector, field, required, expect, default=fixed, role="collector")
+    for software in find_without_operator(all_workloads, TRACING_IMAGES):
         workload = software.workload
-        lost = _fleeting(software)
-        message = f"keeps its traces in {lost}: they are lost with the pod"
-        if lost is None:
+        ephemeral = _ephemeral_storage(software)
+        message = f"keeps its traces in {ephemeral}: they are lost with the pod"
+        if ephemeral is None:
             expect.uncertain(workload, "found no configuration of Jaeger")
         else:
-            field = "env" if software.name in ALL_IN_ONE else "args[--config]"
-            expect(workload, not lost, message, path=f"{software.path}.{field}", value=lost)
-        if software.name not in ALL_IN_ONE:
-            members.pods(workload, wanted, expect, what="collector")
+            field = "env" if software.name in ALL_IN_ONE_IMAGES else "args[--config]"
+            expect(workload, not ephemeral, message, path=f"{software.path}.{field}", value=ephemeral)
+        if software.name not in ALL_IN_ONE_IMAGES:
+            members.check_replicas(workload, required, expect, role="collector")
 
 
-def _jaeger(jaeger: Jaeger, wanted: int, expect: Expect) -> None:
+def _check_jaeger(jaeger: Jaeger, required: int, expect: Expect) -> None:
     strategy = text(jaeger.spec, "strategy") or "allInOne"
     kind = text(jaeger.spec, "storage.type") or "memory"
     message = f"strategy {strategy} runs collector, storage and query in one process: use strategy production"
-    apart = expect(jaeger, strategy.lower() != "allinone", message, path="spec.strategy", value=strategy)
+    is_distributed = expect(jaeger, strategy.lower() != "allinone", message, path="spec.strategy", value=strategy)
     message = f"storage {kind} is lost with its process"
     expect(
-        jaeger, kind.lower() not in FLEETING, message, path="spec.storage.type", value=at(jaeger.spec, "storage.type")
+        jaeger,
+        kind.lower() not in EPHEMERAL_STORAGE_TYPES,
+        message,
+        path="spec.storage.type",
+        value=get_nested(jaeger.spec, "storage.type"),
     )
-    if apart:
+    if is_distributed:
         collector = mapping(jaeger.spec, "collector")
         # a fixed number switches Jaeger's own autoscaler off; without one its minimum counts
         fixed = collector.get("replicas") is not None or collector.get("autoscale") is False
         field = "collector.replicas" if fixed else "collector.minReplicas"
-        members.in_spec(jaeger, field, wanted, expect, default=1, what="collector")
+        members.check_spec_field(jaeger, field, required, expect, default=1, role="collector")
 
 
-def _fleeting(software: Software) -> str | None:
-    """Where it keeps traces that are lost with its pod; "" if nowhere, None if its configuration was not found."""
-    if software.name in COLLECTORS:
+def _ephemeral_storage(software: Software) -> str | None:
+    """Return the storage type whose traces are lost with the pod: "" if there is none, None without a configuration."""
+    if software.name in COLLECTOR_IMAGES:
         return ""
-    if software.name in ALL_IN_ONE:
-        given = software.env("SPAN_STORAGE_TYPE", "STORAGE_TYPE") or software.container.flags.get("span-storage.type")
-        kind = (given or "memory").lower()
-        return kind if kind in FLEETING else ""
+    if software.name in ALL_IN_ONE_IMAGES:
+        configured = software.env("SPAN_STORAGE_TYPE", "STORAGE_TYPE") or software.container.flags.get(
+            "span-storage.type"
+        )
+        kind = (configured or "memory").lower()
+        return kind if kind in EPHEMERAL_STORAGE_TYPES else ""
     file = software.container.flags.get("config")
     if file is None:
         return "memory"
     name = file.rpartition("/")[2]
-    found = [each for _, key, content in texts(software.workload) if key == name for each in yaml_in(content)]
-    backends = [each for one in found for each in mapping(one, "extensions.jaeger_storage.backends").values()]
-    lost = (kind for each in backends if not _on_a_volume(software, each) for kind in FLEETING & mapping(each).keys())
-    return next(lost, "") if found else None
+    configs = [
+        entry
+        for _, key, content in config_map_entries(software.workload)
+        if key == name
+        for entry in parse_embedded_yaml(content)
+    ]
+    backends = [entry for config in configs for entry in mapping(config, "extensions.jaeger_storage.backends").values()]
+    ephemeral = (
+        kind
+        for entry in backends
+        if not _is_persistent_badger(software, entry)
+        for kind in EPHEMERAL_STORAGE_TYPES & mapping(entry).keys()
+    )
+    return next(ephemeral, "") if configs else None
 
 
-def _on_a_volume(software: Software, backend: Any) -> bool:
-    """Whether it is Badger, and its files outlive the pod."""
+def _is_persistent_badger(software: Software, backend: Any) -> bool:
+    """Return whether the backend is Badger with files that outlive the pod."""
     directories = mapping(backend, "badger.directories").values()
-    kept = [keeps(software.workload, software.container, str(each)) for each in directories]
-    return at(backend, "badger.ephemeral") is False and bool(kept) and OUTLIVES.issuperset(kept)  # true by default
+    storage_types = [
+        storage_type_at(software.workload, software.container, str(directory)) for directory in directories
+    ]
+    return (
+        get_nested(backend, "badger.ephemeral") is False
+        and bool(storage_types)
+        and PERSISTENT_TYPES.issuperset(storage_types)
+    )  # true by default

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import Expect, control
+from evenkeel.audit.fixtures import Expect, control
 from evenkeel.audit.waivers import Waivers
 
 
@@ -12,12 +12,12 @@ from evenkeel.audit.waivers import Waivers
     severity="low",
     reason="A waiver without a finding would hide the next one. An expired waiver needs a new decision.",
     remedy="Fix the finding and remove the waiver, or let its owner decide again and set a new expiry date.",
-    source="Evenkeel: docs/waivers.md",
+    source="Evenkeel: docs/how-to/waivers.md",
     last=True,
 )
 def test_waivers_are_current(waivers: Waivers, expect: Expect) -> None:
-    """Checked after all other controls of the run, for each entry of the waivers file: it has not expired, and a
-    finding matched it, if its control gave a verdict in this run (neither unknown nor not-applicable).
+    """This control runs after all others. No entry of the waivers file may have expired. Each entry must also have
+    matched a finding, if its control reached a verdict in this run other than unknown or not-applicable.
     """
     unmatched = waivers.unmatched()
     for waiver in waivers.waivers:

@@ -1,9 +1,9 @@
-"""Whether an application goes on when its pods fail, during updates, and beside pods that use too much."""
+"""Whether an application keeps serving when its pods fail, during updates, and next to noisy neighbours."""
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import Expect, control
-from evenkeel.chaos.judging import judge_application, outage, targets
+from evenkeel.audit.fixtures import Expect, control
+from evenkeel.chaos.evaluation import available_targets, evaluate_application, outage_subject
 from evenkeel.chaos.plugin import Run
 from evenkeel.chaos.result import UNKNOWN, explain
 from evenkeel.clusters.cluster import Cluster
@@ -11,32 +11,33 @@ from evenkeel.clusters.cluster import Cluster
 
 @control(
     "REC-01",
-    "A killed pod causes no outage beyond its budget, and is replaced in time",
+    "A killed pod causes no outage beyond its recovery objective, and is replaced in time",
     severity="high",
-    reason="Pods end every day because of crashes, evictions and deployments. Clients must not notice.",
+    reason="Pods terminate every day because of crashes, evictions and deployments. Clients must not notice.",
     remedy="Run two replicas or more, with a readiness probe and a graceful shutdown (preStop, SIGTERM), and keep "
     "free capacity on the nodes.",
     source="F-01; S0-1, S0-31",
 )
-def test_a_killed_pod_is_not_missed(run: Run, expect: Expect) -> None:
-    """One Ready pod of the watched application is killed without grace. Every target's longest outage must stay within
-    the profile's budget for F-01, and a replacement must be Ready in time."""
-    judge_application(run("pod-kill", target="kill"), expect)
+def test_pod_kill_is_survived(run: Run, expect: Expect) -> None:
+    """One Ready pod of the monitored application is killed without a grace period. Every target's longest outage must
+    stay within the profile's recovery objective for F-01, and a replacement must be Ready in time.
+    """
+    evaluate_application(run("pod-kill", target="kill"), expect)
 
 
 @control(
     "REC-02",
-    "A killed container causes no outage beyond its budget, and is restarted in time",
+    "A killed container causes no outage beyond its recovery objective, and is restarted in time",
     severity="high",
     reason="Containers crash or are killed for using too much memory. The kubelet must restart them quickly.",
     remedy="Run two replicas or more, with a readiness probe that runs often, and make the application start quickly.",
     source="F-02; S0-1, S0-31",
 )
-def test_a_killed_container_is_not_missed(run: Run, expect: Expect) -> None:
-    """Every process of one container of the watched application gets SIGKILL. Every target's longest outage must stay
-    within the profile's budget for F-02, and the container must be restarted and its pod Ready in time.
+def test_container_kill_is_survived(run: Run, expect: Expect) -> None:
+    """Every process of one container of the monitored application gets SIGKILL. Every target's longest outage must stay
+    within the profile's recovery objective for F-02, and the container must be restarted and its pod Ready in time.
     """
-    judge_application(run("container-kill"), expect)
+    evaluate_application(run("container-kill"), expect)
 
 
 @control(
@@ -48,11 +49,12 @@ def test_a_killed_container_is_not_missed(run: Run, expect: Expect) -> None:
     "replacements.",
     source="F-03; S0-1, S0-31",
 )
-def test_the_pods_of_one_node_may_die_together(run: Run, expect: Expect) -> None:
-    """On the worker with the most pods of the watched application, all of them are killed at once. Every target's
-    longest outage must stay within the profile's budget for F-03, and as many pods as before must be Ready in time.
+def test_killing_all_pods_on_one_node_is_survived(run: Run, expect: Expect) -> None:
+    """On the worker with the most pods of the monitored application, all of them are killed at once. Every target's
+    longest outage must stay within the profile's recovery objective for F-03, and as many pods as before must be Ready
+    in time.
     """
-    judge_application(run("node-pods-kill"), expect)
+    evaluate_application(run("node-pods-kill"), expect)
 
 
 @control(
@@ -65,8 +67,8 @@ def test_the_pods_of_one_node_may_die_together(run: Run, expect: Expect) -> None
     "SIGTERM.",
     source="F-26; S0-26, S0-27, S0-31",
 )
-def test_an_update_under_load_loses_no_request(run: Run, expect: Expect) -> None:
-    """The watched application gets a new revision three times, and each is rolled back afterwards: one that works and
+def test_rolling_update_under_load_loses_no_request(run: Run, expect: Expect) -> None:
+    """The monitored application gets a new revision three times, and each is rolled back afterwards: one that works and
     must replace all pods, one that never becomes Ready, and one that never becomes Ready and is rolled back early. No
     request to the application may fail. At any time at least replicas - maxUnavailable pods must be Ready, and at most
     replicas + maxSurge may exist. A bad revision may have at most maxUnavailable + maxSurge pods, and none of them may
@@ -74,14 +76,14 @@ def test_an_update_under_load_loses_no_request(run: Run, expect: Expect) -> None
     """
     for target in ("good", "bad", "rollback"):
         result = run("rolling-update", target=target)
-        judge_application(result, expect)
+        evaluate_application(result, expect)
         for app in result.targets if result.verdict != UNKNOWN else ():
             if app.kind != "app" or app.budget_s is None:
                 continue
             if app.failed and result.starvation:
-                expect.uncertain(outage(result, app), f"{result.starvation}; {explain(app)}")
+                expect.uncertain(outage_subject(result, app), f"{result.starvation}; {explain(app)}")
             else:
-                expect(outage(result, app), app.failed == 0, explain(app))
+                expect(outage_subject(result, app), app.failed == 0, explain(app))
 
 
 @control(
@@ -96,10 +98,11 @@ def test_an_update_under_load_loses_no_request(run: Run, expect: Expect) -> None
 def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None:
     """A pod with the labels of the application's ReplicaSet is added: it must be deleted, and all others must stay
     Ready. Applying the manifest again (as a server-side dry run) must not change generation and spec. Then a pod is
-    deleted (F-01), and must be replaced. All this must happen within the profile's budgets for F-43 and F-01.
+    deleted (F-01), and must be replaced. All this must happen within the profile's recovery objectives for F-43 and
+    F-01.
     """
-    judge_application(run("surplus-pod"), expect)
-    judge_application(run("pod-kill", target="delete"), expect)
+    evaluate_application(run("surplus-pod"), expect)
+    evaluate_application(run("pod-kill", target="delete"), expect)
 
 
 @control(
@@ -113,12 +116,12 @@ def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None
 )
 def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
     """A Service with three pods is created in the run's namespace. One pod is deleted, and in a second experiment one
-    is made unready for 4 s while its process still answers. The Service must have 3, then 2, then 3 endpoints.
+    is made unready for 4 s while its process still responds. The Service must have 3, then 2, then 3 endpoints.
     Connections are opened through the Service all the time: none may reach a pod that stopped being an endpoint 1.5 s
     ago or longer.
     """
-    judge_application(run("endpoint-loss", target="deleted"), expect)
-    judge_application(run("endpoint-loss", target="unready"), expect)
+    evaluate_application(run("endpoint-loss", target="deleted"), expect)
+    evaluate_application(run("endpoint-loss", target="unready"), expect)
 
 
 @control(
@@ -127,17 +130,17 @@ def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
     severity="high",
     reason="While the control plane is down nothing can be changed or repaired, but requests to applications must not "
     "depend on it.",
-    remedy="Applications must not call the Kubernetes API to answer a request. Use proxies and DNS that keep working "
+    remedy="Applications must not call the Kubernetes API to serve a request. Use proxies and DNS that keep working "
     "without the API, and run the control plane as static pods.",
     source="F-45; S0-13, S1-17",
     set="complete",
 )
 def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
-    """Every API server is stopped for 8 s. The application's outage must stay within the profile's budget for F-45, by
-    default none. No write may be acknowledged during this time, and reads and writes must work again within budget once
-    the API servers may start.
+    """Every API server is stopped for 8 s. The application's outage must stay within the profile's recovery objective
+    for F-45, by default none. No write may be acknowledged during this time, and reads and writes must work again
+    within the recovery objective once the API servers may start.
     """
-    judge_application(run("control-plane-down"), expect)
+    evaluate_application(run("control-plane-down"), expect)
 
 
 @control(
@@ -150,12 +153,12 @@ def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
     source="F-21; S0-31, S4-35",
     set="complete",
 )
-def test_a_hog_harms_nobody_else(run: Run, cluster: Cluster, expect: Expect) -> None:
-    """On the worker with the most pods of the watched application, a pod uses all CPU cores. In further experiments a
+def test_resource_hog_does_not_affect_other_pods(run: Run, cluster: Cluster, expect: Expect) -> None:
+    """On the worker with the most pods of the monitored application, a pod uses all CPU cores. In further experiments a
     pod uses twice its memory limit and must be killed; a pod's log exceeds its limit of ephemeral-storage, and it must
     be evicted; and, where there is a node shell, the container runtime's file system runs out of inodes, so that no
-    container can start there. No other pod may end, restart or become unready, and outages must stay within the
-    profile's budgets for F-21.
+    container can start there. No other pod may terminate, restart or become unready, and outages must stay within the
+    profile's recovery objectives for F-21.
     """
-    for target in targets("F-21", cluster, expect):
-        judge_application(run("resource-hog", target=target), expect)
+    for target in available_targets("F-21", cluster, expect):
+        evaluate_application(run("resource-hog", target=target), expect)

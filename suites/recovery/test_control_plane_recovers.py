@@ -1,28 +1,28 @@
-"""Whether the cluster survives the loss of a part of its control plane, of a load balancer, and a wrong clock."""
+"""Whether the cluster survives the failure of a control-plane node, component or load balancer, and clock skew."""
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import Expect, control
-from evenkeel.chaos.judging import judge
+from evenkeel.audit.fixtures import Expect, control
+from evenkeel.chaos.evaluation import evaluate
 from evenkeel.chaos.plugin import Run
 
 
 @control(
     "REC-10",
-    "The cluster survives the loss of the leading master within its budgets",
+    "The cluster recovers in time from the loss of the control-plane node that runs the etcd leader",
     severity="high",
-    reason="This is the worst loss of a single node: it stops writes until etcd has a new leader, and takes one API "
+    reason="This is the worst failure of a single node: it stops writes until etcd has a new leader, and takes one API "
     "server with it.",
-    remedy="Run three masters, and a load balancer that checks /readyz often; shorten etcd's election timeout and the "
-    "leaders' leases.",
+    remedy="Run three control-plane nodes, and a load balancer that checks /readyz often; shorten etcd's election "
+    "timeout and the leaders' leases.",
     source="F-10; S0-13, S0-16, S1-17",
 )
-def test_writes_return_within_budget_when_the_leading_master_dies(run: Run, expect: Expect) -> None:
-    """The master that leads etcd loses power. Reads, writes and the application must work again within the profile's
-    budgets for F-10, and leaders must be replaced in time. No acknowledged write may be lost, and there may never be
-    two leaders at once.
+def test_power_cut_of_the_etcd_leaders_node_is_survived(run: Run, expect: Expect) -> None:
+    """The control-plane node of the etcd leader loses power. Reads, writes and the application must work again within
+    the profile's recovery objectives for F-10, and leaders must be replaced in time. No acknowledged write may be lost,
+    and there may never be two leaders at once.
     """
-    judge(run("master-power-cut", target="leader"), expect)
+    evaluate(run("master-power-cut", target="leader"), expect)
 
 
 @control(
@@ -34,11 +34,11 @@ def test_writes_return_within_budget_when_the_leading_master_dies(run: Run, expe
     "that fails.",
     source="F-11; S0-13, S0-14",
 )
-def test_an_api_server_is_bridged_by_the_others(run: Run, expect: Expect) -> None:
+def test_other_api_servers_take_over(run: Run, expect: Expect) -> None:
     """One API server's process is killed. Reads and writes through the load balancer must work again within the
-    profile's budgets for F-11, and the kubelet must restart the API server.
+    profile's recovery objectives for F-11, and the kubelet must restart the API server.
     """
-    judge(run("api-server-kill"), expect)
+    evaluate(run("api-server-kill"), expect)
 
 
 @control(
@@ -51,10 +51,10 @@ def test_an_api_server_is_bridged_by_the_others(run: Run, expect: Expect) -> Non
     source="F-12; S0-16, S4-30",
 )
 def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None:
-    """The leading controller-manager's process is killed. Another must hold the Lease within the profile's budget for
-    F-12, and neither the API nor the application may have an outage.
+    """The leading controller-manager's process is killed. Another must hold the Lease within the profile's recovery
+    objective for F-12, and neither the API nor the application may have an outage.
     """
-    judge(run("controller-manager-kill"), expect)
+    evaluate(run("controller-manager-kill"), expect)
 
 
 @control(
@@ -68,17 +68,17 @@ def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None
     "failback.",
     source="F-20; S0-13, S0-14",
 )
-def test_another_balancer_takes_the_address_over(run: Run, expect: Expect) -> None:
+def test_standby_load_balancer_takes_over_the_address(run: Run, expect: Expect) -> None:
     """The machine that holds the virtual address loses power; in a second experiment its proxy is killed and stays
-    down. Reads, writes and the application must be back within the profile's budgets for F-20.
+    down. Reads, writes and the application must be back within the profile's recovery objectives for F-20.
     """
-    judge(run("balancer-kill", target="machine"), expect)
-    judge(run("balancer-kill", target="process"), expect)
+    evaluate(run("balancer-kill", target="machine"), expect)
+    evaluate(run("balancer-kill", target="process"), expect)
 
 
 @control(
     "REC-22",
-    "A component with a wrong clock never causes two leaders",
+    "Clock skew of a component never causes two leaders",
     severity="medium",
     reason="Clocks drift or are set wrong. If an election compared timestamps of different machines, two components "
     "could lead at once and undo each other's work.",
@@ -87,10 +87,10 @@ def test_another_balancer_takes_the_address_over(run: Run, expect: Expect) -> No
     source="F-22; S0-16",
     set="complete",
 )
-def test_a_wrong_clock_makes_no_second_leader(run: Run, expect: Expect) -> None:
+def test_clock_skew_causes_no_second_leader(run: Run, expect: Expect) -> None:
     """The clock of the leading controller-manager is set an hour ahead, then an hour behind; then the leading
     scheduler's an hour ahead, and an API server's ten minutes behind. No other instance may take over, there may never
-    be two leaders at once, and no target's outage may be longer than the profile's budgets for F-22.
+    be two leaders at once, and no target's outage may be longer than the profile's recovery objectives for F-22.
     """
     for target in ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server"):
-        judge(run("clock-skew", target=target), expect)
+        evaluate(run("clock-skew", target=target), expect)

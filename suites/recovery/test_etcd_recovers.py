@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import Expect, control
-from evenkeel.chaos.judging import judge
+from evenkeel.audit.fixtures import Expect, control
+from evenkeel.chaos.evaluation import evaluate
 from evenkeel.chaos.plugin import Run
 
 
@@ -16,17 +16,17 @@ from evenkeel.chaos.plugin import Run
     "that leaves out an API server whose etcd is down.",
     source="F-13; S0-16, S0-17, S4-27",
 )
-def test_writes_return_within_budget_when_the_etcd_leader_dies(run: Run, expect: Expect) -> None:
+def test_etcd_elects_a_new_leader_in_time(run: Run, expect: Expect) -> None:
     """The process of etcd's leader is killed. A new leader must be elected, and reads and writes must work again,
-    within the profile's budgets for F-13. No acknowledged write may be lost, and there may never be two leaders at
-    once.
+    within the profile's recovery objectives for F-13. No acknowledged write may be lost, and there may never be two
+    leaders at once.
     """
-    judge(run("etcd-member-kill", target="leader"), expect)
+    evaluate(run("etcd-member-kill", target="leader"), expect)
 
 
 @control(
     "REC-14",
-    "An etcd member that is lost for good can be replaced without an outage",
+    "An etcd member that is lost permanently can be replaced without an outage",
     severity="high",
     reason="With two of three members left, the next failure costs the quorum. So a member whose disk failed must be "
     "replaced.",
@@ -37,9 +37,10 @@ def test_writes_return_within_budget_when_the_etcd_leader_dies(run: Run, expect:
 )
 def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
     """A follower is stopped, its data is deleted, and it is removed from the members. Outages must stay within the
-    profile's budgets for F-14, a new member must vote in its place at the end, and no acknowledged write may be lost.
+    profile's recovery objectives for F-14, a new member must vote in its place at the end, and no acknowledged write
+    may be lost.
     """
-    judge(run("etcd-member-loss"), expect)
+    evaluate(run("etcd-member-loss"), expect)
 
 
 @control(
@@ -53,13 +54,13 @@ def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
     source="F-15; S0-19, S1-17, S4-27",
     set="complete",
 )
-def test_the_loss_of_etcds_quorum_is_survived(run: Run, expect: Expect) -> None:
+def test_etcd_quorum_loss_is_survived(run: Run, expect: Expect) -> None:
     """Two of three members, among them the leader, are stopped at once and started again after ten seconds. In between
-    no write may be acknowledged, requests must fail within the profile's budget `refusal` for F-15, and the application
-    must have no outage. Afterwards reads and writes must work again within `return`, and every acknowledged write must
-    exist.
+    no write may be acknowledged, requests must fail within the profile's recovery objective `refusal` for F-15, and the
+    application must have no outage. Afterwards reads and writes must work again within `return`, and every acknowledged
+    write must exist.
     """
-    judge(run("etcd-quorum-loss"), expect)
+    evaluate(run("etcd-quorum-loss"), expect)
 
 
 @control(
@@ -72,12 +73,12 @@ def test_the_loss_of_etcds_quorum_is_survived(run: Run, expect: Expect) -> None:
     source="F-16; etcd: Maintenance, Space quota",
     set="complete",
 )
-def test_a_full_etcd_is_seen_and_emptied(run: Run, expect: Expect) -> None:
+def test_full_etcd_is_reported_and_recovers(run: Run, expect: Expect) -> None:
     """A member is filled up to its quota. During its NOSPACE alarm SYS-11 must report it, no write may be acknowledged,
     and reads and the application must keep working. After compacting, defragmenting and disarming the alarm, writes
-    must work again within the profile's budget `return` for F-16, and no alarm may be left.
+    must work again within the profile's recovery objective `return` for F-16, and no alarm may be left.
     """
-    judge(run("etcd-full"), expect)
+    evaluate(run("etcd-full"), expect)
 
 
 @control(
@@ -91,30 +92,32 @@ def test_a_full_etcd_is_seen_and_emptied(run: Run, expect: Expect) -> None:
     source="F-23; S1-21",
     set="complete",
 )
-def test_an_expired_certificate_is_bridged(run: Run, expect: Expect) -> None:
+def test_expired_certificate_affects_only_its_api_server(run: Run, expect: Expect) -> None:
     """One API server gets a serving certificate that is valid for seconds. SYS-17 must report it. After it has expired,
-    outages of reads and writes through the load balancer must stay within the profile's budgets for F-23, and after the
-    renewal clients must trust that server again.
+    outages of reads and writes through the load balancer must stay within the profile's recovery objectives for F-23,
+    and after the renewal clients must trust that server again.
     """
-    judge(run("certificate-expiry"), expect)
+    evaluate(run("certificate-expiry"), expect)
 
 
 @control(
     "REC-31",
-    "A control-plane node that is lost for good can be replaced by a new machine, without losing acknowledged writes",
+    "A control-plane node that is lost permanently can be replaced by a new machine, without losing acknowledged "
+    "writes",
     severity="high",
-    reason="Machines fail for good sooner or later. Each time the cluster must get back its third control-plane node.",
+    reason="Machines fail permanently sooner or later. Each time the cluster must get back its third control-plane "
+    "node.",
     remedy="Practise the steps: remove the lost etcd member and the Node, prepare a machine, join it as a "
     "control-plane node.",
     source="F-31; S0-13, S4-27; Kubernetes: Creating highly available clusters with kubeadm",
     set="complete",
 )
-def test_a_lost_control_plane_is_replaced(run: Run, expect: Expect) -> None:
-    """A master loses power and all of its disks, its etcd member is removed and its Node deleted; then a new machine
-    joins. Outages must stay within the profile's budgets for F-31, and the new node must be Ready with a voting etcd
-    member. No acknowledged write may be lost, and there may never be two leaders at once.
+def test_lost_control_plane_node_is_replaced(run: Run, expect: Expect) -> None:
+    """A control-plane node loses power and all of its disks, its etcd member is removed and its Node deleted; then a
+    new machine joins. Outages must stay within the profile's recovery objectives for F-31, and the new node must be
+    Ready with a voting etcd member. No acknowledged write may be lost, and there may never be two leaders at once.
     """
-    judge(run("control-plane-loss"), expect)
+    evaluate(run("control-plane-loss"), expect)
 
 
 @control(
@@ -127,12 +130,12 @@ def test_a_lost_control_plane_is_replaced(run: Run, expect: Expect) -> None:
     source="F-32; Kubernetes: Certificate management with kubeadm",
     set="complete",
 )
-def test_certificates_are_renewed_unnoticed(run: Run, expect: Expect) -> None:
+def test_certificates_are_renewed_without_an_outage(run: Run, expect: Expect) -> None:
     """On one control-plane node after the other kubeadm renews every certificate and the static pods are restarted.
-    Afterwards each certificate must be a new one. Outages must stay within the profile's budgets for F-32, no
-    acknowledged write may be lost, and there may never be two leaders at once.
+    Afterwards each certificate must be a new one. Outages must stay within the profile's recovery objectives for F-32,
+    no acknowledged write may be lost, and there may never be two leaders at once.
     """
-    judge(run("certificate-renewal"), expect)
+    evaluate(run("certificate-renewal"), expect)
 
 
 @control(
@@ -148,7 +151,7 @@ def test_certificates_are_renewed_unnoticed(run: Run, expect: Expect) -> None:
 def test_etcd_is_restored_from_a_snapshot(run: Run, expect: Expect) -> None:
     """A snapshot is taken, then all data of all members is gone, and it is restored on each. Every write acknowledged
     before the snapshot was started, or after the restore, must exist. Those in between are lost by any restore and only
-    counted. The application must have no outage, and reads and writes must work again within the profile's budget
-    `return` for F-33.
+    counted. The application must have no outage, and reads and writes must work again within the profile's recovery
+    objective `return` for F-33.
     """
-    judge(run("etcd-restore"), expect)
+    evaluate(run("etcd-restore"), expect)

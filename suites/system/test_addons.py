@@ -3,15 +3,24 @@
 from __future__ import annotations
 
 from evenkeel.audit import redundancy
-from evenkeel.audit.nouns import ClusterDNS, Expect, Nodes, Profile, Services, Workloads, control
+from evenkeel.audit.fixtures import ClusterDNS, Expect, Nodes, Profile, Services, Workloads, control
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import DaemonSet
-from evenkeel.snapshot.views.indexes import guards
+from evenkeel.snapshot.views.indexes import budget_selects
 
-CRITICAL = ("system-node-critical", "system-cluster-critical")
+CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
 SYSTEM_NAMESPACES = ("kube-system", "calico-system", "tigera-operator", "kube-flannel", "cilium", "kube-router")
-NETWORK = ("kube-proxy", "calico-node", "cilium", "kube-flannel", "canal", "weave-net", "kube-router", "antrea-agent")
+NETWORK_AGENTS = (
+    "kube-proxy",
+    "calico-node",
+    "cilium",
+    "kube-flannel",
+    "canal",
+    "weave-net",
+    "kube-router",
+    "antrea-agent",
+)
 METRICS_GROUP = "metrics.k8s.io"
 
 
@@ -25,45 +34,50 @@ METRICS_GROUP = "metrics.k8s.io"
     source="S0-28, S0-11",
 )
 def test_dns_is_redundant(dns: ClusterDNS, profile: Profile, expect: Expect) -> None:
-    """The pods behind kube-system's Service labelled k8s-app=kube-dns (or named kube-dns): at least the profile's
-    `min_replicas` are Ready, on at least `min_nodes_per_service` nodes, and a PodDisruptionBudget selects them. Unknown
-    without such a Service.
+    """The Service in kube-system that is labelled k8s-app=kube-dns (or named kube-dns) must have at least the profile's
+    `min_replicas` Ready pods on at least `min_nodes_per_service` nodes, and a PodDisruptionBudget must select them. The
+    result is unknown without such a Service.
     """
-    service, pods = dns.service, dns.pods
-    redundancy.ready(service, [pod for pod in pods if pod.ready], profile, expect)
+    service = dns.service
+    pods = dns.pods
+    redundancy.check_ready_pods(service, [pod for pod in pods if pod.ready], profile, expect)
     for pod in pods[:1]:
-        budgets = [budget for budget in dns.budgets if guards(budget, pod.labels)]
+        budgets = [budget for budget in dns.budgets if budget_selects(budget, pod.labels)]
         message = "no PodDisruptionBudget selects its pods"
         expect(service, budgets, message, path="pods.metadata.labels", value=pod.labels)
 
 
 @control(
     "SYS-26",
-    "Node agents are ready on every node they belong on",
+    "Node agents are Ready on every eligible node",
     severity="high",
     live=True,
     reason="Pods on a node without kube-proxy, network or storage agent can't be reached or can't mount their volumes.",
     remedy="Look at the DaemonSet's pods on the nodes named, and at taints that it does not tolerate.",
     source="S4-34",
 )
-def test_node_agents(workloads: Workloads, nodes: Nodes, expect: Expect) -> None:
-    """DaemonSets of the system's namespaces: as many pods are Ready as are desired, and none runs on a node where it
-    should not. kube-proxy and network agents, unless a nodeSelector beyond the operating system restricts them, are
-    desired on every node.
+def test_node_agents_are_ready(workloads: Workloads, nodes: Nodes, expect: Expect) -> None:
+    """Every DaemonSet in the system namespaces must have as many Ready pods as desired, and no misscheduled pod.
+    Network agents and kube-proxy must be desired on every node, unless a nodeSelector other than the operating system
+    restricts them.
     """
-    count = len(nodes.all())
-    for workload in workloads.everywhere():
+    node_count = len(nodes.all())
+    for workload in workloads.in_all_namespaces():
         if not isinstance(workload.object, DaemonSet) or workload.namespace not in SYSTEM_NAMESPACES:
             continue
         status = workload.object.status
-        wanted, ready, stray = status.desired_number_scheduled, status.number_ready, status.number_misscheduled
-        expect(workload, ready >= wanted, f"Ready on {ready} of {wanted} nodes", path="status.numberReady", value=ready)
-        message = f"runs on {stray} node(s) where it should not"
-        expect(workload, not stray, message, path="status.numberMisscheduled", value=stray)
-        selected = set(workload.spec.node_selector or ()) - {"kubernetes.io/os", "kubernetes.io/arch"}
-        if workload.name.startswith(NETWORK) and not selected and "windows" not in workload.name:
-            message = f"runs on only {wanted} of {count} nodes: it does not tolerate the taints of the others"
-            expect(workload, wanted >= count, message, path="status.desiredNumberScheduled", value=wanted)
+        desired = status.desired_number_scheduled
+        ready = status.number_ready
+        misscheduled = status.number_misscheduled
+        expect(
+            workload, ready >= desired, f"Ready on {ready} of {desired} nodes", path="status.numberReady", value=ready
+        )
+        message = f"runs on {misscheduled} node(s) where it should not"
+        expect(workload, not misscheduled, message, path="status.numberMisscheduled", value=misscheduled)
+        selector_keys = set(workload.spec.node_selector or ()) - {"kubernetes.io/os", "kubernetes.io/arch"}
+        if workload.name.startswith(NETWORK_AGENTS) and not selector_keys and "windows" not in workload.name:
+            message = f"runs on only {desired} of {node_count} nodes: it does not tolerate the taints of the others"
+            expect(workload, desired >= node_count, message, path="status.desiredNumberScheduled", value=desired)
 
 
 @control(
@@ -78,14 +92,20 @@ def test_node_agents(workloads: Workloads, nodes: Nodes, expect: Expect) -> None
 )
 def test_addons_have_priority(workloads: Workloads, expect: Expect) -> None:
     """Deployments, StatefulSets and DaemonSets in kube-system have priorityClassName system-node-critical or
-    system-cluster-critical, or a priority of 2,000,000,000 or more. Jobs and workloads scaled to zero are left out.
+    system-cluster-critical, or a priority of 2,000,000,000 or more. Jobs and workloads scaled to zero are skipped.
     """
-    for workload in workloads.everywhere():
-        if workload.namespace == "kube-system" and workload.kind not in ("Job", "CronJob") and not workload.asleep:
-            named = workload.spec.priority_class_name
-            enough = named in CRITICAL or (workload.spec.priority or 0) >= 2_000_000_000
+    for workload in workloads.in_all_namespaces():
+        if (
+            workload.namespace == "kube-system"
+            and workload.kind not in ("Job", "CronJob")
+            and not workload.scaled_to_zero
+        ):
+            priority_class = workload.spec.priority_class_name
+            is_critical = priority_class in CRITICAL_PRIORITY_CLASSES or (workload.spec.priority or 0) >= 2_000_000_000
             path = f"{workload.spec_path}.priorityClassName"
-            expect(workload, enough, f"has priority class {named or 'none'}", path=path, value=named)
+            expect(
+                workload, is_critical, f"has priority class {priority_class or 'none'}", path=path, value=priority_class
+            )
 
 
 @control(
@@ -97,13 +117,13 @@ def test_addons_have_priority(workloads: Workloads, expect: Expect) -> None:
     remedy="Run two replicas of the server behind it; delete the APIService if that server was uninstalled.",
     source="S1-24; Kubernetes: API Aggregation Layer",
 )
-def test_aggregated_apis(services: Services, expect: Expect) -> None:
-    """Each APIService with a Service (the API server itself serves the others) is Available, and that Service has at
-    least the profile's `min_endpoints` Ready endpoints. SYS-34 checks the metrics API.
+def test_aggregated_apis_are_available(services: Services, expect: Expect) -> None:
+    """Each APIService that is backed by a Service must be Available, and that Service must have at least the profile's
+    `min_endpoints` Ready endpoints. The API server itself serves the other APIServices. SYS-34 checks the metrics API.
     """
-    for api in services.of(APIService):
+    for api in services.list_objects(APIService):
         if api.spec.service is not None and api.spec.group != METRICS_GROUP:
-            _available(api, services, expect)
+            _check_api_service(api, services, expect)
 
 
 @control(
@@ -115,33 +135,37 @@ def test_aggregated_apis(services: Services, expect: Expect) -> None:
     remedy="Install metrics-server with two replicas on two nodes (its high-availability manifest).",
     source="S0-7",
 )
-def test_metrics_api(services: Services, expect: Expect) -> None:
-    """The APIService of metrics.k8s.io is Available, and its Service has at least the profile's `min_endpoints` Ready
-    endpoints. Without such an APIService: a finding if a HorizontalPodAutoscaler uses resource metrics, else not
-    applicable.
+def test_metrics_api_is_available(services: Services, expect: Expect) -> None:
+    """The APIService of metrics.k8s.io must be Available, and its Service must have at least the profile's
+    `min_endpoints` Ready endpoints. A missing APIService is a finding if a HorizontalPodAutoscaler uses resource
+    metrics. Otherwise the control is not applicable.
     """
-    apis = [api for api in services.of(APIService) if api.spec.group == METRICS_GROUP]
+    apis = [api for api in services.list_objects(APIService) if api.spec.group == METRICS_GROUP]
     for api in apis:
-        _available(api, services, expect)
-    every = services.snapshot.of(HorizontalPodAutoscaler) if not apis else ()
-    if waiting := [scaler.reference for scaler in every if _measures(scaler)]:
-        others = f" and {len(waiting) - 1} more" if len(waiting) > 1 else ""
-        message = f"no metrics API is installed, and {waiting[0]}{others} can't scale without it"
-        expect(f"APIService {METRICS_GROUP}", False, message, path="spec.metrics", value=len(waiting))
+        _check_api_service(api, services, expect)
+    autoscalers = services.snapshot.list_objects(HorizontalPodAutoscaler) if not apis else ()
+    if dependent := [scaler.reference for scaler in autoscalers if _uses_resource_metrics(scaler)]:
+        others = f" and {len(dependent) - 1} more" if len(dependent) > 1 else ""
+        message = f"no metrics API is installed, and {dependent[0]}{others} can't scale without it"
+        expect(f"APIService {METRICS_GROUP}", False, message, path="spec.metrics", value=len(dependent))
 
 
-def _measures(scaler: HorizontalPodAutoscaler) -> bool:
-    """Whether it scales on CPU or memory, as it does where it doesn't say on what."""
+def _uses_resource_metrics(scaler: HorizontalPodAutoscaler) -> bool:
+    """Return whether the autoscaler uses CPU or memory metrics. Without spec.metrics it uses CPU."""
     kinds = {metric.get("type") for metric in scaler.spec.metrics or ()}
     return not kinds or not kinds.isdisjoint(("Resource", "ContainerResource"))
 
 
-def _available(api: APIService, services: Services, expect: Expect) -> None:
-    state = api.available
-    why = f"{state.reason}: {state.message}" if state is not None else "it reports no Available condition"
-    available = state is not None and state.status == "True"
-    expect(api, available, f"not available: {why}", path="status.conditions[Available]")
+def _check_api_service(api: APIService, services: Services, expect: Expect) -> None:
+    condition = api.available
+    reason = (
+        f"{condition.reason}: {condition.message}" if condition is not None else "it reports no Available condition"
+    )
+    available = condition is not None and condition.status == "True"
+    expect(api, available, f"not available: {reason}", path="status.conditions[Available]")
     if api.spec.service is not None:
-        service, wanted = services.at(*api.spec.service.key), services.profile.min_endpoints
-        behind, what = sorted(services.ready_endpoints(service)), f"Ready endpoint(s) behind {service.reference}"
-        expect.enough(api, len(behind), wanted, what, path="spec.service", value=behind)
+        service = services.get_or_empty(*api.spec.service.key)
+        required = services.profile.min_endpoints
+        endpoints = sorted(services.ready_endpoints(service))
+        unit = f"Ready endpoint(s) behind {service.reference}"
+        expect.at_least(api, len(endpoints), required, unit, path="spec.service", value=endpoints)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import msgspec
 
-from evenkeel.audit.nouns import ControlPlane, Expect, Profile, Snapshot, control
+from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
 from evenkeel.audit.system import balancers
-from evenkeel.kube.loose import mappings, text, yaml_in
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.control_plane import API_SERVER, duration_s, flags, host_of, listed
+from evenkeel.snapshot.views.control_plane import API_SERVER, duration_s, flag_values, flags, host_of
 
-DOORS = (("kube-system", "kube-proxy", "kubeconfig.conf"), ("kube-public", "cluster-info", "kubeconfig"))
-OPEN_PATHS = ("/healthz", "/livez", "/readyz", "/version")
+KUBECONFIG_SOURCES = (("kube-system", "kube-proxy", "kubeconfig.conf"), ("kube-public", "cluster-info", "kubeconfig"))
+PUBLIC_PATHS = ("/healthz", "/livez", "/readyz", "/version")
 
 
 @control(
@@ -25,28 +25,30 @@ OPEN_PATHS = ("/healthz", "/livez", "/readyz", "/version")
     "cluster-info and into each worker's kubelet.conf.",
     source="S0-9, S0-10, S0-14",
 )
-def test_clients_use_the_balancer(control_plane: ControlPlane, snapshot: Snapshot, expect: Expect) -> None:
-    """The server in the kubeconfigs of the ConfigMaps kube-system/kube-proxy and kube-public/cluster-info is not the
-    address or name of a control-plane node. The workers' kubelet.conf is a file on each node, which the API does not
-    show; the report notes it. Unknown when neither ConfigMap holds a kubeconfig.
+def test_clients_use_the_load_balancer(control_plane: ControlPlane, snapshot: Snapshot, expect: Expect) -> None:
+    """The server in the kubeconfigs of the ConfigMaps kube-system/kube-proxy and kube-public/cluster-info must not be
+    the address or name of a control-plane node. The API does not expose the workers' kubelet.conf files, and the report
+    notes that. The result is unknown if neither ConfigMap holds a kubeconfig.
     """
-    own = {address for node in control_plane.nodes for address in (*node.addresses, node.name)}
-    for namespace, name, key in DOORS:
-        door = snapshot.named(ConfigMap, namespace, name)
-        if door is None:
+    node_addresses = {address for node in control_plane.nodes for address in (*node.addresses, node.name)}
+    for namespace, name, key in KUBECONFIG_SOURCES:
+        config_map = snapshot.get_object(ConfigMap, namespace, name)
+        if config_map is None:
             continue
-        for kubeconfig in yaml_in((door.data or {}).get(key, "")):
-            for server in filter(None, (text(each, "cluster.server") for each in mappings(kubeconfig, "clusters"))):
+        for kubeconfig in parse_embedded_yaml((config_map.data or {}).get(key, "")):
+            for server in filter(
+                None, (text(cluster, "cluster.server") for cluster in mappings(kubeconfig, "clusters"))
+            ):
                 host = host_of(server)
                 message = f"points to {server}, the address of a single control-plane node"
-                expect(door, host not in own, message, path=f"data[{key}]", value=server)
-    if not expect.judged:
+                expect(config_map, host not in node_addresses, message, path=f"data[{key}]", value=server)
+    if not expect.checked_counts:
         expect.unknown("found no kubeconfig in the ConfigMaps kube-proxy and cluster-info")
     expect.note("not checked: the kubelets' kubeconfigs, which are files on their nodes")
 
 
-class Answer(msgspec.Struct):
-    """An HTTP status, and what came with it: the kind of a list, or `metrics`. `shows` is empty for a refusal."""
+class AnonymousResponse(msgspec.Struct):
+    """The response to an anonymous request. `shows` is the kind of the returned list, `metrics`, or empty."""
 
     status: int
     shows: str = ""
@@ -62,26 +64,26 @@ class Answer(msgspec.Struct):
     "paths with an AuthenticationConfiguration.",
     source="S4-26",
 )
-def test_strangers_see_nothing(snapshot: Snapshot, expect: Expect) -> None:
-    """Requests without any credentials for namespaces, Secrets, nodes, Deployments and metrics are refused with 401 or
-    403. Data in an answer (a list, metrics) is a finding; any other answer, such as an error, is unknown. Health and
-    version may be public.
+def test_anonymous_requests_are_refused(snapshot: Snapshot, expect: Expect) -> None:
+    """Anonymous requests for namespaces, Secrets, nodes, Deployments and metrics must be refused with 401 or 403. A
+    response with data (a list or metrics) is a finding. Any other response, such as an error, is unknown. The health
+    and version endpoints may be public.
     """
     try:
-        answers = msgspec.convert(snapshot.ask("anonymous"), dict[str, Answer | int])
+        responses = msgspec.convert(snapshot.evidence("anonymous"), dict[str, AnonymousResponse | int])
     except msgspec.ValidationError as error:
-        raise Unreadable(f"what the API said without credentials is not understood: {error}") from error
-    for path, answer in answers.items():
-        if isinstance(answer, int):  # snapshots of older versions have the status alone
-            answer = Answer(answer, "an answer" if answer == 200 else "")
-        if path in OPEN_PATHS:
+        raise Unreadable(f"can't decode the recorded responses to anonymous requests: {error}") from error
+    for path, response in responses.items():
+        if isinstance(response, int):  # snapshots of older versions have the status alone
+            response = AnonymousResponse(response, "a response" if response == 200 else "")
+        if path in PUBLIC_PATHS:
             continue
-        if answer.shows or answer.status in (401, 403):
-            message = f"{path} shows {answer.shows} without credentials"
-            expect("API server", not answer.shows, message, path=path, value=answer.status)
+        if response.shows or response.status in (401, 403):
+            message = f"{path} shows {response.shows} without credentials"
+            expect("API server", not response.shows, message, path=path, value=response.status)
         else:
-            said = f"{path} answered with status {answer.status}, which shows neither data nor a refusal"
-            expect.uncertain("API server", said)
+            reason = f"{path} returned status {response.status}, which shows neither data nor a refusal"
+            expect.uncertain("API server", reason)
 
 
 @control(
@@ -97,10 +99,10 @@ def test_strangers_see_nothing(snapshot: Snapshot, expect: Expect) -> None:
 def test_audit_log(control_plane: ControlPlane, expect: Expect) -> None:
     """The command line of each API server names an audit policy, and a log file or a webhook to write to."""
     for pod in control_plane.pods(API_SERVER):
-        given = flags(pod)
-        expect(pod, given.get("audit-policy-file"), "has no audit policy", path="--audit-policy-file")
-        written = given.get("audit-log-path") or given.get("audit-webhook-config-file")
-        expect(pod, written, "writes no audit log", path="--audit-log-path")
+        pod_flags = flags(pod)
+        expect(pod, pod_flags.get("audit-policy-file"), "has no audit policy", path="--audit-policy-file")
+        destination = pod_flags.get("audit-log-path") or pod_flags.get("audit-webhook-config-file")
+        expect(pod, destination, "writes no audit log", path="--audit-log-path")
 
 
 @control(
@@ -114,22 +116,24 @@ def test_audit_log(control_plane: ControlPlane, expect: Expect) -> None:
     remedy="Set --shutdown-delay-duration (longer than the load balancer takes to notice) and --goaway-chance=.001.",
     source="S0-14; Kubernetes: kube-apiserver",
 )
-def test_servers_drain(control_plane: ControlPlane, expect: Expect) -> None:
-    """Each API server has a --shutdown-delay-duration above zero, and with more than one server a --goaway-chance."""
+def test_api_servers_shut_down_gracefully(control_plane: ControlPlane, expect: Expect) -> None:
+    """Each API server must have a --shutdown-delay-duration above zero. If there is more than one server, each must
+    also set --goaway-chance.
+    """
     pods = control_plane.pods(API_SERVER)
     for pod in pods:
-        given = flags(pod)
-        delay = given.get("shutdown-delay-duration", "0s")
+        pod_flags = flags(pod)
+        delay = pod_flags.get("shutdown-delay-duration", "0s")
         message = f"stops without waiting for the load balancer to notice (delay {delay})"
         expect(pod, (duration_s(delay) or 0) > 0, message, path="--shutdown-delay-duration", value=delay)
-        chance = given.get("goaway-chance", "0")
+        chance = pod_flags.get("goaway-chance", "0")
         message = "never asks clients to reconnect: after a restart it gets no clients back"
         expect(pod, len(pods) < 2 or float(chance) > 0, message, path="--goaway-chance", value=chance)
 
 
 @control(
     "SYS-37",
-    "API servers answer reads from their cache",
+    "API servers serve reads from their watch cache",
     severity="medium",
     advice=True,
     live=True,
@@ -137,18 +141,18 @@ def test_servers_drain(control_plane: ControlPlane, expect: Expect) -> None:
     remedy="Remove --watch-cache=false, and sizes of 0 from --default-watch-cache-size and --watch-cache-sizes.",
     source="S4-28",
 )
-def test_watch_cache(control_plane: ControlPlane, expect: Expect) -> None:
-    """--watch-cache is absent or true on each API server, --default-watch-cache-size is not 0, and no resource has a
-    size of 0 in --watch-cache-sizes.
+def test_watch_cache_is_enabled(control_plane: ControlPlane, expect: Expect) -> None:
+    """On each API server, --watch-cache must be absent or true, --default-watch-cache-size must not be 0, and no
+    resource may have a size of 0 in --watch-cache-sizes.
     """
     for pod in control_plane.pods(API_SERVER):
-        given = flags(pod)
-        on = given.get("watch-cache", "true")
-        expect(pod, on.lower() != "false", "the watch cache is off", path="--watch-cache", value=on)
-        size = given.get("default-watch-cache-size", "100")
+        pod_flags = flags(pod)
+        enabled = pod_flags.get("watch-cache", "true")
+        expect(pod, enabled.lower() != "false", "the watch cache is off", path="--watch-cache", value=enabled)
+        size = pod_flags.get("default-watch-cache-size", "100")
         expect(pod, size != "0", "caches nothing by default", path="--default-watch-cache-size", value=size)
-        off = [s.partition("#")[0] for s in listed(pod, "watch-cache-sizes") if s.endswith("#0")]
-        expect(pod, not off, f"does not cache {', '.join(off)}", path="--watch-cache-sizes", value=off)
+        uncached = [s.partition("#")[0] for s in flag_values(pod, "watch-cache-sizes") if s.endswith("#0")]
+        expect(pod, not uncached, f"does not cache {', '.join(uncached)}", path="--watch-cache-sizes", value=uncached)
 
 
 @control(
@@ -162,21 +166,21 @@ def test_watch_cache(control_plane: ControlPlane, expect: Expect) -> None:
     "outside the cluster, describe its redundancy in the profile's statements under SYS-32.",
     source="S0-13, S0-14",
 )
-def test_balancer_is_redundant(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
-    """Where the load balancer runs as host-network pods in kube-system (kube-vip, HAProxy, keepalived, nginx-proxy):
-    two or more are Ready, on different nodes. Where it is outside the cluster and Evenkeel's cluster provider can
-    inspect it: two or more machines are on, and their proxies run. Otherwise unknown, unless the profile states how it
-    is made redundant. Not applicable where a provider runs the control plane.
+def test_load_balancer_is_redundant(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
+    """If the load balancer runs as host-network pods in kube-system (kube-vip, HAProxy, keepalived, nginx-proxy), two
+    or more must be Ready on different nodes. If it is outside the cluster and Evenkeel's cluster provider can inspect
+    it, two or more machines must be powered on with their proxies running. Otherwise the result is unknown, unless the
+    profile states how it is made redundant. The control is not applicable to a managed control plane.
     """
-    control_plane.nodes  # noqa: B018 - not applicable where they are a provider's
-    found = balancers.inside(control_plane.snapshot)
-    for name, nodes in found.items():
+    control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
+    in_cluster = balancers.in_cluster_balancers(control_plane.snapshot)
+    for name, nodes in in_cluster.items():
         message = f"Ready on {len(nodes)} node(s): {', '.join(nodes) or 'none'}"
         expect(f"balancer {name}", len(nodes) >= 2, message, path="pods.spec.nodeName", value=nodes)
-    machines, serving = balancers.outside(control_plane.snapshot)
+    machines, serving = balancers.external_balancers(control_plane.snapshot)
     if machines:
         message = f"{len(serving)} of {machines} load balancers are running: {', '.join(serving) or 'none'}"
         expect("balancers outside the cluster", len(serving) >= 2, message, value=serving)
-    elif not found:
-        unseen = "there is none in kube-system, and one outside the cluster can't be checked"
-        expect.stated("balancer", profile.statements.get("SYS-32"), unseen)
+    elif not in_cluster:
+        reason = "there is none in kube-system, and one outside the cluster can't be checked"
+        expect.attested("balancer", profile.statements.get("SYS-32"), reason)

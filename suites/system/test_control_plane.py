@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import ControlPlane, Expect, Profile, Services, control
+from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Services, control
 from evenkeel.snapshot.views.control_plane import API_SERVER, COMPONENTS, CONTROLLER_MANAGER, ETCD, SCHEDULER
 
-CRITICAL = ("system-node-critical", "system-cluster-critical")
-SYSTEM_CRITICAL = 2_000_000_000  # the least priority of system-cluster-critical; system-node-critical has 1000 more
+CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
+SYSTEM_CRITICAL_PRIORITY = 2_000_000_000  # the priority of system-cluster-critical; system-node-critical has 1000 more
 
 
 @control(
@@ -19,16 +19,17 @@ SYSTEM_CRITICAL = 2_000_000_000  # the least priority of system-cluster-critical
     "are NotReady.",
     source="S0-8",
 )
-def test_three_control_planes(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
-    """Nodes labelled node-role.kubernetes.io/control-plane (or master) whose Ready condition is True, counted against
-    the profile's `min_control_planes`. Not applicable where a provider runs the control plane; unknown where no node
-    carries the label.
+def test_three_control_plane_nodes_are_ready(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
+    """At least the profile's `min_control_planes` nodes with the label node-role.kubernetes.io/control-plane (or
+    master) must be Ready. The control is not applicable to a managed control plane, and unknown if no node has the
+    label.
     """
-    nodes, path = control_plane.nodes, "nodes[control-plane].status.conditions[Ready]"
+    nodes = control_plane.nodes
+    path = "nodes[control-plane].status.conditions[Ready]"
     ready = [node.name for node in nodes if node.ready]
-    missing = [node.name for node in nodes if not node.ready]
-    what = "Ready control-plane node(s)" + (f" (not Ready: {', '.join(missing)})" if missing else "")
-    expect.enough("cluster", len(ready), profile.min_control_planes, what, path=path, value=ready)
+    not_ready = [node.name for node in nodes if not node.ready]
+    unit = "Ready control-plane node(s)" + (f" (not Ready: {', '.join(not_ready)})" if not_ready else "")
+    expect.at_least("cluster", len(ready), profile.min_control_planes, unit, path=path, value=ready)
 
 
 @control(
@@ -40,14 +41,14 @@ def test_three_control_planes(control_plane: ControlPlane, profile: Profile, exp
     remedy="Find out why the component's static pod on this node is not Ready, or join the node again with kubeadm.",
     source="S0-8, S0-9",
 )
-def test_every_component_on_every_control_plane(control_plane: ControlPlane, expect: Expect) -> None:
-    """For each control-plane node and each component there is a Ready pod in kube-system on that node. etcd is expected
-    on each if an etcd pod runs on any of them, or an API server uses an etcd at its own node's address. Unknown where
-    no component runs as a pod (k3s).
+def test_control_plane_nodes_run_every_component(control_plane: ControlPlane, expect: Expect) -> None:
+    """Each control-plane node must have a Ready pod of each component in kube-system. An etcd pod is expected on each
+    node if one runs on any of them, or if an API server uses an etcd at its own node's address. The result is unknown
+    if no component runs as a pod, as in k3s.
     """
-    wanted = [API_SERVER, CONTROLLER_MANAGER, SCHEDULER, *([ETCD] if control_plane.stacked else [])]
+    required = [API_SERVER, CONTROLLER_MANAGER, SCHEDULER, *([ETCD] if control_plane.stacked else [])]
     for node in control_plane.nodes:
-        for component in wanted:
+        for component in required:
             pods = [pod for pod in control_plane.pods(component) if pod.spec.node_name == node.name]
             message = f"{component} {'is not Ready' if pods else 'does not run'} on this node"
             expect(node, any(pod.ready for pod in pods), message, path="pods", value=component)
@@ -64,15 +65,17 @@ def test_every_component_on_every_control_plane(control_plane: ControlPlane, exp
     source="S0-13",
 )
 def test_two_api_servers(control_plane: ControlPlane, services: Services, profile: Profile, expect: Expect) -> None:
-    """Distinct ready addresses in the EndpointSlices of default/kubernetes, against the profile's `min_api_servers`. A
-    provider's single address is probably its load balancer; the API servers behind it can't be seen, so that is
-    unknown.
+    """The EndpointSlices of default/kubernetes must have at least the profile's `min_api_servers` distinct ready
+    addresses. A single address of a managed control plane is unknown: it is probably a load balancer, and the API
+    servers behind it can't be seen.
     """
-    service = services.at("default", "kubernetes")
+    service = services.get_or_empty("default", "kubernetes")
     addresses = sorted(services.ready_endpoints(service))
     if control_plane.hidden and len(addresses) == 1:
         expect.unknown(f"one address, {addresses[0]}: either the provider's load balancer or its only API server")
-    expect.enough(service, len(addresses), profile.min_api_servers, "API server(s)", path="endpoints", value=addresses)
+    expect.at_least(
+        service, len(addresses), profile.min_api_servers, "API server(s)", path="endpoints", value=addresses
+    )
 
 
 @control(
@@ -85,24 +88,26 @@ def test_two_api_servers(control_plane: ControlPlane, services: Services, profil
     source="S0-18",
 )
 def test_components_are_kept_running(control_plane: ControlPlane, expect: Expect) -> None:
-    """Each pod of a control-plane component is a static pod (mirror annotation, or owned by its Node) or has a
-    controller, restarts always, has a liveness and a startup probe, and a priority of the system-critical classes.
+    """Each pod of a control-plane component must be a static pod (it has the mirror annotation, or its Node owns it) or
+    have a controller. It must also have restartPolicy Always, a liveness probe, a startup probe and a system-critical
+    priority.
     """
-    control_plane.nodes  # noqa: B018 - not applicable where they are a provider's
+    control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
     for component in COMPONENTS:
         for pod in control_plane.pods(component):
-            spec, kept = pod.spec, pod.static or pod.controller is not None
+            spec = pod.spec
+            is_managed = pod.static or pod.controller is not None
             message = "is neither a static pod nor managed by a controller: nothing recreates it when it is deleted"
-            expect(pod, kept, message, path="metadata.ownerReferences")
+            expect(pod, is_managed, message, path="metadata.ownerReferences")
             message = f"restart policy is {spec.restart_policy}, wanted Always"
-            restarts = spec.restart_policy == "Always"
-            expect(pod, restarts, message, path="spec.restartPolicy", value=spec.restart_policy)
+            restarts_always = spec.restart_policy == "Always"
+            expect(pod, restarts_always, message, path="spec.restartPolicy", value=spec.restart_policy)
             for container in (spec.containers or ())[:1]:
-                has = {"livenessProbe": container.liveness_probe, "startupProbe": container.startup_probe}
-                for probe, found in has.items():
-                    message = f"container {container.name} has no {probe}"
-                    expect(pod, found is not None, message, path=f"spec.containers[0].{probe}")
-            named = spec.priority_class_name
-            critical = named in CRITICAL or (spec.priority or 0) >= SYSTEM_CRITICAL
+                probe_by_field = {"livenessProbe": container.liveness_probe, "startupProbe": container.startup_probe}
+                for field, probe in probe_by_field.items():
+                    message = f"container {container.name} has no {field}"
+                    expect(pod, probe is not None, message, path=f"spec.containers[0].{field}")
+            priority_class = spec.priority_class_name
+            critical = priority_class in CRITICAL_PRIORITY_CLASSES or (spec.priority or 0) >= SYSTEM_CRITICAL_PRIORITY
             message = "its priority is not system-critical: it may be evicted when the node runs short of resources"
-            expect(pod, critical, message, path="spec.priorityClassName", value=named or spec.priority)
+            expect(pod, critical, message, path="spec.priorityClassName", value=priority_class or spec.priority)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from math import inf
 
-from evenkeel.audit.nouns import Etcd, Expect, Nodes, Profile, control
+from evenkeel.audit.fixtures import Etcd, Expect, Nodes, Profile, control
 from evenkeel.snapshot.views.control_plane import host_of
 
-ALARMS: dict[int | str, str] = {1: "NOSPACE", 2: "CORRUPT"}
-DEFAULT_QUOTA = 2 * 2**30
-SMALL = 100 * 2**20
+ALARM_NAMES: dict[int | str, str] = {1: "NOSPACE", 2: "CORRUPT"}
+DEFAULT_QUOTA_BYTES = 2 * 2**30
+MIN_FRAGMENTATION_CHECK_BYTES = 100 * 2**20
 
 
 @control(
@@ -22,44 +22,47 @@ SMALL = 100 * 2**20
     remedy="Run three or five members; promote a learner or remove it; start a member that never joined, or remove it.",
     source="S0-19",
 )
-def test_odd_quorum(etcd: Etcd, profile: Profile, expect: Expect) -> None:
-    """`etcdctl member list`: every member has started (has a name) and votes (is no learner). The number of voting
-    members is odd and at least the profile's `min_etcd_members`. Unknown where etcd can't be queried.
+def test_odd_number_of_voting_members(etcd: Etcd, profile: Profile, expect: Expect) -> None:
+    """Every member in `etcdctl member list` must have started (it has a name) and must not be a learner. The number of
+    voting members must be odd and at least the profile's `min_etcd_members`. The result is unknown if etcd can't be
+    queried.
     """
     for member in etcd.members:
         expect(member, member.name, "was added but never started", path="name", value=member.name)
         message = "is a learner: it has no vote and does not count towards the quorum"
         expect(member, not member.learner, message, path="isLearner", value=True)
-    voting = [m.name for m in etcd.members if m.votes]
-    expect.enough("etcd", len(voting), profile.min_etcd_members, "voting member(s)", path="members", value=voting)
-    message = f"{len(voting)} voting members: an even number survives no more losses than one member fewer"
+    voting = [m.name for m in etcd.members if m.is_voter]
+    expect.at_least("etcd", len(voting), profile.min_etcd_members, "voting member(s)", path="members", value=voting)
+    message = f"{len(voting)} voting members: an even number survives no more failures than one member fewer"
     expect("etcd", len(voting) % 2 == 1, message, path="members", value=voting)
 
 
 @control(
     "SYS-10",
-    "All etcd members answer, agree on one leader and term, and keep up with the log",
+    "All etcd members respond, agree on one leader and term, and keep up with the log",
     severity="high",
     live=True,
-    reason="A member that is down or lags behind can't replace another: the next loss may cost the quorum.",
+    reason="A member that is down or lags behind can't replace another: the next failure may cost the quorum.",
     remedy="Check the member named: is it running, is its disk slow, can it reach port 2380 of the others?",
     source="S0-16, S0-19",
 )
-def test_one_leader(etcd: Etcd, profile: Profile, expect: Expect) -> None:
-    """`etcdctl endpoint status --cluster`: every started member answers, all name the same leader, which is a member,
-    and the same raft term; none is more than the profile's `etcd.max_applied_lag` entries behind the longest log.
+def test_members_agree_on_leader_and_term(etcd: Etcd, profile: Profile, expect: Expect) -> None:
+    """In `etcdctl endpoint status --cluster`, every started member must respond. All must report the same raft term and
+    the same leader, which must be a member. None may be more than the profile's `etcd.max_applied_lag` entries behind
+    the longest log.
     """
-    statuses = [status for _, status in etcd.answering]
-    furthest, most = max((status.raft_index for status in statuses), default=0), profile.etcd.max_applied_lag
+    statuses = [status for _, status in etcd.responding]
+    highest_index = max((status.raft_index for status in statuses), default=0)
+    max_lag = profile.etcd.max_applied_lag
     for member in etcd.members:
         status = etcd.statuses.get(member.id)
         if status is not None and member.name:
             expect(member, status.leader, "knows no leader", path="status.leader", value=status.leader)
-            lag = furthest - status.raft_applied_index
-            message = f"is {lag} log entries behind, allowed are {most}"
-            expect(member, lag <= most, message, path="status.raftAppliedIndex", value=lag)
-        elif member.name:  # SYS-09 names one without
-            expect(member, False, "does not answer", path="status")
+            lag = highest_index - status.raft_applied_index
+            message = f"is {lag} log entries behind, the limit is {max_lag}"
+            expect(member, lag <= max_lag, message, path="status.raftAppliedIndex", value=lag)
+        elif member.name:  # SYS-09 reports members without a name
+            expect(member, False, "does not respond", path="status")
     leaders = sorted({etcd.name(status.leader) for status in statuses if status.leader})
     message = f"members follow {len(leaders)} leaders: {', '.join(leaders) or 'none'}"
     expect("etcd", len(leaders) == 1, message, path="status.leader", value=leaders)
@@ -80,9 +83,9 @@ def test_one_leader(etcd: Etcd, profile: Profile, expect: Expect) -> None:
 def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
     """`etcdctl alarm list` is empty, and no member's status reports an error."""
     for alarm in etcd.alarms:
-        named = ALARMS.get(alarm.alarm, alarm.alarm)
-        expect(f"etcd {etcd.name(alarm.member_id)}", False, f"alarm {named}", path="alarms", value=named)
-    for member, status in etcd.answering:
+        alarm_name = ALARM_NAMES.get(alarm.alarm, alarm.alarm)
+        expect(f"etcd {etcd.name(alarm.member_id)}", False, f"alarm {alarm_name}", path="alarms", value=alarm_name)
+    for member, status in etcd.responding:
         expect(member, not status.errors, "; ".join(status.errors or ()), path="status.errors", value=status.errors)
 
 
@@ -96,22 +99,22 @@ def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
     "or raise --quota-backend-bytes.",
     source="etcd: Maintenance, Defragmentation",
 )
-def test_database_has_room(etcd: Etcd, profile: Profile, expect: Expect) -> None:
-    """Each member's dbSize against its quota (dbSizeQuota; 2 GiB where an older etcd does not say), at most the
-    profile's `etcd.max_database_ratio`; and the unused part of the file, 1 - dbSizeInUse / dbSize, at most
-    `etcd.max_fragmentation`, for files of 100 MiB and more.
+def test_database_is_below_quota(etcd: Etcd, profile: Profile, expect: Expect) -> None:
+    """Each member's dbSize divided by its quota (dbSizeQuota, or 2 GiB if an older etcd does not report it) must be at
+    most the profile's `etcd.max_database_ratio`. For files of 100 MiB or more, the unused share, 1 - dbSizeInUse /
+    dbSize, must be at most `etcd.max_fragmentation`.
     """
-    bounds = profile.etcd
-    for member, status in etcd.answering:
+    limits = profile.etcd
+    for member, status in etcd.responding:
         if not status.db_size:
             continue
-        ratio = status.db_size / (status.db_size_quota or DEFAULT_QUOTA)
+        ratio = status.db_size / (status.db_size_quota or DEFAULT_QUOTA_BYTES)
         message = f"the database takes {ratio:.0%} of its quota"
-        expect(member, ratio <= bounds.max_database_ratio, message, path="status.dbSize", value=status.db_size)
+        expect(member, ratio <= limits.max_database_ratio, message, path="status.dbSize", value=status.db_size)
         unused = 1 - status.db_size_in_use / status.db_size
         message = f"{unused:.0%} of the database file is unused"
-        enough = unused <= bounds.max_fragmentation or status.db_size < SMALL
-        expect(member, enough, message, path="status.dbSizeInUse", value=status.db_size_in_use)
+        acceptable = unused <= limits.max_fragmentation or status.db_size < MIN_FRAGMENTATION_CHECK_BYTES
+        expect(member, acceptable, message, path="status.dbSizeInUse", value=status.db_size_in_use)
 
 
 @control(
@@ -125,44 +128,48 @@ def test_database_has_room(etcd: Etcd, profile: Profile, expect: Expect) -> None
     source="etcd: Hardware recommendations; F-21",
 )
 def test_disks_are_fast(etcd: Etcd, profile: Profile, expect: Expect) -> None:
-    """From each member's metrics since it started: at least 99 % of WAL fsyncs took no longer than the profile's
-    `etcd.max_fsync_p99_s`, and of backend commits no longer than `etcd.max_commit_p99_s`. The percentile is
-    interpolated within its histogram bucket, as Prometheus does. Fewer than `etcd.min_samples` observations are
-    unknown.
+    """According to each member's metrics since it started, the 99th percentile of WAL fsyncs must be at most the
+    profile's `etcd.max_fsync_p99_s`, and that of backend commits at most `etcd.max_commit_p99_s`. The percentile is
+    interpolated within its histogram bucket, as Prometheus does. With fewer than `etcd.min_samples` observations the
+    result is unknown.
     """
     limits = {
         "etcd_disk_wal_fsync_duration_seconds": ("WAL fsync", profile.etcd.max_fsync_p99_s),
         "etcd_disk_backend_commit_duration_seconds": ("backend commit", profile.etcd.max_commit_p99_s),
     }
     for pod, samples in etcd.metrics.items():
-        for series, (what, limit) in limits.items():
-            seconds, seen = _percentile(samples, series, 0.99)
-            if seen < profile.etcd.min_samples:
-                few = f"{what}: seen only {seen} times since it started; {profile.etcd.min_samples} are needed to judge"
-                expect.uncertain(f"etcd {pod}", few)
+        for series, (operation, limit) in limits.items():
+            seconds, observations = _percentile(samples, series, 0.99)
+            if observations < profile.etcd.min_samples:
+                reason = (
+                    f"{operation}: only {observations} samples since it started; "
+                    f"at least {profile.etcd.min_samples} are needed"
+                )
+                expect.uncertain(f"etcd {pod}", reason)
             else:
                 value = round(seconds, 4)
-                message = f"99th percentile of {what} is {1000 * value:.1f} ms, allowed are {1000 * limit:.0f} ms"
+                message = f"99th percentile of {operation} is {1000 * value:.1f} ms, the limit is {1000 * limit:.0f} ms"
                 expect(f"etcd {pod}", value <= limit, message, path=series, value=value)
 
 
-def _percentile(samples: Mapping[str, float], series: str, share: float) -> tuple[float, int]:
-    """A histogram's percentile in seconds, and how many observations there were. It is interpolated within its bucket,
-    as Prometheus' histogram_quantile does.
-    """
+def _percentile(samples: Mapping[str, float], series: str, quantile: float) -> tuple[float, int]:
+    """Return a histogram's quantile in seconds and its observation count, interpolated like histogram_quantile."""
     buckets = sorted(
         (float(name.partition('le="')[2].partition('"')[0]), count)
         for name, count in samples.items()
         if name.startswith(f"{series}_bucket{{")
     )
     total = buckets[-1][1] if buckets else 0
-    rank, low, below = share * total, 0.0, 0.0
+    rank = quantile * total
+    lower_bound = 0.0
+    count_below = 0.0
     for bound, count in buckets:
         if count >= rank:
-            inside = (rank - below) / (count - below) if count > below else 1.0
-            return (low if bound == inf else low + (bound - low) * inside), int(total)
-        low, below = bound, count
-    return low, int(total)
+            fraction = (rank - count_below) / (count - count_below) if count > count_below else 1.0
+            return (lower_bound if bound == inf else lower_bound + (bound - lower_bound) * fraction), int(total)
+        lower_bound = bound
+        count_below = count
+    return lower_bound, int(total)
 
 
 @control(
@@ -174,28 +181,39 @@ def _percentile(samples: Mapping[str, float], series: str, share: float) -> tupl
     remedy="Run each member on a machine of its own and, with three zones, one in each zone.",
     source="S0-19, S4-13",
 )
-def test_members_are_apart(etcd: Etcd, nodes: Nodes, expect: Expect) -> None:
-    """Each member's peer address belongs to a node, and no node has two members. Where the cluster has zones, no zone
-    holds a majority of the voting members; with two zones, where one of them must, both hold at least one. Unknown for
-    members on machines that are not nodes of the cluster.
+def test_members_are_spread_over_nodes_and_zones(etcd: Etcd, nodes: Nodes, expect: Expect) -> None:
+    """Each member's peer address must belong to a node, and no node may have two members. If the cluster has zones, no
+    zone may hold a majority of the voting members. With two zones that is unavoidable, so each must hold at least one.
+    Members on machines that are not nodes of the cluster are unknown.
     """
-    where: dict[str, str] = {}
+    node_by_member: dict[str, str] = {}
     by_address = {address: node for node in nodes.all() for address in node.addresses}
     for member in etcd.members:
         hosts = set(map(host_of, member.peers))
         node = next((by_address[host] for host in hosts if host in by_address), None)
         if node is None:
-            shown = ", ".join(sorted(hosts)) or "none"
-            expect.uncertain(member, f"its peer address {shown} belongs to no node of the cluster")
+            addresses = ", ".join(sorted(hosts)) or "none"
+            expect.uncertain(member, f"its peer address {addresses} belongs to no node of the cluster")
             continue
-        taken = next((other for other, name in where.items() if name == node.name), None)
-        expect(member, taken is None, f"shares node {node.name} with {taken}", path="peerURLs", value=node.name)
-        where[member.name] = node.name
-    zone_of, there = {node.name: node.zone for node in nodes.all()}, nodes.zones()
-    zones = [zone_of[name] for name in where.values() if zone_of[name]]
-    if len(where) >= 3 and zones and len(there) >= 2:
-        fullest = max(set(zones), key=zones.count)
-        most = zones.count(fullest)
-        bad = most == len(where) if len(there) == 2 else most > len(where) // 2
-        message = f"zone {fullest} holds {most} of {len(where)} members"
-        expect("etcd", not bad, message, path="members", value=sorted(zones))
+        other_member = next((other for other, name in node_by_member.items() if name == node.name), None)
+        expect(
+            member,
+            other_member is None,
+            f"shares node {node.name} with {other_member}",
+            path="peerURLs",
+            value=node.name,
+        )
+        node_by_member[member.name] = node.name
+    zone_by_node = {node.name: node.zone for node in nodes.all()}
+    cluster_zones = nodes.zones()
+    zones = [zone_by_node[name] for name in node_by_member.values() if zone_by_node[name]]
+    if len(node_by_member) >= 3 and zones and len(cluster_zones) >= 2:
+        largest_zone = max(set(zones), key=zones.count)
+        largest_count = zones.count(largest_zone)
+        is_concentrated = (
+            largest_count == len(node_by_member)
+            if len(cluster_zones) == 2
+            else largest_count > len(node_by_member) // 2
+        )
+        message = f"zone {largest_zone} holds {largest_count} of {len(node_by_member)} members"
+        expect("etcd", not is_concentrated, message, path="members", value=sorted(zones))

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import ControlPlane, Expect, Profile, Snapshot, control
+from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.upkeep import VeleroSchedule
+from evenkeel.kube.objects.operations import VeleroSchedule
 from evenkeel.kube.objects.workload import CronJob
-from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, flags, listed
+from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, flag_values, flags
 
 
 @control(
@@ -21,33 +21,38 @@ from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, flags, liste
     source="etcd: Disaster recovery; S4-11",
 )
 def test_recent_backup(control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """A CronJob that saves etcd (its command or image names etcd, and saving or a backup), or a Velero Schedule, had
-    its last success within the profile's `etcd.max_backup_age_h`. Without either: unknown, unless the profile states
-    where backups are made. Not applicable where a provider runs etcd.
+    """An etcd backup CronJob (its command or image mentions etcd, and a snapshot, save or backup) or a Velero Schedule
+    must have succeeded within the profile's `etcd.max_backup_age_h`. Without either, the result is unknown, unless the
+    profile states where backups are made. The control is not applicable if a provider runs etcd.
     """
-    control_plane.nodes  # noqa: B018 - not applicable where they are a provider's
+    control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
     backups: list[tuple[Object, str, str | None]] = [
         (job, "status.lastSuccessfulTime", job.status.last_successful_time)
-        for job in snapshot.of(CronJob)
-        if _saves_etcd(job)
+        for job in snapshot.list_objects(CronJob)
+        if _is_etcd_backup(job)
     ]
-    backups += [(each, "status.lastBackup", each.status.get("lastBackup")) for each in snapshot.of(VeleroSchedule)]
+    backups += [
+        (schedule, "status.lastBackup", schedule.status.get("lastBackup"))
+        for schedule in snapshot.list_objects(VeleroSchedule)
+    ]
     for subject, path, value in backups:
-        age_s, most_h = snapshot.age_s(value), profile.etcd.max_backup_age_h
-        recent = age_s is not None and age_s <= most_h * 3600
-        message = f"no successful run within {most_h:g} h; last success: {value or 'none'}"
+        age_s = snapshot.age_s(value)
+        max_age_h = profile.etcd.max_backup_age_h
+        recent = age_s is not None and age_s <= max_age_h * 3600
+        message = f"no successful run within {max_age_h:g} h; last success: {value or 'none'}"
         expect(subject, recent, message, path=path, value=value)
     if not backups:
         missing = "found no CronJob that saves etcd and no Velero Schedule; backups made elsewhere can't be seen"
-        expect.stated("etcd", profile.statements.get("SYS-15"), missing)
+        expect.attested("etcd", profile.statements.get("SYS-15"), missing)
 
 
-def _saves_etcd(job: CronJob) -> bool:
-    spec, words = job.spec.job_template.spec.template.spec, [job.name]
+def _is_etcd_backup(job: CronJob) -> bool:
+    spec = job.spec.job_template.spec.template.spec
+    words = [job.name]
     for container in (*(spec.containers or ()), *(spec.init_containers or ())):
         words += [container.image, *(container.command or ()), *(container.args or ())]
-    said = " ".join(words).lower()
-    return "etcd" in said and any(word in said for word in ("snapshot", "backup", "save"))
+    text = " ".join(words).lower()
+    return "etcd" in text and any(word in text for word in ("snapshot", "backup", "save"))
 
 
 @control(
@@ -61,56 +66,65 @@ def _saves_etcd(job: CronJob) -> bool:
     "--election-timeout at least five times --heartbeat-interval.",
     source="etcd: Transport security model; etcd: Tuning",
 )
-def test_etcd_is_closed_and_timed(control_plane: ControlPlane, expect: Expect) -> None:
-    """The command line of each etcd pod: both kinds of certificate authentication are on, every client and peer URL it
-    listens on is https, and the election timeout (1000 ms unless given) is at least 5 heartbeats (100 ms unless given).
-    Unknown where etcd runs outside the cluster, or its settings are in a --config-file.
+def test_etcd_requires_tls_and_has_safe_timeouts(control_plane: ControlPlane, expect: Expect) -> None:
+    """The command line of each etcd pod must enable client and peer certificate authentication, and every client and
+    peer URL that it listens on must use https. The election timeout (1000 ms by default) must be at least 5 heartbeat
+    intervals (100 ms by default). The result is unknown if etcd runs outside the cluster or is configured with
+    --config-file.
     """
     pods = control_plane.pods(ETCD)
     if not pods:
         expect.unknown("found no etcd pod: etcd runs outside the cluster")
     for pod in pods:
-        given = flags(pod)
-        if "config-file" in given:
+        pod_flags = flags(pod)
+        if "config-file" in pod_flags:
             expect.uncertain(pod, "its settings are in a file on its node (--config-file), which can't be read")
             continue
         for flag in ("client-cert-auth", "peer-client-cert-auth"):
-            value = given.get(flag, "false")
+            value = pod_flags.get(flag, "false")
             expect(pod, value == "true", f"--{flag} is {value}", path=f"--{flag}", value=value)
         for flag in ("listen-client-urls", "listen-peer-urls"):
-            plain = [url for url in listed(pod, flag) if url.startswith("http://")]
-            expect(pod, not plain, f"listens without TLS on {', '.join(plain)}", path=f"--{flag}", value=plain)
-        heartbeat, election = int(given.get("heartbeat-interval", 100)), int(given.get("election-timeout", 1000))
+            plaintext_urls = [url for url in flag_values(pod, flag) if url.startswith("http://")]
+            expect(
+                pod,
+                not plaintext_urls,
+                f"listens without TLS on {', '.join(plaintext_urls)}",
+                path=f"--{flag}",
+                value=plaintext_urls,
+            )
+        heartbeat = int(pod_flags.get("heartbeat-interval", 100))
+        election = int(pod_flags.get("election-timeout", 1000))
         message = f"the election timeout of {election} ms is less than 5 heartbeats of {heartbeat} ms"
         expect(pod, election >= 5 * heartbeat, message, path="--election-timeout", value=election)
 
 
 @control(
     "SYS-36",
-    "Each part of an etcd split by resource has a quorum and can be checked",
+    "Each separate etcd cluster for a resource has a quorum and can be checked",
     severity="low",
     advice=True,
     live=True,
-    reason="A separate etcd for some resources, such as events, needs a quorum of its own: with one member, its loss "
-    "loses the data.",
-    remedy="Run three or five members of each part, as pods labelled component=etcd; or describe in the profile's "
-    "statements under SYS-36 how it is made redundant.",
+    reason="A separate etcd for some resources, such as events, needs a quorum of its own: with one member, one "
+    "failure loses the data.",
+    remedy="Run three or five members in each etcd cluster, as pods labelled component=etcd; or describe in the "
+    "profile's statements under SYS-36 how it is made redundant.",
     source="S4-29",
 )
-def test_split_etcd_is_recognised(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
-    """Not applicable unless an API server has --etcd-servers-overrides. Then each part has an odd number of servers, at
-    least the profile's `min_etcd_members`, and each of them is the advertised address of an etcd pod of the cluster, so
-    that the other controls can check it; otherwise unknown, unless the profile states how it is made redundant.
+def test_etcd_overrides_have_a_quorum(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
+    """This control applies only if an API server has --etcd-servers-overrides. Each override must list an odd number of
+    servers, at least the profile's `min_etcd_members`. Each server must be the advertised address of an etcd pod in the
+    cluster, so that the other controls can check it. Otherwise the result is unknown, unless the profile states how it
+    is made redundant.
     """
-    advertised = {url for pod in control_plane.pods(ETCD) for url in listed(pod, "advertise-client-urls")}
+    advertised = {url for pod in control_plane.pods(ETCD) for url in flag_values(pod, "advertise-client-urls")}
     for pod in control_plane.pods(API_SERVER):
-        for override in listed(pod, "etcd-servers-overrides"):
+        for override in flag_values(pod, "etcd-servers-overrides"):
             resource, _, servers = override.partition("#")
-            named = [url for url in servers.split(";") if url]
-            enough = len(named) >= profile.min_etcd_members and len(named) % 2 == 1
-            wanted = f"wanted an odd number of at least {profile.min_etcd_members}"
-            message = f"{resource} has {len(named)} etcd server(s), {wanted}"
+            urls = [url for url in servers.split(";") if url]
+            enough = len(urls) >= profile.min_etcd_members and len(urls) % 2 == 1
+            requirement = f"wanted an odd number of at least {profile.min_etcd_members}"
+            message = f"{resource} has {len(urls)} etcd server(s), {requirement}"
             expect(pod, enough, message, path="--etcd-servers-overrides", value=override)
-            if outside := [url for url in named if url not in advertised]:
-                unseen = f"{resource} is stored in {', '.join(outside)}, which can't be queried"
-                expect.stated(f"etcd of {resource}", profile.statements.get("SYS-36"), unseen)
+            if external_urls := [url for url in urls if url not in advertised]:
+                reason = f"{resource} is stored in {', '.join(external_urls)}, which can't be queried"
+                expect.attested(f"etcd of {resource}", profile.statements.get("SYS-36"), reason)

@@ -1,9 +1,15 @@
-"""Nodes: enough of them, in enough zones, to replace one that fails, and soon."""
+"""Nodes: there are enough of them, in enough zones, and a failed one is detected quickly."""
 
 from __future__ import annotations
 
-from evenkeel.audit.nouns import ControlPlane, Expect, Nodes, Profile, Snapshot, control
-from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, default_grace_s, duration_s, flags
+from evenkeel.audit.fixtures import ControlPlane, Expect, Nodes, Profile, Snapshot, control
+from evenkeel.snapshot.views.control_plane import (
+    API_SERVER,
+    CONTROLLER_MANAGER,
+    default_node_monitor_grace_s,
+    duration_s,
+    flags,
+)
 
 
 @control(
@@ -16,13 +22,20 @@ from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER
     source="S0-11",
 )
 def test_two_schedulable_workers(nodes: Nodes, profile: Profile, expect: Expect) -> None:
-    """Nodes that are Ready, not cordoned, and without a NoSchedule or NoExecute taint, counted against the profile's
-    `min_workers`. Control planes without such a taint count: pods run there.
+    """At least the profile's `min_workers` nodes must be Ready, not cordoned, and without a NoSchedule or NoExecute
+    taint. Control-plane nodes without such a taint count, because pods run there.
     """
-    found = [node.name for node in nodes.schedulable()]
-    out = [node.name for node in nodes.all() if not node.control_plane and node.name not in found]
-    others = f" ({', '.join(out)} NotReady, cordoned or tainted)" if out else ""
-    expect.enough("cluster", len(found), profile.min_workers, f"node(s) accept pods{others}", path="nodes", value=found)
+    schedulable = [node.name for node in nodes.schedulable()]
+    unschedulable = [node.name for node in nodes.all() if not node.control_plane and node.name not in schedulable]
+    detail = f" ({', '.join(unschedulable)} NotReady, cordoned or tainted)" if unschedulable else ""
+    expect.at_least(
+        "cluster",
+        len(schedulable),
+        profile.min_workers,
+        f"node(s) accept pods{detail}",
+        path="nodes",
+        value=schedulable,
+    )
 
 
 @control(
@@ -37,18 +50,18 @@ def test_two_schedulable_workers(nodes: Nodes, profile: Profile, expect: Expect)
     source="S4-13",
 )
 def test_two_zones(nodes: Nodes, profile: Profile, expect: Expect) -> None:
-    """Distinct values of topology.kubernetes.io/zone (or its older name) on nodes that are Ready and take ordinary
-    pods, against the profile's `min_zones`. A node without the label is in no zone.
+    """The Ready nodes that accept ordinary pods must have at least the profile's `min_zones` distinct values of
+    topology.kubernetes.io/zone (or its older name). A node without the label is in no zone.
     """
     zones = sorted({node.zone for node in nodes.schedulable() if node.zone})
-    bare = [node.name for node in nodes.schedulable() if not node.zone]
-    others = f" (no zone label: {', '.join(bare)})" if bare else ""
+    unlabelled = [node.name for node in nodes.schedulable() if not node.zone]
+    detail = f" (no zone label: {', '.join(unlabelled)})" if unlabelled else ""
     path = "metadata.labels[topology.kubernetes.io/zone]"
-    wanted = profile.min_zones if profile.min_zones > 1 else 0
-    expect.enough("cluster", len(zones), wanted, f"zone(s){others}", path=path, value=zones)
+    required = profile.min_zones if profile.min_zones > 1 else 0
+    expect.at_least("cluster", len(zones), required, f"zone(s){detail}", path=path, value=zones)
 
 
-PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable")
+PROBLEM_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable")
 
 
 @control(
@@ -62,12 +75,12 @@ PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailabl
 )
 def test_no_pressure(nodes: Nodes, expect: Expect) -> None:
     """On every node MemoryPressure, DiskPressure, PIDPressure and NetworkUnavailable are not True. A condition that is
-    Unknown (the kubelet stopped reporting) can't be judged; SYS-19 reports nodes that are NotReady.
+    Unknown (the kubelet stopped reporting) can't be evaluated; SYS-19 reports nodes that are NotReady.
     """
     for node in nodes.all():
         expect(node, True)
         for condition in node.status.conditions or ():
-            if condition.type in PRESSURES and condition.status != "False":
+            if condition.type in PROBLEM_CONDITIONS and condition.status != "False":
                 path = f"status.conditions[{condition.type}]"
                 if condition.status == "True":
                     expect(node, False, f"{condition.type}: {condition.message}", path=path, value="True")
@@ -85,7 +98,7 @@ def test_no_pressure(nodes: Nodes, expect: Expect) -> None:
     remedy="Add a node: with one, its kubelet, kube-proxy and container runtime are single points of failure.",
     source="S0-12",
 )
-def test_single_agents_are_accepted(nodes: Nodes, expect: Expect) -> None:
+def test_another_node_can_take_over(nodes: Nodes, expect: Expect) -> None:
     """For every node, at least one other is Ready and accepts ordinary pods. That a node has one kubelet, one proxy and
     one container runtime is not a finding.
     """
@@ -98,13 +111,13 @@ def test_single_agents_are_accepted(nodes: Nodes, expect: Expect) -> None:
     )
 
 
-MONITOR_PERIOD_S = 5.0
-TOLERATION_S = 300.0
+DEFAULT_MONITOR_PERIOD_S = 5.0
+DEFAULT_TOLERATION_S = 300.0
 
 
 @control(
     "SYS-30",
-    "A failed node is noticed, and its pods are replaced, within the recovery budget",
+    "A failed node is detected, and its pods are replaced, within the recovery objective",
     severity="high",
     advice=True,
     live=True,
@@ -115,27 +128,38 @@ TOLERATION_S = 300.0
     "or load balancer check its backends itself.",
     source="S0-3; F-04",
 )
-def test_node_failure_time(control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """For each controller-manager, a failed node gets no more traffic after the sum of its monitor period (5 s by
-    default), its grace period (50 s by default, 40 s before Kubernetes 1.32) and the profile's `access_detection_s`.
-    That is at most `recovery_budget_s`. Its pods are replaced after the longest default toleration of the API servers
-    (300 s by default) on top: at most the budget of F-04 for `replacement-ready`, which is `recovery_budget_s` unless
-    the profile says otherwise. APP-21 checks pods with tolerations of their own. Not applicable where a provider runs
-    the control plane.
+def test_node_failure_is_handled_in_time(
+    control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect
+) -> None:
+    """A failed node stops receiving traffic after the sum of the controller-manager's monitor period (5 s by default),
+    its grace period (50 s by default, 40 s before Kubernetes 1.32) and the profile's `access_detection_s`. For each
+    controller-manager this must be at most `recovery_budget_s`. The node's pods are replaced after a further delay, the
+    longest default toleration of the API servers (300 s by default). That total must be within the `replacement-ready`
+    objective of F-04, which defaults to `recovery_budget_s`. APP-21 checks pods with their own tolerations. The control
+    is not applicable to a managed control plane.
     """
-    managers, flag = control_plane.pods(CONTROLLER_MANAGER), "default-unreachable-toleration-seconds"
-    given_s = [float(flags(pod).get(flag, TOLERATION_S)) for pod in control_plane.pods(API_SERVER)]
-    toleration = max(given_s, default=TOLERATION_S)
-    access, budget = profile.access_detection_s, profile.recovery_budget_s
+    managers = control_plane.pods(CONTROLLER_MANAGER)
+    flag = "default-unreachable-toleration-seconds"
+    tolerations_s = [float(flags(pod).get(flag, DEFAULT_TOLERATION_S)) for pod in control_plane.pods(API_SERVER)]
+    toleration = max(tolerations_s, default=DEFAULT_TOLERATION_S)
+    access_s = profile.access_detection_s
+    objective_s = profile.recovery_budget_s
     for pod in managers:
-        given = flags(pod)
-        stated = given.get("node-monitor-grace-period")
-        grace = duration_s(stated or "") or default_grace_s(snapshot)
-        period = duration_s(given.get("node-monitor-period", "")) or MONITOR_PERIOD_S
-        noticed = grace + period + access
-        parts = f"grace {grace:g} s, period {period:g} s, access layer {access:g} s"
-        message = f"a failed node gets traffic for {noticed:g} s ({parts}), allowed are {budget:g} s"
-        expect(pod, noticed <= budget, message, path="--node-monitor-grace-period", value=stated)
-        replaced, allowed = noticed + toleration, profile.objective("F-04", "replacement-ready")
-        parts = f"its pods are replaced after {replaced:g} s (toleration {toleration:g} s)"
-        expect(pod, replaced <= allowed, f"{parts}, allowed are {allowed:g} s", path=f"--{flag}", value=toleration)
+        pod_flags = flags(pod)
+        grace_flag = pod_flags.get("node-monitor-grace-period")
+        grace = duration_s(grace_flag or "") or default_node_monitor_grace_s(snapshot)
+        period = duration_s(pod_flags.get("node-monitor-period", "")) or DEFAULT_MONITOR_PERIOD_S
+        detection_s = grace + period + access_s
+        detail = f"grace {grace:g} s, period {period:g} s, access layer {access_s:g} s"
+        message = f"a failed node gets traffic for {detection_s:g} s ({detail}), the limit is {objective_s:g} s"
+        expect(pod, detection_s <= objective_s, message, path="--node-monitor-grace-period", value=grace_flag)
+        replacement_s = detection_s + toleration
+        allowed_s = profile.objective("F-04", "replacement-ready")
+        detail = f"its pods are replaced after {replacement_s:g} s (toleration {toleration:g} s)"
+        expect(
+            pod,
+            replacement_s <= allowed_s,
+            f"{detail}, the limit is {allowed_s:g} s",
+            path=f"--{flag}",
+            value=toleration,
+        )

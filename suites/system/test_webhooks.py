@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from evenkeel.audit.nouns import Expect, Profile, Services, Snapshot, control
-from evenkeel.audit.system.webhooks import asked_about_pods, asked_in, webhooks
-from evenkeel.kube.objects.access import Service
+from evenkeel.audit.fixtures import Expect, Profile, Services, Snapshot, control
+from evenkeel.audit.system.webhooks import all_webhooks, selects_any_pod, selects_namespace
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.extension import Webhook
+from evenkeel.kube.objects.networking import Service
 
-VITAL = frozenset({"", "apps", "batch", "coordination.k8s.io", "discovery.k8s.io", "*"})
-"""API groups of what keeps a cluster running. A webhook about an operator's own kinds stops nobody else."""
-SYSTEM = "kube-system"
-SERVICE = "webhooks[].clientConfig.service"
+CRITICAL_API_GROUPS = frozenset({"", "apps", "batch", "coordination.k8s.io", "discovery.k8s.io", "*"})
+"""The API groups that keep a cluster running. A webhook for an operator's own kinds blocks nothing else."""
+SYSTEM_NAMESPACE = "kube-system"
+SERVICE_PATH = "webhooks[].clientConfig.service"
 
 
 @control(
     "SYS-23",
-    "Webhooks with failurePolicy Fail are redundant, quick, and leave out the system's and their own namespace",
+    "Webhooks with failurePolicy Fail are redundant, time out quickly, and exclude kube-system and their namespace",
     severity="high",
     reason="While such a webhook is down, the objects that it checks can't be created. If it checks pods, not even "
     "its own pods can start again.",
@@ -26,77 +26,93 @@ SERVICE = "webhooks[].clientConfig.service"
     "namespace with namespaceSelector, or use failurePolicy Ignore.",
     source="F-24; Kubernetes: Admission Webhook Good Practices",
 )
-def test_failing_webhooks(snapshot: Snapshot, services: Services, profile: Profile, expect: Expect) -> None:
-    """For each webhook with failurePolicy Fail (the default): timeoutSeconds, 10 unless given, is at most the
-    profile's `max_webhook_timeout_s`; where its rules touch core (other than Namespaces), apps, batch, Lease or
-    EndpointSlice objects, its namespaceSelector leaves out kube-system and its own namespace (by
-    kubernetes.io/metadata.name and, where they are known, the namespaces' labels). An objectSelector that selects none
-    of the pods there does the same; others, and matchConditions, make it unknown. On a live cluster its Service has
-    two Ready endpoints or more, on different nodes; in manifests the workloads behind its Service have two replicas or
-    more, and what isn't there is unknown. The redundancy of a URL outside the cluster can't be checked.
+def test_fail_closed_webhooks_are_safe(
+    snapshot: Snapshot, services: Services, profile: Profile, expect: Expect
+) -> None:
+    """This control checks each webhook with failurePolicy Fail (the default). Its timeoutSeconds (10 by default) must
+    be at most the profile's `max_webhook_timeout_s`. If its rules match core (other than Namespaces), apps, batch,
+    Lease or EndpointSlice objects, its namespaceSelector must exclude kube-system and its own namespace, by
+    kubernetes.io/metadata.name or by the namespaces' labels where they are known. An objectSelector that selects no pod
+    in those namespaces is accepted too; other objectSelectors and matchConditions make the result unknown. On a
+    cluster, its Service must have two or more Ready endpoints on different nodes. In manifests, the workloads behind
+    its Service must have two or more replicas, and a missing workload is unknown. The redundancy of a URL outside the
+    cluster can't be checked.
     """
-    asking: dict[tuple[str, str], list[tuple[Object, str]]] = defaultdict(list)
-    for configuration, path, webhook in snapshot.derive(webhooks):
+    webhooks_by_service: dict[tuple[str, str], list[tuple[Object, str]]] = defaultdict(list)
+    for configuration, path, webhook in snapshot.derive(all_webhooks):
         if webhook.failure_policy != "Fail":
             continue
-        seconds, most = webhook.timeout_seconds, profile.max_webhook_timeout_s
-        message = f"{webhook.name}: the API server waits up to {seconds} s for it, allowed are {most} s"
-        expect(configuration, seconds <= most, message, path=f"{path}.timeoutSeconds", value=seconds)
-        if _vital(webhook):
-            _leaves_out(configuration, f"{path}.namespaceSelector", webhook, snapshot, expect)
+        seconds = webhook.timeout_seconds
+        limit_s = profile.max_webhook_timeout_s
+        message = f"{webhook.name}: the API server waits up to {seconds} s for it, the limit is {limit_s} s"
+        expect(configuration, seconds <= limit_s, message, path=f"{path}.timeoutSeconds", value=seconds)
+        if _intercepts_critical_resources(webhook):
+            _check_excluded_namespaces(configuration, f"{path}.namespaceSelector", webhook, snapshot, expect)
         service = webhook.client_config.service
         if service is None:
-            outside = f"{webhook.name} is outside the cluster, so its redundancy was not checked"
-            expect.note(f"{configuration.reference}: {outside}")
+            detail = f"{webhook.name} is outside the cluster, so its redundancy was not checked"
+            expect.note(f"{configuration.reference}: {detail}")
         else:
-            asking[service.key].append((configuration, webhook.name))
-    judge = _ready if snapshot.live else _wanted
-    for key, ((first, name), *more) in asking.items():  # once for each Service, however many webhooks ask it
-        judge(first, f"{name} and {len(more)} more" if more else name, services.at(*key), services, expect)
+            webhooks_by_service[service.key].append((configuration, webhook.name))
+    check_redundancy = _check_ready_endpoints if snapshot.live else _check_replicas
+    for key, (
+        (first, name),
+        *more,
+    ) in webhooks_by_service.items():  # once for each Service, however many webhooks use it
+        check_redundancy(
+            first, f"{name} and {len(more)} more" if more else name, services.get_or_empty(*key), services, expect
+        )
 
 
-def _vital(webhook: Webhook) -> bool:
-    """Whether it is about what runs: nothing stops when no namespace can be made."""
+def _intercepts_critical_resources(webhook: Webhook) -> bool:
+    """Return whether the webhook intercepts critical resources. Blocking new Namespaces stops no running workload."""
     return any(
-        VITAL.intersection(rule.api_groups or ())
+        CRITICAL_API_GROUPS.intersection(rule.api_groups or ())
         and any(resource.partition("/")[0] != "namespaces" for resource in rule.resources or ())
         for rule in webhook.rules or ()
     )
 
 
-def _leaves_out(configuration: Object, path: str, webhook: Webhook, snapshot: Snapshot, expect: Expect) -> None:
-    """The system's namespace and its own."""
+def _check_excluded_namespaces(
+    configuration: Object, path: str, webhook: Webhook, snapshot: Snapshot, expect: Expect
+) -> None:
+    """Check that the webhook excludes kube-system and its own namespace."""
     service = webhook.client_config.service
-    needed = sorted({SYSTEM, service.namespace if service is not None else SYSTEM})
-    asked = [space for space in needed if asked_in(webhook, space, snapshot)]
+    must_exclude = sorted({SYSTEM_NAMESPACE, service.namespace if service is not None else SYSTEM_NAMESPACE})
+    intercepted = [namespace for namespace in must_exclude if selects_namespace(webhook, namespace, snapshot)]
     if webhook.object_selector and all(set(rule.resources or ()) == {"pods"} for rule in webhook.rules or ()):
-        asked = [space for space in asked if asked_about_pods(webhook, space, snapshot) is not False]
-    named = " and ".join(asked)
-    if asked and (webhook.match_conditions or webhook.object_selector):
-        expect.uncertain(configuration, f"{webhook.name}: can't tell whether its conditions leave out {named}")
+        intercepted = [
+            namespace for namespace in intercepted if selects_any_pod(webhook, namespace, snapshot) is not False
+        ]
+    names = " and ".join(intercepted)
+    if intercepted and (webhook.match_conditions or webhook.object_selector):
+        expect.uncertain(configuration, f"{webhook.name}: can't tell whether its conditions exclude {names}")
     else:
-        message = f"{webhook.name}: its namespaceSelector does not leave out {named}"
-        expect(configuration, not asked, message, path=path, value=asked)
+        message = f"{webhook.name}: its namespaceSelector does not exclude {names}"
+        expect(configuration, not intercepted, message, path=path, value=intercepted)
 
 
-def _ready(configuration: Object, names: str, service: Service, services: Services, expect: Expect) -> None:
-    endpoints, where = services.ready_endpoints(service), "/".join(service.key)
-    message = f"{names}: {len(endpoints)} Ready endpoint(s) behind Service {where}"
-    if expect(configuration, len(endpoints) >= 2, message, path=SERVICE, value=sorted(endpoints)):
+def _check_ready_endpoints(
+    configuration: Object, names: str, service: Service, services: Services, expect: Expect
+) -> None:
+    endpoints = services.ready_endpoints(service)
+    service_name = "/".join(service.key)
+    message = f"{names}: {len(endpoints)} Ready endpoint(s) behind Service {service_name}"
+    if expect(configuration, len(endpoints) >= 2, message, path=SERVICE_PATH, value=sorted(endpoints)):
         nodes = sorted({endpoint.node_name for endpoint in endpoints.values() if endpoint.node_name})
-        message = f"{names}: all endpoints of Service {where} are on {', '.join(nodes)}"
-        expect(configuration, len(nodes) != 1, message, path=SERVICE, value=nodes)
+        message = f"{names}: all endpoints of Service {service_name} are on {', '.join(nodes)}"
+        expect(configuration, len(nodes) != 1, message, path=SERVICE_PATH, value=nodes)
 
 
-def _wanted(configuration: Object, names: str, service: Service, services: Services, expect: Expect) -> None:
-    """Manifests have no endpoints, only what should run behind the Service. The field to change is its own."""
-    behind = services.workloads(service)
-    if not behind:
-        where = "/".join(service.key)
-        expect.uncertain(configuration, f"{names}: these manifests have no workload behind Service {where}")
+def _check_replicas(configuration: Object, names: str, service: Service, services: Services, expect: Expect) -> None:
+    """Check the replicas behind the Service, since manifests have no endpoints. The finding is on the workload."""
+    backends = services.workloads(service)
+    if not backends:
+        service_name = "/".join(service.key)
+        expect.uncertain(configuration, f"{names}: these manifests have no workload behind Service {service_name}")
         return
-    count = sum(workload.effective_replicas for workload in behind)
-    enough = count >= 2 or any(workload.kind == "DaemonSet" for workload in behind)
-    path, value = behind[0].replicas_evidence
-    message = f"{count} replica(s) to answer webhook {names}, wanted 2"
-    expect(behind[0], enough, message, path=path, value=value, same_as="APP-01")
+    count = sum(workload.effective_replicas for workload in backends)
+    enough = count >= 2 or any(workload.kind == "DaemonSet" for workload in backends)
+    path, value = backends[0].replicas_evidence
+    message = f"{count} replica(s) to serve webhook {names}, wanted 2"
+    expect(backends[0], enough, message, path=path, value=value, same_as="APP-01")

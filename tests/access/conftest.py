@@ -1,4 +1,4 @@
-"""A real API server with an audit log, and real proxies before it: tinyproxy, also behind TLS, and microsocks."""
+"""A real API server with an audit log, behind real proxies: tinyproxy (with and without TLS) and microsocks."""
 
 from __future__ import annotations
 
@@ -12,22 +12,23 @@ import pytest
 
 from evenkeel.timing.waiting import attempts
 from tests import apiserver, programs
-from tests.access.site import Site
-from tests.lies.secrets.authority import Authority
+from tests.access.environment import AccessEnvironment
+from tests.adversarial.secrets.authority import Authority
 
 POLICY = "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata, namespaces: [traced]}]"
 
 
 @pytest.fixture(autouse=True)
-def _no_proxy_of_the_machine(monkeypatch: pytest.MonkeyPatch) -> None:
+def _clear_proxy_variables(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("http_proxy", "https_proxy", "no_proxy", "all_proxy"):
         monkeypatch.delenv(name, raising=False)
         monkeypatch.delenv(name.upper(), raising=False)
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    folder, authority = tmp_path_factory.mktemp("site"), Authority()
+def environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AccessEnvironment]:
+    folder = tmp_path_factory.mktemp("site")
+    authority = Authority()
     (folder / "clients.crt").write_bytes(authority.certificate)
     (folder / "policy.yaml").write_text(POLICY)
     files = {"client-ca-file": "clients.crt", "audit-policy-file": "policy.yaml", "audit-log-path": "audit.log"}
@@ -35,18 +36,19 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         server = stack.enter_context(apiserver.running(*(f"--{flag}={folder / file}" for flag, file in files.items())))
         server.kubectl("create", "namespace", "traced")
         http, https, socks = _free_ports(3)
-        config, log = folder / "tinyproxy.conf", folder / "proxies.log"
+        config = folder / "tinyproxy.conf"
+        log = folder / "proxies.log"
         config.write_text(f"Port {http}\nListen 127.0.0.1\nMaxClients 500\nLogLevel Connect\nBasicAuth bob hunter2\n")
         pair = f"cert={server.authority},key={server.authority.with_suffix('.key')}"
-        front = f"OPENSSL-LISTEN:{https},bind=127.0.0.1,fork,verify=0,{pair}"
+        tls_listener = f"OPENSSL-LISTEN:{https},bind=127.0.0.1,fork,verify=0,{pair}"
         for package, port, arguments in (
             ("tinyproxy-bin", http, ["-d", "-c", str(config)]),
-            ("socat", https, [front, f"TCP:127.0.0.1:{http}"]),
+            ("socat", https, [tls_listener, f"TCP:127.0.0.1:{http}"]),
             ("microsocks", socks, ["-i", "127.0.0.1", "-p", str(socks), "-u", "bob", "-P", "hunter@2"]),
         ):
             stack.enter_context(_listening(package, port, arguments, log))
         proxies = {"HTTP": f"127.0.0.1:{http}", "TLS": f"127.0.0.1:{https}", "SOCKS": f"127.0.0.1:{socks}"}
-        yield Site(server, folder, authority, server.service_account_token("traced", "robot"), proxies)
+        yield AccessEnvironment(server, folder, authority, server.service_account_token("traced", "robot"), proxies)
 
 
 def _free_ports(count: int) -> list[int]:

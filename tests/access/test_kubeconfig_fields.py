@@ -1,4 +1,4 @@
-"""A field of a kubeconfig is honoured or an error."""
+"""Every kubeconfig field is either honoured or rejected with an error."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from evenkeel.prober import api
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome
 from evenkeel.prober.transport import Response
-from evenkeel.safety.kept import KeptKubeconfigs
-from tests.access.site import VERSION, prober, wait_for
-from tests.lies.secrets import authority as tls
-from tests.lies.secrets.test_a_killed_run_leaves_no_private_key import by_file
+from evenkeel.safety.kubeconfig_cache import KubeconfigCache
+from tests.access.environment import VERSION, prober, wait_for
+from tests.adversarial.secrets import authority as tls
+from tests.adversarial.secrets.test_private_key_cleanup import embedded_key_user
 
 SERVER = {"server": "https://127.0.0.1:1"}
 
@@ -52,9 +52,9 @@ def write(file: Path, user: dict[str, Any], **cluster: Any) -> Path:
     ],
 )
 def test_a_field_that_is_not_honoured_is_an_error(cluster: Any, user: Any, message: str, tmp_path: Path) -> None:
-    with pytest.raises(ClusterError, match=f"config, context 'test': .*{message}") as refused:
+    with pytest.raises(ClusterError, match=f"config, context 'test': .*{message}") as error:
         connect(open_cluster("kubeconfig", write(tmp_path / "config", user, **cluster)))
-    assert "hunter2" not in str(refused.value)
+    assert "hunter2" not in str(error.value)
 
 
 @pytest.mark.parametrize(
@@ -72,9 +72,9 @@ def test_no_part_of_a_file_is_ignored(appended: str, message: str, tmp_path: Pat
     file.write_text(f"{content}---\n")
     assert kubeconfig.contexts(file) == ("test", ["test"])
     file.write_text(f"{content}{appended}\n")
-    with pytest.raises(ClusterError, match=message) as refused:
+    with pytest.raises(ClusterError, match=message) as error:
         kubeconfig.contexts(file)
-    assert "hunter2" not in str(refused.value)
+    assert "hunter2" not in str(error.value)
 
 
 @pytest.mark.parametrize("other", [{"server": "https://127.0.0.1:1/clusters/b"}, {"tls-server-name": "b.example"}])
@@ -99,7 +99,7 @@ def test_a_file_name_may_have_colons(tmp_path: Path) -> None:
 
 def test_a_rollback_never_drops_the_impersonation(tmp_path: Path) -> None:
     reference = open_cluster("kubeconfig", write(tmp_path / "config", {"as": "viewer"})).reference()
-    watchdog = KeptKubeconfigs()
+    watchdog = KubeconfigCache()
     watchdog(reference)
     write(tmp_path / "config", {})
     assert connect(watchdog(reference)).credentials() == {"Impersonate-User": "viewer"}
@@ -154,9 +154,11 @@ def test_certificates_without_key_identifiers_are_accepted(tmp_path: Path, monke
     monkeypatch.setattr(ssl, "create_default_context", as_in_python_3_13)
     authority = tls.Authority()
     with tls.serving(authority, tmp_path) as (address, _):
-        file = tls.kubeconfig(tmp_path / "config", address, authority, by_file(*authority.pair("ann"), tmp_path))
+        file = tls.kubeconfig(
+            tmp_path / "config", address, authority, embedded_key_user(*authority.pair("ann"), tmp_path)
+        )
         client = connect(open_cluster("kubeconfig", file))
-        assert client.ask("GET", "/", {}, (30, 30)).status == 200
+        assert client.request("GET", "/", {}, (30, 30)).status == 200
         with prober(client, "/", tmp_path) as running:
             assert wait_for(running) == {Outcome.OK}
 
@@ -164,10 +166,10 @@ def test_certificates_without_key_identifiers_are_accepted(tmp_path: Path, monke
 @pytest.mark.filterwarnings("error::urllib3.exceptions.InsecureRequestWarning")
 def test_skipping_verification_warns_once(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     authority = tls.Authority()
-    user = by_file(*authority.pair("ann"), tmp_path)
+    user = embedded_key_user(*authority.pair("ann"), tmp_path)
     with tls.serving(authority, tmp_path) as (address, _):
         for _ in range(3):
-            Client({"server": address, "insecure-skip-tls-verify": True}, user).ask("GET", "/", {}, (30, 30))
+            Client({"server": address, "insecure-skip-tls-verify": True}, user).request("GET", "/", {}, (30, 30))
     assert capsys.readouterr().err.count("insecure-skip-tls-verify") == 1
 
 
@@ -185,7 +187,8 @@ def test_the_401_of_an_application_behind_the_service_proxy_is_its_own() -> None
 @pytest.mark.parametrize("trusted", [True, False])
 def test_an_oidc_token_is_refreshed_and_saved_only_with_a_trusted_provider(trusted: bool, tmp_path: Path) -> None:
     claims = urlsafe_b64encode(json.dumps({"exp": int(time.time()) + 3600}).encode()).decode().rstrip("=")
-    token, authority = f"e30.{claims}.c2ln", tls.Authority()
+    token = f"e30.{claims}.c2ln"
+    authority = tls.Authority()
     response = {"access_token": "a", "token_type": "Bearer", "id_token": token, "refresh_token": "second"}
     (tmp_path / "idp.crt").write_bytes(authority.certificate)
     with tls.serving(authority, tmp_path, public=response) as (address, seen):

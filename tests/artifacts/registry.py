@@ -1,4 +1,4 @@
-"""A container registry on the loopback that knows one image, for tests that pull."""
+"""A container registry on loopback that serves one image, for tests of image pulls."""
 
 from __future__ import annotations
 
@@ -21,55 +21,55 @@ def _digest(raw: bytes) -> str:
 
 
 def _blobs(recipe: Recipe, arch: str) -> tuple[dict[str, tuple[str, bytes]], str, str]:
-    """Everything the registry serves (digest → type, bytes), the index's digest and the configuration's."""
+    """Return all blobs as {digest: (media type, content)}, the digest of the index and that of the config."""
     layer = io.BytesIO()
     diff = f"sha256:{write_layer(recipe, layer)}"
     config = json.dumps(
         {"architecture": arch, "os": "linux", "config": {}, "rootfs": {"type": "layers", "diff_ids": [diff]}}
     ).encode()
 
-    def described(kind: str, raw: bytes) -> dict[str, object]:
-        return {"mediaType": kind, "digest": _digest(raw), "size": len(raw)}
+    def descriptor(media_type: str, raw: bytes) -> dict[str, object]:
+        return {"mediaType": media_type, "digest": _digest(raw), "size": len(raw)}
 
     manifest = json.dumps(
         {
             "schemaVersion": 2,
             "mediaType": MANIFEST,
-            "config": described("application/vnd.oci.image.config.v1+json", config),
-            "layers": [described("application/vnd.oci.image.layer.v1.tar", layer.getvalue())],
+            "config": descriptor("application/vnd.oci.image.config.v1+json", config),
+            "layers": [descriptor("application/vnd.oci.image.layer.v1.tar", layer.getvalue())],
         }
     ).encode()
-    other = {"mediaType": MANIFEST, "digest": f"sha256:{'0' * 64}", "size": 1}
+    other_platform = {"mediaType": MANIFEST, "digest": f"sha256:{'0' * 64}", "size": 1}
     index = json.dumps(
         {
             "schemaVersion": 2,
             "mediaType": INDEX,
             "manifests": [
-                {**other, "platform": {"os": "linux", "architecture": "s390x"}},
-                {**described(MANIFEST, manifest), "platform": {"os": "linux", "architecture": arch}},
+                {**other_platform, "platform": {"os": "linux", "architecture": "s390x"}},
+                {**descriptor(MANIFEST, manifest), "platform": {"os": "linux", "architecture": arch}},
             ],
         }
     ).encode()
-    kinds = [("application/octet-stream", config), ("application/octet-stream", layer.getvalue())]
-    served = [*kinds, (MANIFEST, manifest), (INDEX, index)]
-    return {_digest(raw): (kind, raw) for kind, raw in served}, _digest(index), _digest(config)
+    untyped_blobs = [("application/octet-stream", config), ("application/octet-stream", layer.getvalue())]
+    served = [*untyped_blobs, (MANIFEST, manifest), (INDEX, index)]
+    return {_digest(raw): (media_type, raw) for media_type, raw in served}, _digest(index), _digest(config)
 
 
 @contextmanager
 def serving(recipe: Recipe, arch: str) -> Iterator[tuple[str, str]]:
-    """Yields `host:port` and the id (the configuration's digest) of the image, served under every name."""
+    """Serve the image under every name. Yield `host:port` and the image id, which is the digest of its config."""
     blobs, index, config = _blobs(recipe, arch)
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            asked = self.path.rsplit("/", 1)[-1]
-            found = blobs.get(asked if asked.startswith("sha256:") else index)
-            if "missing" in self.path or found is None:
+            reference = self.path.rsplit("/", 1)[-1]
+            blob = blobs.get(reference if reference.startswith("sha256:") else index)
+            if "missing" in self.path or blob is None:
                 self.send_error(404)
                 return
-            kind, raw = found
+            media_type, raw = blob
             self.send_response(200)
-            self.send_header("Content-Type", kind)
+            self.send_header("Content-Type", media_type)
             self.send_header("Content-Length", str(len(raw)))
             self.send_header("Docker-Content-Digest", _digest(raw))
             self.end_headers()

@@ -1,4 +1,4 @@
-"""Packages are unpacked beside the host's, never installed, and nothing of the host's is taken away for them."""
+"""Debian packages are unpacked into the cache. Nothing is installed on the host or removed from it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.lab.artifacts import debian
 from evenkeel.lab.artifacts.artifacts import ArtifactError
-from evenkeel.lab.artifacts.debian import parse_simulation, to_fetch, without
+from evenkeel.lab.artifacts.debian import packages_to_download, parse_simulation, status_without
 
 SIMULATION = """\
 NOTE: This is only a simulation!
@@ -38,54 +38,56 @@ Description: compression library
 """
 
 
-def test_a_simulation_says_what_would_be_installed_and_removed() -> None:
+def test_apt_simulation_is_parsed_into_installs_and_removals() -> None:
     install, remove = parse_simulation(SIMULATION)
     assert install == {"runc": "1.1.5+ds1-1", "libmnl0": "1.0.4-3", "libjs-d3": "3.5.17-4"}
     assert remove == {"docker-ce", "containerd.io"}
 
 
-def test_what_stands_in_the_way_is_left_out_of_the_private_status_only() -> None:
-    rest = without(STATUS, {"docker-ce", "containerd.io"})
-    assert "docker-ce" not in rest
-    assert rest.startswith("Package: zlib1g\n")
-    assert "containerd.io is not this one" in rest
+def test_conflicting_packages_are_omitted_from_the_private_status() -> None:
+    remaining = status_without(STATUS, {"docker-ce", "containerd.io"})
+    assert "docker-ce" not in remaining
+    assert remaining.startswith("Package: zlib1g\n")
+    assert "containerd.io is not this one" in remaining
 
 
 class HostWithDocker(debian.Apt):
-    """An apt that answers as one does on a host with Docker's containerd.io; it records what it was shown."""
+    """A fake apt on a host that has Docker's containerd.io. It records the dpkg status file of each call."""
 
-    def __init__(self, base: Path, stubborn: bool = False) -> None:
-        self._base, self._status, self._stubborn = base, STATUS, stubborn
-        self.shown: list[str] = []
+    def __init__(self, base: Path, always_conflicts: bool = False) -> None:
+        self._base = base
+        self._status = STATUS
+        self._always_conflicts = always_conflicts
+        self.status_files: list[str] = []
 
     def _run(self, *arguments: str, cwd: Path | None = None) -> str:
         status = (self._base / "status").read_text()
-        self.shown.append(status)
-        conflict = self._stubborn or "Package: containerd.io\nStatus" in status
+        self.status_files.append(status)
+        conflict = self._always_conflicts or "Package: containerd.io\nStatus" in status
         lines = SIMULATION.splitlines()
         return "\n".join(line for line in lines if conflict or not line.startswith("Remv"))
 
 
-def test_dockers_containerd_is_planned_around_not_removed(tmp_path: Path) -> None:
+def test_conflict_with_dockers_containerd_is_avoided_by_planning_again(tmp_path: Path) -> None:
     apt = HostWithDocker(tmp_path)
     assert "runc" in apt.plan(["containerd"])
-    assert len(apt.shown) == 2
-    assert "Package: docker-ce" in apt.shown[0]
-    assert "Package: docker-ce" not in apt.shown[1]
+    assert len(apt.status_files) == 2
+    assert "Package: docker-ce" in apt.status_files[0]
+    assert "Package: docker-ce" not in apt.status_files[1]
 
 
-def test_a_plan_that_still_removes_something_is_refused_by_name(tmp_path: Path) -> None:
+def test_plan_that_removes_packages_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(ArtifactError, match=r"would have to remove containerd\.io, docker-ce"):
-        HostWithDocker(tmp_path, stubborn=True).plan(["containerd"])
+        HostWithDocker(tmp_path, always_conflicts=True).plan(["containerd"])
 
 
-def test_pages_and_fonts_are_not_fetched() -> None:
-    assert to_fetch(parse_simulation(SIMULATION)[0]) == {"runc": "1.1.5+ds1-1", "libmnl0": "1.0.4-3"}
+def test_web_assets_are_not_downloaded() -> None:
+    assert packages_to_download(parse_simulation(SIMULATION)[0]) == {"runc": "1.1.5+ds1-1", "libmnl0": "1.0.4-3"}
 
 
 def test_a_newer_c_library_than_the_hosts_is_refused() -> None:
     with pytest.raises(ArtifactError, match=r"newer libc6 than this machine has.*apt-get upgrade"):
-        to_fetch({"libc6": "2.41", "runc": "1"})
+        packages_to_download({"libc6": "2.41", "runc": "1"})
 
 
 def test_apt_works_in_the_cache_with_the_hosts_proxy_and_without_its_hooks(

@@ -1,4 +1,4 @@
-"""Downloads are taken only with the checksum their publisher names; where none can be had, Go builds."""
+"""A download must match its published checksum. Binaries that are not published are built with Go."""
 
 from __future__ import annotations
 
@@ -61,26 +61,26 @@ def sha256(raw: bytes) -> str:
 
 
 def archive(**members: bytes) -> bytes:
-    out = io.BytesIO()
-    with tarfile.open(fileobj=out, mode="w:gz") as tar:
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w:gz") as tar:
         for name, raw in members.items():
             entry = tarfile.TarInfo(name.replace("__", "/"))
             entry.size = len(raw)
             tar.addfile(entry, io.BytesIO(raw))
-    return out.getvalue()
+    return buffer.getvalue()
 
 
-def test_a_bare_binary_is_taken_when_its_checksum_is_right(mirror: Mirror, tmp_path: Path) -> None:
-    first = releases(BY_NAME["kubernetes"])[0]
-    mirror.files[first.url.removeprefix(mirror.url)] = b"kube-apiserver"
-    mirror.files[first.checksums.removeprefix(mirror.url)] = sha256(b"kube-apiserver").encode()
-    fetch(first, tmp_path)
+def test_binary_with_a_matching_checksum_is_accepted(mirror: Mirror, tmp_path: Path) -> None:
+    release = releases(BY_NAME["kubernetes"])[0]
+    mirror.files[release.url.removeprefix(mirror.url)] = b"kube-apiserver"
+    mirror.files[release.checksums.removeprefix(mirror.url)] = sha256(b"kube-apiserver").encode()
+    fetch(release, tmp_path)
     assert (tmp_path / "kube-apiserver").read_bytes() == b"kube-apiserver"
     assert (tmp_path / "kube-apiserver").stat().st_mode & 0o777 == 0o755
     assert [p.name for p in tmp_path.iterdir()] == ["kube-apiserver"]
 
 
-def test_an_archives_binaries_are_taken_out(mirror: Mirror, tmp_path: Path) -> None:
+def test_binaries_are_extracted_from_an_archive(mirror: Mirror, tmp_path: Path) -> None:
     (etcd,) = releases(BY_NAME["etcd"])
     stem = etcd.url.rsplit("/", 1)[1].removesuffix(".tar.gz")
     raw = archive(
@@ -93,33 +93,33 @@ def test_an_archives_binaries_are_taken_out(mirror: Mirror, tmp_path: Path) -> N
     assert {p.name: p.read_bytes() for p in tmp_path.iterdir()} == {"etcd": b"a", "etcdctl": b"b", "etcdutl": b"c"}
 
 
-def test_a_changed_download_is_refused_and_nothing_stays(mirror: Mirror, tmp_path: Path) -> None:
-    first = releases(BY_NAME["kubernetes"])[0]
-    mirror.files[first.url.removeprefix(mirror.url)] = b"something else"
-    mirror.files[first.checksums.removeprefix(mirror.url)] = sha256(b"kube-apiserver").encode()
+def test_checksum_mismatch_is_rejected_and_leaves_no_file(mirror: Mirror, tmp_path: Path) -> None:
+    release = releases(BY_NAME["kubernetes"])[0]
+    mirror.files[release.url.removeprefix(mirror.url)] = b"something else"
+    mirror.files[release.checksums.removeprefix(mirror.url)] = sha256(b"kube-apiserver").encode()
     with pytest.raises(ArtifactError, match=r"kube-apiserver has SHA-256 .* not used"):
-        fetch(first, tmp_path)
+        fetch(release, tmp_path)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_missing_file_is_named(mirror: Mirror, tmp_path: Path) -> None:
-    first = releases(BY_NAME["kubernetes"])[0]
+def test_missing_file_error_names_the_url(mirror: Mirror, tmp_path: Path) -> None:
+    release = releases(BY_NAME["kubernetes"])[0]
     with pytest.raises(ArtifactError, match=r"kube-apiserver\.sha256 could not be fetched: .*404"):
-        fetch(first, tmp_path)
+        fetch(release, tmp_path)
 
 
-def test_a_host_counts_as_reachable_when_anything_answers(mirror: Mirror) -> None:
+def test_host_is_reachable_on_any_http_response(mirror: Mirror) -> None:
     assert reachable(f"{mirror.url}/nothing-here")
 
 
-def test_a_host_that_does_not_answer_is_not_reachable(mirror: Mirror, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(downloads, "_CONNECT_S", 0.5)
+def test_host_without_a_response_is_unreachable(mirror: Mirror, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(downloads, "_CONNECT_TIMEOUT_S", 0.5)
     port = mirror.server.server_address[1]
     assert not reachable(f"http://127.0.0.2:{port}")
     assert not reachable("no url at all")
 
 
-def test_what_is_not_published_as_a_binary_is_built() -> None:
+def test_unpublished_binaries_are_built() -> None:
     published = {name for p in PRODUCTS for r in releases(p) for name in r.members.values()}
     built = {b.name for p in PRODUCTS for b in p.binaries} - published
     assert built == {"agnhost", "resource-consumer", "consume-cpu", "metrics-server"}
@@ -136,28 +136,28 @@ def test_a_checksum_file_without_the_file_is_an_error() -> None:
 
 
 def toolchain_module(mirror: Mirror, monkeypatch: pytest.MonkeyPatch) -> bytes:
-    """Puts one on the mirror, laid out as the Go project's."""
+    """Put a fake Go toolchain module on the mirror, and return its content."""
     version = f"v0.0.1-go{gotools.TOOLCHAIN}.linux-{architecture()}"
-    out = io.BytesIO()
-    with zipfile.ZipFile(out, "w") as module:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as module:
         for name in ("bin/go", "pkg/tool/linux/compile", "VERSION"):
             module.writestr(f"golang.org/toolchain@{version}/{name}", name)
-    mirror.files[f"/golang.org/toolchain/@v/{version}.zip"] = out.getvalue()
+    mirror.files[f"/golang.org/toolchain/@v/{version}.zip"] = buffer.getvalue()
     monkeypatch.setenv("GOPROXY", f"{mirror.url},direct")
-    return out.getvalue()
+    return buffer.getvalue()
 
 
-def test_a_machine_without_go_takes_it_from_the_module_proxy(
+def test_go_toolchain_is_downloaded_from_the_module_proxy(
     mirror: Mirror, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     raw = toolchain_module(mirror, monkeypatch)
-    monkeypatch.setitem(gotools.SUMS, architecture(), sha256(raw))
+    monkeypatch.setitem(gotools.TOOLCHAIN_SHA256, architecture(), sha256(raw))
     gotools.unpack(tmp_path)
     assert {path.name for path in tmp_path.iterdir()} == {"bin", "pkg", "VERSION"}
     assert all((tmp_path / name).stat().st_mode & 0o111 for name in ("bin/go", "pkg/tool/linux/compile"))
 
 
-def test_another_go_than_the_pinned_one_is_refused(
+def test_go_toolchain_with_a_wrong_checksum_is_rejected(
     mirror: Mirror, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     toolchain_module(mirror, monkeypatch)

@@ -1,4 +1,4 @@
-"""Images beside those of every lab: found by their names, assembled once, with everything in them."""
+"""Optional lab images are looked up by reference, built once and complete."""
 
 from __future__ import annotations
 
@@ -15,64 +15,64 @@ from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.artifacts.artifacts import ArtifactError
 from evenkeel.lab.artifacts.dockersave import File, Recipe
 from evenkeel.lab.artifacts.extras import catalogue, evenkeel, python
-from evenkeel.lab.artifacts.extras.extra import Extra, archive
-from tests.clusters.test_lab_plans import supply
+from evenkeel.lab.artifacts.extras.extra import ExtraImage, archive
+from tests.clusters.test_lab_spec import fake_artifacts
 
 
-def made(reference: str, contents: list[str], runs: list[str]) -> Extra:
-    def recipe(supply: Artifacts, scratch: Path, progress: object) -> Recipe:
-        runs.append(reference)
+def extra_image(reference: str, contents: list[str], builds: list[str]) -> ExtraImage:
+    def recipe(artifacts: Artifacts, scratch: Path, progress: object) -> Recipe:
+        builds.append(reference)
         (scratch / "motd").write_text(contents[0])
         return Recipe(reference=reference, files={"/etc/motd": File(source=scratch / "motd")})
 
-    return Extra(reference=reference, made_of=lambda _: contents, recipe=recipe)
+    return ExtraImage(reference=reference, cache_inputs=lambda _: contents, recipe=recipe)
 
 
-def test_an_image_is_assembled_once_and_again_when_what_it_is_made_of_changed(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_image_is_rebuilt_only_when_its_inputs_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EVENKEEL_CACHE", str(tmp_path))
-    runs: list[str] = []
+    builds: list[str] = []
     for text in ("one", "one", "two"):
-        file = archive(made("example.org/a:1", [text], runs), supply(tmp_path), lambda _: None)
+        file = archive(extra_image("example.org/a:1", [text], builds), fake_artifacts(tmp_path), lambda _: None)
         with tarfile.open(file) as tar:
             manifest = json.load(tar.extractfile("manifest.json"))  # type: ignore[arg-type]
         assert manifest[0]["RepoTags"] == ["example.org/a:1"]
-    assert len(runs) == 2
+    assert len(builds) == 2
 
 
-def test_an_image_that_could_not_be_assembled_leaves_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_build_leaves_no_archive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EVENKEEL_CACHE", str(tmp_path))
 
-    def refuse(supply: Artifacts, scratch: Path, progress: object) -> Recipe:
+    def failing_recipe(artifacts: Artifacts, scratch: Path, progress: object) -> Recipe:
         raise ArtifactError("no")
 
     with pytest.raises(ArtifactError):
         archive(
-            Extra(reference="example.org/a:1", made_of=lambda _: (), recipe=refuse),
-            supply(tmp_path),
+            ExtraImage(reference="example.org/a:1", cache_inputs=lambda _: (), recipe=failing_recipe),
+            fake_artifacts(tmp_path),
             lambda _: None,
         )
     assert not list((tmp_path / "extras").rglob("image.tar"))
 
 
-def test_an_unknown_image_is_refused_with_those_there_are() -> None:
+def test_unknown_image_error_lists_the_choices() -> None:
     with pytest.raises(ArtifactError, match="haproxy:lts"):
         catalogue.find("docker.io/library/nginx:1")
 
 
-def test_the_image_of_locust_has_everything_that_locust_requires() -> None:
-    names = {d.name.lower() for d in python.closure_of("locust")}
+def test_locust_image_has_all_dependencies_of_locust() -> None:
+    names = {d.name.lower() for d in python.dependency_closure("locust")}
     assert {"locust", "gevent", "greenlet", "geventhttpclient", "msgpack", "pyzmq"} <= names
     assert "kubernetes" not in names
 
 
-def test_the_image_of_evenkeel_has_it_as_a_wheel_installs_it(tmp_path: Path) -> None:
-    evenkeel.installed(tmp_path)
-    code = "import evenkeel, sys; from evenkeel import content, version; print(content.ROOT, version.own_version())"
-    given = {"PYTHONPATH": str(tmp_path), "PYTHONDONTWRITEBYTECODE": "1"}
-    said = subprocess.run(
-        [sys.executable, "-c", code], cwd=tmp_path, env=given, capture_output=True, text=True, check=True
+def test_evenkeel_image_has_the_layout_of_the_installed_wheel(tmp_path: Path) -> None:
+    evenkeel.install_into(tmp_path)
+    code = "from evenkeel.installation import content, version; print(content.ROOT, version.own_version())"
+    environment = {"PYTHONPATH": str(tmp_path), "PYTHONDONTWRITEBYTECODE": "1"}
+    result = subprocess.run(
+        [sys.executable, "-c", code], cwd=tmp_path, env=environment, capture_output=True, text=True, check=True
     )
-    assert said.stdout.split() == [str(tmp_path / "evenkeel" / "files"), own_version()]
+    assert result.stdout.split() == [str(tmp_path / "evenkeel" / "files"), own_version()]
     assert (tmp_path / "evenkeel" / "files" / "suites").is_dir()
+    (entry_points,) = tmp_path.glob("*.dist-info/entry_points.txt")
+    assert "evenkeel.lab.provider:PROVIDER" in entry_points.read_text()

@@ -1,4 +1,4 @@
-"""Images made of files: loadable, reproducible, and shaped like the released ones."""
+"""Images that are assembled from files are loadable, reproducible and laid out like the released ones."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.clusters.versions import IMAGES
 from evenkeel.lab.artifacts import images
 from evenkeel.lab.artifacts.artifacts import ArtifactError
 from evenkeel.lab.artifacts.dockersave import File, Recipe, save, write_layer
 from evenkeel.lab.artifacts.images import parse_ldd
 from evenkeel.lab.artifacts.products import PRODUCTS
-from evenkeel.lab.artifacts.versions import IMAGES
-from tests.clusters.test_lab_plans import supply
+from tests.clusters.test_lab_spec import fake_artifacts
 
 
 def recipe(program: Path) -> Recipe:
@@ -35,9 +35,9 @@ def recipe(program: Path) -> Recipe:
     )
 
 
-def assemble(made: Recipe) -> tuple[bytes, str]:
+def assemble(image_recipe: Recipe) -> tuple[bytes, str]:
     with tempfile.TemporaryDirectory() as folder:
-        image = save(made, Path(folder) / "image.tar")
+        image = save(image_recipe, Path(folder) / "image.tar")
         return (Path(folder) / "image.tar").read_bytes(), image
 
 
@@ -48,7 +48,7 @@ def program(tmp_path: Path) -> Path:
     return path
 
 
-def test_the_archive_is_what_docker_save_writes(program: Path) -> None:
+def test_archive_has_the_docker_save_format(program: Path) -> None:
     raw, image = assemble(recipe(program))
     with tarfile.open(fileobj=io.BytesIO(raw)) as tar:
         contents = {m.name: tar.extractfile(m).read() for m in tar.getmembers()}  # type: ignore[union-attr]
@@ -57,13 +57,13 @@ def test_the_archive_is_what_docker_save_writes(program: Path) -> None:
     config = contents[entry["Config"]]
     assert image == f"sha256:{hashlib.sha256(config).hexdigest()}"
     (layer,) = entry["Layers"]
-    described = json.loads(config)
-    assert described["rootfs"]["diff_ids"] == [f"sha256:{hashlib.sha256(contents[layer]).hexdigest()}"]
-    assert described["config"]["User"] == "65532"
-    assert described["config"]["Env"] == ["PATH=/usr/local/bin"]
+    image_config = json.loads(config)
+    assert image_config["rootfs"]["diff_ids"] == [f"sha256:{hashlib.sha256(contents[layer]).hexdigest()}"]
+    assert image_config["config"]["User"] == "65532"
+    assert image_config["config"]["Env"] == ["PATH=/usr/local/bin"]
 
 
-def test_the_layer_has_parents_before_children_and_the_files_as_asked(program: Path) -> None:
+def test_layer_lists_parents_first_and_keeps_file_attributes(program: Path) -> None:
     layer = io.BytesIO()
     write_layer(recipe(program), layer)
     layer.seek(0)
@@ -86,53 +86,53 @@ def test_the_layer_has_parents_before_children_and_the_files_as_asked(program: P
 
 
 def test_equal_contents_make_equal_images(program: Path, tmp_path: Path) -> None:
-    later = tmp_path / "later"
-    later.write_bytes(program.read_bytes())
-    assert assemble(recipe(program)) == assemble(recipe(later))
+    copy = tmp_path / "later"
+    copy.write_bytes(program.read_bytes())
+    assert assemble(recipe(program)) == assemble(recipe(copy))
 
 
-def test_other_contents_make_another_image(program: Path) -> None:
+def test_different_contents_make_a_different_image(program: Path) -> None:
     _, before = assemble(recipe(program))
     program.write_bytes(b"\x7fELF" + bytes(100_001))
     assert assemble(recipe(program))[1] != before
 
 
 @pytest.fixture
-def made(monkeypatch: pytest.MonkeyPatch) -> dict[str, Recipe]:
-    monkeypatch.setattr(images, "closure", lambda _supply, *_programs: {})
-    by_reference = {r.reference: r for r in images.recipes(supply(Path("/b")))}
+def recipes(monkeypatch: pytest.MonkeyPatch) -> dict[str, Recipe]:
+    monkeypatch.setattr(images, "shared_libraries", lambda _supply, *_programs: {})
+    by_reference = {r.reference: r for r in images.recipes(fake_artifacts(Path("/b")))}
     return {short: by_reference[reference] for short, reference in IMAGES.items()}
 
 
-def test_every_image_of_the_lab_has_a_recipe_and_every_binary_a_place(made: dict[str, Recipe]) -> None:
-    assert made.keys() == IMAGES.keys()
-    placed = {
-        f.source.name for r in made.values() for f in r.files.values() if f.source and f.source.parent == Path("/b")
+def test_every_image_has_a_recipe_and_every_container_binary_is_in_an_image(recipes: dict[str, Recipe]) -> None:
+    assert recipes.keys() == IMAGES.keys()
+    included = {
+        f.source.name for r in recipes.values() for f in r.files.values() if f.source and f.source.parent == Path("/b")
     }
-    assert placed == {b.name for p in PRODUCTS for b in p.binaries} - {"kubelet", "kubeadm", "kubectl"}
+    assert included == {b.name for p in PRODUCTS for b in p.binaries} - {"kubelet", "kubeadm", "kubectl"}
 
 
 @pytest.mark.parametrize("name", ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "etcd"])
-def test_what_kubeadm_starts_by_name_is_on_path(made: dict[str, Recipe], name: str) -> None:
-    assert f"/usr/local/bin/{name}" in made[name].files
-    assert "/usr/local/bin" in made[name].env["PATH"].split(":")
+def test_binaries_that_kubeadm_starts_are_on_path(recipes: dict[str, Recipe], name: str) -> None:
+    assert f"/usr/local/bin/{name}" in recipes[name].files
+    assert "/usr/local/bin" in recipes[name].env["PATH"].split(":")
 
 
-def test_etcd_can_be_asked_and_restored_in_its_own_image(made: dict[str, Recipe]) -> None:
-    assert {"/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl"} <= made["etcd"].files.keys()
+def test_etcd_image_has_etcdctl_and_etcdutl(recipes: dict[str, Recipe]) -> None:
+    assert {"/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl"} <= recipes["etcd"].files.keys()
 
 
-def test_coredns_binds_its_port_without_root(made: dict[str, Recipe]) -> None:
-    assert made["coredns"].user == "65532:65532"
-    assert made["coredns"].files["/coredns"].capability == "cap_net_bind_service"
+def test_coredns_binds_its_port_without_root(recipes: dict[str, Recipe]) -> None:
+    assert recipes["coredns"].user == "65532:65532"
+    assert recipes["coredns"].files["/coredns"].capability == "cap_net_bind_service"
 
 
-def test_kube_proxy_can_write_rules_and_flush_flows(made: dict[str, Recipe]) -> None:
-    assert {"/usr/sbin/nft", "/usr/sbin/conntrack"} <= made["kube-proxy"].files.keys()
+def test_kube_proxy_image_has_nft_and_conntrack(recipes: dict[str, Recipe]) -> None:
+    assert {"/usr/sbin/nft", "/usr/sbin/conntrack"} <= recipes["kube-proxy"].files.keys()
 
 
-def test_kube_proxy_knows_protocols_by_the_names_that_it_writes(made: dict[str, Recipe]) -> None:
-    text = made["kube-proxy"].files["/etc/protocols"].text
+def test_kube_proxy_image_has_etc_protocols(recipes: dict[str, Recipe]) -> None:
+    text = recipes["kube-proxy"].files["/etc/protocols"].text
     assert text is not None
     assert {"tcp 6 TCP", "udp 17 UDP", "sctp 132 SCTP"} <= set(text.splitlines())
 

@@ -1,4 +1,4 @@
-"""A clock that moves only when somebody sleeps."""
+"""A fake clock that advances only when `sleep` is called."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A simulated cluster, and the experiments' own files in a quick edition."""
+"""Fixtures for experiments against the fake API server, with shortened waits."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ import yaml
 from evenkeel.chaos import experiment, runner
 from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import FakeApi
-from tests.chaos.inside import Pods, nodes
+from tests.chaos.fake_kubelet import FakeKubelet, fake_nodes
 
-QUICK = {
+SHORT_WAITS = {
     "observe_s": [0.8, 3],
     "healthy_within_s": 4,
     "settle_s": 0.2,
@@ -33,7 +33,7 @@ def api() -> Iterator[FakeApi]:
 
 @pytest.fixture
 def state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where this test's journals are."""
+    """Return the state directory, which holds this test's journals."""
     path = tmp_path / "state"
     monkeypatch.setenv("EVENKEEL_STATE", str(path))
     return path
@@ -41,28 +41,28 @@ def state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 @pytest.fixture
 def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The experiments' files with short waits; everything else in them is as shipped."""
+    """Return a directory with copies of the shipped experiment files that differ only in their shorter waits."""
     folder = tmp_path / "experiments"
     folder.mkdir()
-    for path in experiment.HERE.rglob("*.yaml"):
+    for path in experiment.FOLDER.rglob("*.yaml"):
         document = yaml.load(path.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-        document["method"][0]["provider"]["arguments"] |= QUICK
+        document["method"][0]["provider"]["arguments"] |= SHORT_WAITS
         (folder / path.name).write_text(json.dumps(document))  # which is YAML
-    monkeypatch.setattr(experiment, "HERE", folder)
+    monkeypatch.setattr(experiment, "FOLDER", folder)
     return folder
 
 
 @pytest.fixture
-def inside(api: FakeApi, tmp_path: Path) -> Iterator[Pods]:
-    """Runs the pods that probe from inside the simulated cluster."""
-    with nodes(api, tmp_path) as running:
+def kubelet(api: FakeApi, tmp_path: Path) -> Iterator[FakeKubelet]:
+    """Yield the fake kubelet that runs the in-cluster probe pods."""
+    with fake_nodes(api, tmp_path) as running:
         yield running
 
 
 @pytest.fixture
 def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator[Settings]:
-    """Leads to the simulated cluster, whose context was named by hand."""
-    made = Settings(
+    """Yield settings for the fake API server, with its context named explicitly."""
+    run_settings = Settings(
         cluster="kubeconfig",
         kubeconfig=str(api.kubeconfig(tmp_path)),
         context="fake",
@@ -72,5 +72,5 @@ def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator
         run_directory=str(tmp_path / "run"),
         app_url=f"{api.url}/healthz",
     )
-    yield made
-    runner.leave(made)
+    yield run_settings
+    runner.clean_up(run_settings)

@@ -1,6 +1,6 @@
-"""A stand-in for a cluster's API: enough of Kubernetes in memory for an experiment of driver `any` to run against it.
+"""A fake API server that keeps enough of Kubernetes in memory to run the faults that need only the API.
 
-It is simulated: what it proves is the plumbing around a fault (order, safety, measuring, verdict), never a recovery.
+Tests that use it verify the procedure around a fault (order, safety, measurement, verdict), never a real recovery.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ PODS = "/api/v1/namespaces/reference/pods"
 WEB = "/apis/apps/v1/namespaces/reference/deployments/web"
 OWN_PODS = "/api/v1/namespaces/evenkeel/pods"
 WRITES = "/api/v1/namespaces/evenkeel/configmaps"
-PORTION = 10  # objects of a collection that one request removes at the most
+DELETE_PAGE_SIZE = 10  # the most objects that one deletecollection request removes
 RUN_LEASE = f"{LEASES}/evenkeel/leases"
 TEMPLATE = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web:1"}]}}
 TCP_CLOSE, TCP_CLOSE_WAIT = 7, 8  # the kernel's include/net/tcp_states.h
 
 
 class Kubelet(Protocol):
-    """What runs pods."""
+    """Runs the pods that are created in the fake API server."""
 
     def start(self, pod: dict[str, Any]) -> None: ...
 
     def log(self, pod: str, lines: int) -> tuple[int, Any]:
-        """Status and text."""
+        """Return the HTTP status and the last lines of the pod's log."""
         ...
 
 
@@ -42,43 +42,45 @@ class _Server(ThreadingHTTPServer):
     daemon_threads = True
 
     def verify_request(self, request: Any, client_address: Any) -> bool:
-        """Not of a client that has given up: on a busy machine answering those takes the time of those who still wait,
-        and then they give up as well."""
+        """Drop connections that the client has closed. On a busy machine, serving them makes other clients time out."""
         state = request.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0]
         return state not in (TCP_CLOSE, TCP_CLOSE_WAIT)
 
 
 class FakeApi:
-    """Three masters, three workers, a Deployment `reference/web` of four. Attributes set how it behaves."""
+    """Three control-plane nodes, three workers and the Deployment `reference/web` with four replicas.
+
+    Tests change its behavior through its attributes.
+    """
 
     def __init__(self) -> None:
         self.lock = threading.RLock()
         self.changed: list[str] = []  # every request that changes something, in order
-        self.asked: set[tuple[str, str]] = set()  # every method and path
+        self.requests: set[tuple[str, str]] = set()  # every method and path
         self.version = 1000
         self.forbidden: set[str] = set()  # "delete pods"
         self.revoked: set[str] = set()  # Authorization headers that get a 401
         self.callers: set[tuple[str, str]] = set()  # every User-Agent and Authorization
         self.down = False  # answers nothing but 503
-        self.meanwhile: dict[str, Callable[[], None]] = {}  # done once, while "GET /path" waits for its answer
-        self.deaf = False  # accepts the deletion of a pod and does nothing
+        self.before_request: dict[str, Callable[[], None]] = {}  # each runs once, before "GET /path" is handled
+        self.ignores_pod_deletion = False  # accepts the deletion of a pod and does nothing
         self.app_outage_s = 0.0  # after a pod was killed
         self.app_fails: Callable[[], bool] = lambda: True  # whether a request fails during that time
         self.loses_writes = False  # acknowledges one write in ten without keeping it
         self.disruptions_allowed = 1
         self.replaces_pods = True
         self.objects: dict[str, dict[str, Any]] = {}
-        self.app_back = 0.0
+        self.app_recovers_at = 0.0
         self.template = TEMPLATE
         self.spec: dict[str, Any] = {"replicas": 4}  # of the Deployment
         self.kubelet: Kubelet | None = None  # runs the pods in namespace evenkeel
         for name in ("master-1", "master-2", "master-3", "worker-1", "worker-2", "worker-3"):
             self.objects[f"/api/v1/nodes/{name}"] = node(name)
-        for master in (1, 2, 3):
+        for number in (1, 2, 3):
             for component in ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"):
-                made = pod("kube-system", f"{component}-master-{master}", f"master-{master}")
-                made["metadata"]["labels"] = {"component": component, "tier": "control-plane"}
-                self.objects[f"/api/v1/namespaces/kube-system/pods/{component}-master-{master}"] = made
+                manifest = pod("kube-system", f"{component}-master-{number}", f"master-{number}")
+                manifest["metadata"]["labels"] = {"component": component, "tier": "control-plane"}
+                self.objects[f"/api/v1/namespaces/kube-system/pods/{component}-master-{number}"] = manifest
         for number in range(4):
             self._add_pod(f"web-{number}")
         self._server = _Server(("127.0.0.1", 0), _handler(self))
@@ -113,40 +115,41 @@ class FakeApi:
         self._server.shutdown()
         self._server.server_close()
 
-    def below(self, path: str) -> list[dict[str, Any]]:
+    def list_objects(self, path: str) -> list[dict[str, Any]]:
+        """Return the objects of the collection at `path`."""
         with self.lock:
             return [o for p, o in self.objects.items() if p.startswith(f"{path}/") and "/" not in p[len(path) + 1 :]]
 
     def cordoned(self) -> list[str]:
-        """Nodes that take no new pods."""
-        return [o["metadata"]["name"] for o in self.below("/api/v1/nodes") if o["spec"].get("unschedulable")]
+        """Return the names of the cordoned nodes."""
+        return [o["metadata"]["name"] for o in self.list_objects("/api/v1/nodes") if o["spec"].get("unschedulable")]
 
     def _add_pod(self, name: str) -> None:
-        open_nodes = [f"worker-{n}" for n in (1, 2, 3) if f"worker-{n}" not in self.cordoned()]
-        made = pod("reference", name, open_nodes[self.version % len(open_nodes)])
+        schedulable = [f"worker-{n}" for n in (1, 2, 3) if f"worker-{n}" not in self.cordoned()]
+        manifest = pod("reference", name, schedulable[self.version % len(schedulable)])
         self.version += 1
-        owner = {"kind": "ReplicaSet", "name": "web", "uid": "web", "controller": True}
-        made["metadata"] |= {"labels": {"app": "web"}, "uid": f"uid-{self.version}", "ownerReferences": [owner]}
-        self.objects[f"{PODS}/{name}"] = made
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "web", "controller": True}
+        manifest["metadata"] |= {"labels": {"app": "web"}, "uid": f"uid-{self.version}", "ownerReferences": [owner]}
+        self.objects[f"{PODS}/{name}"] = manifest
 
-    def answer(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
-        """What a request comes to: status and body."""
-        self.meanwhile.pop(f"{method} {path}", lambda: None)()
+    def respond(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
+        """Handle a request, and return the status and body of the response."""
+        self.before_request.pop(f"{method} {path}", lambda: None)()
         if self.down:
             return 503, {"message": "down"}
-        self.asked.add((method, path))
+        self.requests.add((method, path))
         if method == "GET" and path in ("/healthz", "/readyz", "/version"):
-            failing = path == "/healthz" and time.monotonic() < self.app_back and self.app_fails()
+            failing = path == "/healthz" and time.monotonic() < self.app_recovers_at and self.app_fails()
             return (503, {}) if failing else (200, {})
         if path.endswith("selfsubjectaccessreviews"):
-            asked = body["spec"]["resourceAttributes"]
-            return 201, {"status": {"allowed": f"{asked['verb']} {asked['resource']}" not in self.forbidden}}
+            attributes = body["spec"]["resourceAttributes"]
+            return 201, {"status": {"allowed": f"{attributes['verb']} {attributes['resource']}" not in self.forbidden}}
         with self.lock:
             if method != "GET":
                 self.changed.append(f"{method} {path}")
-            return self._answer(method, path, query, body)
+            return self._respond(method, path, query, body)
 
-    def _answer(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
+    def _respond(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
         collection = path.rsplit("/", 1)[-1] in (
             "pods",
             "nodes",
@@ -165,7 +168,7 @@ class FakeApi:
             case "GET" if path.endswith("/poddisruptionbudgets"):
                 return 200, {"items": [budget(self.disruptions_allowed)]}
             case "GET" if path.endswith("/endpointslices"):
-                return 200, {"items": [endpoints(self.below(PODS))]}
+                return 200, {"items": [endpoints(self.list_objects(PODS))]}
             case "GET" if path.endswith("/log") and self.kubelet is not None:
                 return self.kubelet.log(path.split("/")[-2], int(query["tailLines"][0]))
             case "GET" if path == WEB:
@@ -174,9 +177,9 @@ class FakeApi:
                 return 200, {"items": [self._web()]}
             case "GET" if path == "/api/v1/pods":
                 node_name = query.get("fieldSelector", ["spec.nodeName="])[0].partition("=")[2]
-                return 200, {"items": [p for p in self.below(PODS) if node_name in ("", p["spec"]["nodeName"])]}
+                return 200, {"items": [p for p in self.list_objects(PODS) if node_name in ("", p["spec"]["nodeName"])]}
             case "GET" if collection:
-                return 200, {"metadata": {}, "items": self.below(path)}
+                return 200, {"metadata": {}, "items": self.list_objects(path)}
             case "GET":
                 return (200, self.objects[path]) if path in self.objects else (404, {"message": "not found"})
             case "POST" if path.endswith("/eviction"):
@@ -211,20 +214,21 @@ class FakeApi:
 
     def _delete(self, path: str, collection: bool) -> tuple[int, Any]:
         if path.startswith(f"{PODS}/"):
-            if self.deaf:
+            if self.ignores_pod_deletion:
                 return 200, {}
-            self.app_back = time.monotonic() + self.app_outage_s
+            self.app_recovers_at = time.monotonic() + self.app_outage_s
             if self.replaces_pods:
                 threading.Timer(0.3, self._replace, args=(f"{path.rsplit('/', 1)[-1]}-again",)).start()
-        gone = [p for p in self.objects if p == path or (collection and p.startswith(f"{path}/"))]
-        left, gone = gone[PORTION:], gone[:PORTION]
-        if path.startswith("/api/v1/namespaces/") and path.count("/") == 4:  # a namespace takes everything in it along
-            gone += [p for p in self.objects if f"/namespaces/{path.rsplit('/', 1)[-1]}/" in p]
-        for one in gone:
-            del self.objects[one]
-        if not gone and not collection:
+        deleted = [p for p in self.objects if p == path or (collection and p.startswith(f"{path}/"))]
+        remaining = deleted[DELETE_PAGE_SIZE:]
+        deleted = deleted[:DELETE_PAGE_SIZE]
+        if path.startswith("/api/v1/namespaces/") and path.count("/") == 4:  # deleting a namespace deletes its objects
+            deleted += [p for p in self.objects if f"/namespaces/{path.rsplit('/', 1)[-1]}/" in p]
+        for object_path in deleted:
+            del self.objects[object_path]
+        if not deleted and not collection:
             return 404, {"message": "not found"}
-        return 200, {"metadata": {"continue": "more"} if left else {}}
+        return 200, {"metadata": {"continue": "more"} if remaining else {}}
 
     def _replace(self, name: str) -> None:
         with self.lock:
@@ -240,7 +244,7 @@ def node(name: str) -> dict[str, Any]:
 def pod(namespace: str, name: str, node_name: str) -> dict[str, Any]:
     return {
         "metadata": {"name": name, "namespace": namespace, "uid": name},
-        "spec": {"nodeName": node_name},
+        "spec": {"nodeName": node_name, "containers": []},
         "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
     }
 
@@ -279,10 +283,10 @@ def _handler(api: FakeApi) -> type[BaseHTTPRequestHandler]:
             body = json.loads(self.rfile.read(length)) if length else None
             api.callers.add((self.headers["User-Agent"], self.headers["Authorization"]))
             if self.headers["Authorization"] in api.revoked:
-                status, said = 401, {"kind": "Status", "reason": "Unauthorized", "message": "Unauthorized"}
+                status, response = 401, {"kind": "Status", "reason": "Unauthorized", "message": "Unauthorized"}
             else:
-                status, said = api.answer(self.command, parts.path, parse_qs(parts.query), body)
-            data = said.encode() if isinstance(said, str) else json.dumps(said).encode()
+                status, response = api.respond(self.command, parts.path, parse_qs(parts.query), body)
+            data = response.encode() if isinstance(response, str) else json.dumps(response).encode()
             self.send_response(status)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(data)))
@@ -292,6 +296,6 @@ def _handler(api: FakeApi) -> type[BaseHTTPRequestHandler]:
         do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = handle_one  # noqa: N815
 
         def log_message(self, *_: object) -> None:
-            """Silent."""
+            """Log nothing."""
 
     return Handler

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.chaos.application import Application, parse, resolved
+from evenkeel.chaos.application import Application, parse, resolve
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
@@ -17,13 +17,16 @@ from evenkeel.kube.rest import Rest
 from evenkeel.safety.preflight import Permission
 from tests.chaos.fake_api import PODS, FakeApi
 
+pytestmark = pytest.mark.timed
+
+
 WEB = Application("Deployment", "reference", "web")
 DB = "/apis/apps/v1/namespaces/reference/statefulsets/db"
 SERVICE = "/api/v1/namespaces/reference/services/all"
 
 
 @pytest.mark.parametrize(
-    ("text", "named"),
+    ("text", "expected"),
     [
         ("shop/cart", ["Deployment shop/cart"]),
         ("deployment/shop/cart", ["Deployment shop/cart"]),
@@ -33,47 +36,47 @@ SERVICE = "/api/v1/namespaces/reference/services/all"
         ("shop/cart,shop/cart", ["Deployment shop/cart"]),
     ],
 )
-def test_an_application_is_named_by_kind_namespace_and_name(text: str, named: list[str]) -> None:
-    assert [str(one) for one in parse(text)] == named
+def test_an_application_is_named_by_kind_namespace_and_name(text: str, expected: list[str]) -> None:
+    assert [str(application) for application in parse(text)] == expected
 
 
 @pytest.mark.parametrize("text", ["", "cart", "daemonset/shop/agent", "a/b/c/d", "shop/", "/cart", "shop/cart,db"])
-def test_what_names_no_application_is_refused_with_the_form(text: str) -> None:
+def test_invalid_application_is_rejected_with_the_expected_format(text: str) -> None:
     with pytest.raises(ValueError, match="write NAMESPACE/NAME"):
         parse(text)
 
 
-def stateful(replicas: int = 0, **labels: str) -> dict[str, Any]:
+def stateful_set(replicas: int = 0, **labels: str) -> dict[str, Any]:
     spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}}}
     return {"metadata": {"name": "db"}, "spec": spec}
 
 
 @pytest.fixture
 def rest(api: FakeApi, tmp_path: Path) -> Rest:
-    return Rest.of(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
+    return Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
 
 
-def test_behind_a_service_is_the_workload_whose_pods_it_selects(api: FakeApi, rest: Rest) -> None:
-    api.objects[DB] = stateful(app="db")
+def test_service_resolves_to_the_workload_whose_pods_it_selects(api: FakeApi, rest: Rest) -> None:
+    api.objects[DB] = stateful_set(app="db")
     api.objects[SERVICE] = {"metadata": {"name": "all"}, "spec": {"selector": {"app": "web"}}}
-    found = resolved(rest, *parse("service/reference/all"))
-    assert (str(found), found.service) == (str(WEB), "all")
+    resolved = resolve(rest, *parse("service/reference/all"))
+    assert (str(resolved), resolved.service) == (str(WEB), "all")
 
 
-def test_a_service_in_front_of_several_workloads_names_them(api: FakeApi, rest: Rest) -> None:
-    api.objects[DB] = stateful(app="web")
+def test_service_that_selects_several_workloads_is_rejected_with_their_names(api: FakeApi, rest: Rest) -> None:
+    api.objects[DB] = stateful_set(app="web")
     api.objects[SERVICE] = {"metadata": {"name": "all"}, "spec": {"selector": {"app": "web"}}}
     with pytest.raises(ClusterError, match="Deployment reference/web, StatefulSet reference/db: name one with --app"):
-        resolved(rest, *parse("service/reference/all"))
+        resolve(rest, *parse("service/reference/all"))
 
 
-def test_reading_an_application_needs_no_more_than_its_kind() -> None:
+def test_application_needs_read_permissions_only_for_its_kind() -> None:
     assert parse("statefulset/shop/db")[0].permissions == (Permission("get", "statefulsets", "apps", "shop"),)
     assert Permission("list", "deployments", "apps", "shop") in parse("service/shop/web")[0].permissions
 
 
 def test_faults_hit_the_first_of_several_and_all_must_be_healthy(api: FakeApi, settings: Settings) -> None:
-    api.objects[DB] = stateful(1, app="db")
+    api.objects[DB] = stateful_set(1, app="db")
     both = msgspec.structs.replace(settings, app="reference/web,statefulset/reference/db")
     assert "Pod reference/web-0" in runner.plan("pod-kill", both).would
     result = runner.run("pod-kill", both)
@@ -81,7 +84,7 @@ def test_faults_hit_the_first_of_several_and_all_must_be_healthy(api: FakeApi, s
     assert f"DELETE {PODS}/web-0" not in api.changed
 
 
-def test_a_rollout_of_a_stateful_set_is_refused_with_what_would_do(api: FakeApi, settings: Settings) -> None:
-    api.objects[DB] = stateful(app="db")
+def test_rolling_update_of_a_stateful_set_is_refused(api: FakeApi, settings: Settings) -> None:
+    api.objects[DB] = stateful_set(app="db")
     plan = runner.plan("rolling-update", msgspec.structs.replace(settings, app="statefulset/reference/db"))
-    assert "needs a Deployment, and StatefulSet reference/db is none" in plan.refusals[-1]
+    assert "needs a Deployment, and StatefulSet reference/db is not one" in plan.refusals[-1]

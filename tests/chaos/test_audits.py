@@ -1,4 +1,4 @@
-"""What the audits say around a fault: only what is new is the fault's, and it is blamed on that fault alone."""
+"""The audits before and after a fault attribute only new findings to it, and to no later fault."""
 
 from __future__ import annotations
 
@@ -10,97 +10,100 @@ import pytest
 
 from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
-from evenkeel.audit.suites import AUDITS
+from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.chaos.checks import audits
-from evenkeel.chaos.checks.audits import Audits, Opinion, Said
+from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.profile import Profile
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.chaos.clock import Clock
 
-ONE = Said("APP-02", "Deployment reference/web", "status.readyReplicas")
-TWO = Said("SYS-01", "Node worker-1", "status.conditions")
+APP_FINDING = FindingKey("APP-02", "Deployment reference/web", "status.readyReplicas")
+NODE_FINDING = FindingKey("SYS-01", "Node worker-1", "status.conditions")
 
 
-def opinion(*findings: Said, unknown: tuple[str, ...] = (), judged: int = 90) -> Opinion:
-    return Opinion(findings=frozenset(findings), unknown=frozenset(unknown), judged=judged)
+def summary(*findings: FindingKey, unknown: tuple[str, ...] = (), evaluated: int = 90) -> AuditSummary:
+    return AuditSummary(findings=frozenset(findings), unknown=frozenset(unknown), evaluated=evaluated)
 
 
-def looks(*seen: Opinion | Exception) -> tuple[Audits, Clock]:
-    """Audits that see one opinion after the other, and the last one for ever."""
+def fake_audits(*summaries: AuditSummary | Exception) -> tuple[Audits, Clock]:
+    """Return audits that yield the given summaries in order and then repeat the last, and their fake clock."""
 
-    def each() -> Iterator[Opinion | Exception]:
-        yield from seen
+    def generate() -> Iterator[AuditSummary | Exception]:
+        yield from summaries
         while True:
-            yield seen[-1]
+            yield summaries[-1]
 
-    it, clock = each(), Clock()
+    remaining = generate()
+    clock = Clock()
 
-    def look() -> Opinion:
-        found = next(it)
-        if isinstance(found, Exception):
-            raise found
-        return found
+    def next_summary() -> AuditSummary:
+        item = next(remaining)
+        if isinstance(item, Exception):
+            raise item
+        return item
 
-    return Audits(look, clock.now, clock.sleep), clock
+    return Audits(next_summary, clock.now, clock.sleep), clock
 
 
-def test_what_was_said_before_is_not_the_faults() -> None:
-    around, _ = looks(opinion(ONE), opinion(ONE))
-    around.before()
-    check = around.after()
+def test_finding_from_before_the_fault_is_not_attributed_to_it() -> None:
+    fault_audits, _ = fake_audits(summary(APP_FINDING), summary(APP_FINDING))
+    fault_audits.before()
+    check = fault_audits.after()
     assert (check.verdict, check.message) == ("pass", "90 controls found nothing new 0.0 s after the fault")
 
 
 def test_a_new_finding_is_named_with_control_object_and_field() -> None:
-    around, clock = looks(opinion(ONE), opinion(ONE, TWO))
-    around.before()
-    check = around.after()
+    fault_audits, clock = fake_audits(summary(APP_FINDING), summary(APP_FINDING, NODE_FINDING))
+    fault_audits.before()
+    check = fault_audits.after()
     assert check.verdict == "fail"
     assert "SYS-01 Node worker-1 (status.conditions)" in check.message
     assert "APP-02" not in check.message
-    assert clock.now() >= audits.SETTLES_WITHIN_S
+    assert clock.now() >= audits.SETTLE_TIMEOUT_S
 
 
-def test_what_settles_in_time_was_not_left_behind() -> None:
-    around, clock = looks(opinion(), opinion(TWO), opinion(TWO), opinion())
-    around.before()
-    assert around.after().verdict == "pass"
-    assert 0 < clock.now() < audits.SETTLES_WITHIN_S
+def test_finding_that_clears_within_the_settle_timeout_passes() -> None:
+    fault_audits, clock = fake_audits(summary(), summary(NODE_FINDING), summary(NODE_FINDING), summary())
+    fault_audits.before()
+    assert fault_audits.after().verdict == "pass"
+    assert 0 < clock.now() < audits.SETTLE_TIMEOUT_S
 
 
-def test_what_one_fault_left_is_not_blamed_on_the_next() -> None:
-    around, _ = looks(opinion(), opinion(TWO))
-    around.before()
-    assert around.after().verdict == "fail"
-    around.before()
-    assert around.after().verdict == "pass"
+def test_finding_left_by_one_fault_is_not_attributed_to_the_next() -> None:
+    fault_audits, _ = fake_audits(summary(), summary(NODE_FINDING))
+    fault_audits.before()
+    assert fault_audits.after().verdict == "fail"
+    fault_audits.before()
+    assert fault_audits.after().verdict == "pass"
 
 
-def test_a_control_that_can_no_longer_be_judged_is_new_too() -> None:
-    around, _ = looks(opinion(), opinion(unknown=("SYS-06",)))
-    around.before()
-    check = around.after()
+def test_control_that_becomes_unknown_after_the_fault_fails() -> None:
+    fault_audits, _ = fake_audits(summary(), summary(unknown=("SYS-06",)))
+    fault_audits.before()
+    check = fault_audits.after()
     assert check.verdict == "fail"
-    assert "SYS-06 could be judged before the fault, but not after it" in check.message
+    assert "SYS-06 could be evaluated before the fault, but not after it" in check.message
 
 
-@pytest.mark.parametrize("seen", [(OSError("no answer"),), (opinion(), OSError("no answer")), (opinion(judged=0),)])
-def test_audits_that_can_not_look_say_nothing(seen: Any) -> None:
-    around, _ = looks(*seen)
-    around.before()
-    assert around.after().verdict == "unknown"
+@pytest.mark.parametrize(
+    "summaries", [(OSError("no answer"),), (summary(), OSError("no answer")), (summary(evaluated=0),)]
+)
+def test_check_is_unknown_when_an_audit_cannot_run(summaries: Any) -> None:
+    fault_audits, _ = fake_audits(*summaries)
+    fault_audits.before()
+    assert fault_audits.after().verdict == "unknown"
 
 
-def test_restarts_that_faults_make_on_purpose_are_allowed_and_crash_loops_are_not() -> None:
-    restarts = Said("APP-30", "Pod of ReplicaSet reference/web-1", "status.containerStatuses[0].restartCount")
-    loop = Said("APP-30", "Pod of ReplicaSet reference/web-1", "status.containerStatuses[0].state.waiting.reason")
-    assert audits.left(opinion(), opinion(restarts)) == []
-    assert audits.left(opinion(), opinion(restarts, loop)) == [str(loop)]
+def test_restart_counts_are_ignored_but_crash_loops_are_reported() -> None:
+    restarts = FindingKey("APP-30", "Pod of ReplicaSet reference/web-1", "status.containerStatuses[0].restartCount")
+    loop = FindingKey("APP-30", "Pod of ReplicaSet reference/web-1", "status.containerStatuses[0].state.waiting.reason")
+    assert audits.new_findings(summary(), summary(restarts)) == []
+    assert audits.new_findings(summary(), summary(restarts, loop)) == [str(loop)]
 
 
-# The audits' own controls, on made-up snapshots --------------------------------------------------------------------
+# The real controls, on synthetic snapshots -------------------------------------------------------------------------
 
 
 @pytest.fixture(scope="module")
@@ -110,8 +113,8 @@ def profile() -> Profile:
 
 def snapshot(*objects: Any) -> Snapshot:
     kinds: dict[type, list[Any]] = {}
-    for one in objects:
-        kinds.setdefault(type(one), []).append(one)
+    for obj in objects:
+        kinds.setdefault(type(obj), []).append(obj)
     return Snapshot(kinds, source="live")
 
 
@@ -147,42 +150,48 @@ def pod(name: str, phase: str, restarts: int) -> Pod:
 
 
 def test_a_node_that_a_fault_left_cordoned_is_found_by_the_audits(profile: Profile) -> None:
-    before = audits.of(snapshot(node("worker-1"), node("worker-2")), profile)
-    after = audits.of(snapshot(node("worker-1"), node("worker-2", unschedulable=True)), profile)
-    assert any(one.startswith("SYS-19 ") for one in audits.left(before, after)), after.findings - before.findings
-    assert audits.left(before, before) == []
+    before = audits.summarize(snapshot(node("worker-1"), node("worker-2")), profile)
+    after = audits.summarize(snapshot(node("worker-1"), node("worker-2", unschedulable=True)), profile)
+    assert any(finding.startswith("SYS-19 ") for finding in audits.new_findings(before, after)), (
+        after.findings - before.findings
+    )
+    assert audits.new_findings(before, before) == []
 
 
-def test_a_replaced_pod_with_the_finding_of_the_one_before_is_nothing_new(profile: Profile) -> None:
-    before = audits.of(snapshot(pod("web-1-abc", "Running", 1)), profile)
-    after = audits.of(snapshot(pod("web-1-xyz", "Running", 2)), profile)
-    assert any(one.object == "Pod of ReplicaSet reference/web-1" for one in before.findings)
-    assert audits.left(before, after) == []
+def test_replacement_pod_with_the_same_finding_is_not_a_new_finding(profile: Profile) -> None:
+    before = audits.summarize(snapshot(pod("web-1-abc", "Running", 1)), profile)
+    after = audits.summarize(snapshot(pod("web-1-xyz", "Running", 2)), profile)
+    assert any(finding.object == "Pod of ReplicaSet reference/web-1" for finding in before.findings)
+    assert audits.new_findings(before, after) == []
 
 
-def test_the_namespace_of_the_run_itself_is_not_left_behind(profile: Profile) -> None:
-    ours = pod("prober-abc", "Running", 1)
-    ours.metadata.namespace = "evenkeel"
-    after = audits.of(snapshot(ours), profile)
-    assert [one for one in after.findings if "evenkeel" in one.object] == []
+def test_findings_in_the_run_namespace_are_ignored(profile: Profile) -> None:
+    prober = pod("prober-abc", "Running", 1)
+    prober.metadata.namespace = "evenkeel"
+    after = audits.summarize(snapshot(prober), profile)
+    assert [finding for finding in after.findings if "evenkeel" in finding.object] == []
 
 
-def test_no_control_of_the_audits_is_forgotten() -> None:
-    asked = {c.id for c in audits.controls()}
-    meant = {c.id for c in catalogue.controls().values() if c.layer in AUDITS}
-    assert meant - asked == {"LCM-25"}  # about waivers: it judges the run
+def test_audit_includes_every_read_only_control_of_the_cluster() -> None:
+    audited = {c.id for c in audits.controls()}
+    read_only = {c.id for c in catalogue.all_controls().values() if c.layer in READ_ONLY_SUITES}
+    assert read_only - audited == {"LCM-25"}  # it evaluates the run's waivers, not the cluster
 
 
-@pytest.mark.parametrize(("restarts_before", "blamed"), [(3, False), (0, True)])
-def test_a_crash_loop_is_the_faults_only_if_it_began_after_it(restarts_before: int, blamed: bool) -> None:
-    def audit(restarts: int, state: dict[str, Any]) -> Opinion:
+@pytest.mark.parametrize(("restarts_before", "attributed"), [(3, False), (0, True)])
+def test_crash_loop_is_attributed_to_the_fault_only_if_it_began_after_it(
+    restarts_before: int, attributed: bool
+) -> None:
+    def audit(restarts: int, state: dict[str, Any]) -> AuditSummary:
         owner = {"kind": "ReplicaSet", "name": "broken-1", "controller": True}
         manifest = {
             "metadata": {"name": "broken-1-x", "namespace": "other", "ownerReferences": [owner]},
             "spec": {"containers": [{"name": "main"}]},
             "status": {"containerStatuses": [{"name": "main", "restartCount": restarts, "state": state}]},
         }
-        return audits.of(Snapshot({Pod: [msgspec.convert(manifest, Pod)]}, source="live"), profiles.load("kubeadm"))
+        return audits.summarize(
+            Snapshot({Pod: [msgspec.convert(manifest, Pod)]}, source="live"), profiles.load("kubeadm")
+        )
 
-    new = audits.left(audit(restarts_before, {}), audit(4, {"waiting": {"reason": "CrashLoopBackOff"}}))
-    assert any("APP-30" in finding for finding in new) == blamed
+    new = audits.new_findings(audit(restarts_before, {}), audit(4, {"waiting": {"reason": "CrashLoopBackOff"}}))
+    assert any("APP-30" in finding for finding in new) == attributed

@@ -1,4 +1,4 @@
-"""`evenkeel chaos`: one clear line and the right exit code for everything that may be typed."""
+"""The output and exit codes of `evenkeel chaos`."""
 
 from __future__ import annotations
 
@@ -11,15 +11,17 @@ from typer.testing import CliRunner, Result
 from evenkeel.chaos import experiment
 from evenkeel.cli.chaos import app
 from evenkeel.safety.journal import Journal
+from evenkeel.safety.rollback import rollback
 from evenkeel.safety.state import journal_path
-from evenkeel.safety.undo import rollback
 from tests.chaos.fake_api import FakeApi
-from tests.safety.breakables import remove, remove_when_open
+from tests.safety.file_actions import remove, remove_if_gate_exists
+
+pytestmark = pytest.mark.timed
 
 
 @pytest.fixture
-def fake(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> list[str]:
-    """Options that lead to the simulated cluster."""
+def cluster_options(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> list[str]:
+    """Return the options that select the fake API server."""
     return [
         *("--kubeconfig", str(api.kubeconfig(tmp_path))),
         *("--context", "fake"),
@@ -33,17 +35,17 @@ def chaos(*arguments: str) -> Result:
 
 
 def test_list_names_every_experiment_its_fault_and_its_targets() -> None:
-    said = chaos("list")
-    assert said.exit_code == 0
-    assert "F-10" in said.stdout
-    assert "master-power-cut" in said.stdout
-    assert "needs node-power" in said.stdout
+    result = chaos("list")
+    assert result.exit_code == 0
+    assert "F-10" in result.stdout
+    assert "master-power-cut" in result.stdout
+    assert "needs node-power" in result.stdout
     rows = json.loads(chaos("list", "--output", "json").stdout)
     assert {"F-01", "F-10", "F-11", "F-12"} <= {row["fault"] for row in rows}
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["run", "F-99"], "no experiment 'F-99'"),
         (["run", "master-powercut"], "master-power-cut"),
@@ -51,83 +53,91 @@ def test_list_names_every_experiment_its_fault_and_its_targets() -> None:
         (["run", "F-01", "--kubeconfig", "/nowhere"], "/nowhere"),
     ],
 )
-def test_a_mistake_is_one_line_and_exit_code_4(state: Path, arguments: list[str], said: str) -> None:
+def test_usage_error_is_one_line_and_exit_code_4(state: Path, arguments: list[str], message: str) -> None:
     result = chaos(*arguments)
     assert result.exit_code == 4
-    assert said in result.stderr
+    assert message in result.stderr
     assert len(result.stderr.strip().splitlines()) == 1
     assert not (state / "undo").exists()
 
 
-def test_without_allow_disruption_nothing_is_changed_and_the_exit_code_is_4(api: FakeApi, fake: list[str]) -> None:
-    result = chaos("run", "F-01", *fake)
+def test_without_allow_disruption_nothing_is_changed_and_the_exit_code_is_4(
+    api: FakeApi, cluster_options: list[str]
+) -> None:
+    result = chaos("run", "F-01", *cluster_options)
     assert result.exit_code == 4
     assert "--allow-disruption" in result.stderr
     assert api.changed == []
 
 
-def test_an_unknown_target_is_refused_with_those_there_are(fake: list[str]) -> None:
-    result = chaos("run", "F-01", *fake, "--target", "nobody", "--allow-disruption")
+def test_unknown_target_is_rejected_with_the_valid_targets(cluster_options: list[str]) -> None:
+    result = chaos("run", "F-01", *cluster_options, "--target", "nobody", "--allow-disruption")
     assert result.exit_code == 4
     assert "kill" in result.stderr
     assert "delete" in result.stderr
 
 
-def test_an_experiment_file_does_the_same_as_its_name(fake: list[str]) -> None:
-    file = str(experiment.HERE / "pod-kill.yaml")
-    plans = [chaos("run", one, *fake, "--dry-run", "--output", "json").stdout for one in ("pod-kill", file)]
+def test_an_experiment_file_does_the_same_as_its_name(cluster_options: list[str]) -> None:
+    file = str(experiment.FOLDER / "pod-kill.yaml")
+    plans = [
+        chaos("run", argument, *cluster_options, "--dry-run", "--output", "json").stdout
+        for argument in ("pod-kill", file)
+    ]
     assert json.loads(plans[0])["fault"] == "F-01"
     assert plans[0] == plans[1]
-    assert "delete" in chaos("run", file, *fake, "--target", "nobody", "--dry-run").stderr
+    assert "delete" in chaos("run", file, *cluster_options, "--target", "nobody", "--dry-run").stderr
 
 
-def test_an_experiment_file_with_a_fault_that_does_not_exist_is_one_line(fake: list[str], tmp_path: Path) -> None:
+def test_an_experiment_file_with_a_fault_that_does_not_exist_is_one_line(
+    cluster_options: list[str], tmp_path: Path
+) -> None:
     file = tmp_path / "mine.yaml"
-    file.write_text((experiment.HERE / "pod-kill.yaml").read_text().replace("F-01", "F-99"))
-    said = chaos("run", str(file), *fake, "--dry-run")
-    assert (said.exit_code, said.stderr.count("\n")) == (4, 1)
-    assert "no fault 'F-99'" in said.stderr
+    file.write_text((experiment.FOLDER / "pod-kill.yaml").read_text().replace("F-01", "F-99"))
+    result = chaos("run", str(file), *cluster_options, "--dry-run")
+    assert (result.exit_code, result.stderr.count("\n")) == (4, 1)
+    assert "no fault 'F-99'" in result.stderr
 
 
-def test_a_dry_run_says_what_would_be_done_to_which_object(api: FakeApi, fake: list[str]) -> None:
-    result = chaos("run", "F-01", *fake, "--dry-run")
+def test_a_dry_run_says_what_would_be_done_to_which_object(api: FakeApi, cluster_options: list[str]) -> None:
+    result = chaos("run", "F-01", *cluster_options, "--dry-run")
     assert result.exit_code == 0
     assert "would kill a pod: Pod reference/web-0" in result.stdout
     assert api.changed == []
 
 
-def test_json_output_is_the_experiments_of_run_json_and_nothing_else(api: FakeApi, fake: list[str]) -> None:
-    result = chaos("run", "F-01", *fake, "--allow-disruption", "--output", "json")
+@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+def test_json_output_is_the_experiments_of_run_json_and_nothing_else(api: FakeApi, cluster_options: list[str]) -> None:
+    result = chaos("run", "F-01", *cluster_options, "--allow-disruption", "--output", "json")
     assert result.exit_code == 0, result.stderr
     [experiment] = json.loads(result.stdout)
     assert (experiment["fault"], experiment["verdict"]) == ("F-01", "pass")
     assert "/api/v1/namespaces/evenkeel" not in api.objects, "the run's own namespace is removed behind it"
 
 
-def test_a_missed_budget_is_exit_code_1(api: FakeApi, fake: list[str]) -> None:
+def test_missed_limit_is_exit_code_1(api: FakeApi, cluster_options: list[str]) -> None:
     api.app_outage_s = 1.0
-    assert chaos("run", "F-01", *fake, "--allow-disruption").exit_code == 1
+    assert chaos("run", "F-01", *cluster_options, "--allow-disruption").exit_code == 1
 
 
-def test_what_could_not_be_judged_is_exit_code_5(api: FakeApi, fake: list[str]) -> None:
-    result = chaos("run", "F-10", *fake, "--allow-disruption")
+def test_inconclusive_run_is_exit_code_5(api: FakeApi, cluster_options: list[str]) -> None:
+    result = chaos("run", "F-10", *cluster_options, "--allow-disruption")
     assert result.exit_code == 5
     assert "NOT-APPLICABLE" in result.stdout
 
 
-def test_heal_undoes_what_dead_runs_left(state: Path, tmp_path: Path) -> None:
+def test_heal_applies_the_pending_rollbacks_of_dead_runs(state: Path, tmp_path: Path) -> None:
     victim = tmp_path / "broken"
     victim.write_text("broken")
-    Journal(journal_path("dead")).record("F-00", rollback(remove, "mend the victim", args={"path": str(victim)}))
+    Journal(journal_path("dead")).record("F-00", rollback(remove, "restore the victim", args={"path": str(victim)}))
     result = chaos("heal")
-    assert (result.exit_code, result.stdout.strip()) == (0, "undone: mend the victim")
+    assert (result.exit_code, result.stdout.strip()) == (0, "undone: restore the victim")
     assert not victim.exists()
     assert chaos("heal").stdout.strip() == "nothing to undo"
 
 
-def test_heal_that_can_not_undo_says_so_with_exit_code_1(state: Path, tmp_path: Path) -> None:
+def test_heal_reports_a_failed_rollback_with_exit_code_1(state: Path, tmp_path: Path) -> None:
     args = {"path": str(tmp_path / "broken"), "gate": str(tmp_path / "gate")}
-    Journal(journal_path("dead")).record("F-00", rollback(remove_when_open, "mend the victim", args=args))
+    Journal(journal_path("dead")).record("F-00", rollback(remove_if_gate_exists, "restore the victim", args=args))
     result = chaos("heal", "--patience", "0.1")
     assert result.exit_code == 1
-    assert "NOT undone: mend the victim: ConnectionRefusedError" in result.stderr
+    assert "NOT undone: restore the victim: ConnectionRefusedError" in result.stderr

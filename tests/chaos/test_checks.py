@@ -1,4 +1,4 @@
-"""Acknowledged writes and single leaders are judged from what was seen, and fail for the right reason."""
+"""The checks for acknowledged writes, a single leader and coupled restarts, on synthetic samples."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 
 from evenkeel.chaos import starvation
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
-from evenkeel.chaos.checks.acknowledged_writes import Written
+from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
 from evenkeel.chaos.observing.leases import Election
 from evenkeel.chaos.observing.observer import Change, StaticPod
-from evenkeel.chaos.observing.sight import Sight
+from evenkeel.chaos.observing.poll_history import PollHistory
 from evenkeel.chaos.result import Check, Result
 from evenkeel.clusters.pressure import CpuUsage
 from evenkeel.prober.sample import Outcome, Sample
@@ -23,14 +23,14 @@ def write(seq: int, ok: bool = True, took: float = 0.01) -> Sample:
     return Sample(seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, Outcome.OK if ok else Outcome.TIMEOUT)
 
 
-def kept(*keys: int) -> list[Written]:
-    return [Written(key, 100 + key) for key in keys]
+def stored_writes(*keys: int) -> list[StoredWrite]:
+    return [StoredWrite(key, 100 + key) for key in keys]
 
 
-def writes(samples: Sequence[Sample], there: Sequence[Written]) -> Check:
-    """Of a fault that began and ended right after the first write."""
-    over = min((s.finished for s in samples), default=0.0)
-    return acknowledged_writes.judge(samples, there, injected=over, healed=over)
+def check_writes(samples: Sequence[Sample], stored: Sequence[StoredWrite]) -> Check:
+    """Evaluate the writes for a fault that began and ended right after the first write."""
+    fault_time = min((s.finished for s in samples), default=0.0)
+    return acknowledged_writes.evaluate(samples, stored, injected=fault_time, healed=fault_time)
 
 
 def cpu(at: float, waited_s: float) -> CpuUsage:
@@ -42,7 +42,7 @@ def test_without_two_readings_of_a_shared_machine_nothing_is_reported(readings: 
     assert starvation.contention(readings) is None
 
 
-def test_the_cpu_pressure_of_a_shared_machine_is_reported_and_not_judged() -> None:
+def test_cpu_pressure_is_reported_without_affecting_the_verdict() -> None:
     result = Result(name="test", verdict="pass")
     contention = starvation.contention([cpu(10, 5), cpu(20, 12.5)])
     assert contention is not None
@@ -52,60 +52,60 @@ def test_the_cpu_pressure_of_a_shared_machine_is_reported_and_not_judged() -> No
     assert (check.verdict, check.judged) == ("pass", False)
 
 
-def test_all_acknowledged_writes_there_is_a_pass() -> None:
-    check = writes([write(i) for i in range(5)], kept(*range(5)))
+def test_check_passes_when_every_acknowledged_write_is_stored() -> None:
+    check = check_writes([write(i) for i in range(5)], stored_writes(*range(5)))
     assert check.verdict == "pass"
     assert "all 5" in check.message
 
 
 def test_an_acknowledged_write_that_is_gone_is_named() -> None:
-    check = writes([write(i) for i in range(5)], kept(0, 1, 2, 4))
+    check = check_writes([write(i) for i in range(5)], stored_writes(0, 1, 2, 4))
     assert check.verdict == "fail"
     assert "1 acknowledged but lost (keys 3)" in check.message
 
 
-def test_a_write_never_acknowledged_may_be_there_or_not() -> None:
+def test_unacknowledged_write_may_be_stored_or_not() -> None:
     samples = [write(0), write(1, ok=False), write(2, ok=False), write(3)]
-    check = writes(samples, kept(0, 2, 3))
+    check = check_writes(samples, stored_writes(0, 2, 3))
     assert check.verdict == "pass"
     assert "1 more were made" in check.message
 
 
-def test_a_doubled_write_fails() -> None:
-    check = writes([write(0), write(1)], [*kept(0, 1), Written(1, 300)])
+def test_duplicated_write_fails() -> None:
+    check = check_writes([write(0), write(1)], [*stored_writes(0, 1), StoredWrite(1, 300)])
     assert check.verdict == "fail"
     assert "1 made twice (keys 1)" in check.message
 
 
-def test_a_version_that_went_back_fails() -> None:
-    check = writes([write(0), write(1)], [Written(0, 200), Written(1, 150)])
+def test_write_with_a_lower_version_than_an_earlier_one_fails() -> None:
+    check = check_writes([write(0), write(1)], [StoredWrite(0, 200), StoredWrite(1, 150)])
     assert check.verdict == "fail"
     assert "1 with a lower version than an earlier write (keys 1)" in check.message
 
 
-def test_writes_under_way_together_may_be_in_either_order() -> None:
+def test_concurrent_writes_may_be_stored_in_either_order() -> None:
     samples = [write(0, took=0.2), write(1, took=0.2), write(9)]
-    assert writes(samples, [Written(0, 200), Written(1, 150), Written(9, 300)]).verdict == "pass"
+    assert check_writes(samples, [StoredWrite(0, 200), StoredWrite(1, 150), StoredWrite(9, 300)]).verdict == "pass"
 
 
-def test_no_acknowledged_write_proves_nothing() -> None:
-    assert writes([write(0, ok=False)], []).verdict == "unknown"
+def test_check_is_unknown_without_an_acknowledged_write() -> None:
+    assert check_writes([write(0, ok=False)], []).verdict == "unknown"
 
 
 @given(st.lists(st.tuples(st.booleans(), st.floats(0.001, 0.3)), min_size=1, max_size=40), st.data())
-def test_exactly_the_lost_ones_are_counted(raw: list[tuple[bool, float]], data: st.DataObject) -> None:
+def test_exactly_the_lost_writes_are_counted(raw: list[tuple[bool, float]], data: st.DataObject) -> None:
     samples = [write(i, ok, took) for i, (ok, took) in enumerate(raw)]
     acknowledged = [s.seq for s in samples if s.ok]
     lost = data.draw(st.sets(st.sampled_from(acknowledged))) if acknowledged else set()
     order = sorted(samples, key=lambda s: s.finished)
-    there = [Written(s.seq, 100 + n) for n, s in enumerate(order) if s.seq not in lost]
-    check = writes(samples, there)
+    stored = [StoredWrite(s.seq, 100 + n) for n, s in enumerate(order) if s.seq not in lost]
+    check = check_writes(samples, stored)
     assert (check.verdict == "fail") == bool(lost)
     if lost:
         assert f"{len(lost)} acknowledged but lost" in check.message
 
 
-def look(at: float, holder: str, transitions: int, acquired: float, renewed: float) -> Election:
+def poll(at: float, holder: str, transitions: int, acquired: float, renewed: float) -> Election:
     return Election(
         at=at,
         name="kube-scheduler",
@@ -117,106 +117,115 @@ def look(at: float, holder: str, transitions: int, acquired: float, renewed: flo
     )
 
 
-def looks(*changes: Election) -> list[Election]:
-    steady = [look(i * 0.1, "a", 1, 0.0, 1.0) for i in range(10)]
+def steady_polls(*changes: Election) -> list[Election]:
+    steady = [poll(i * 0.1, "a", 1, 0.0, 1.0) for i in range(10)]
     return [*steady, *changes]
 
 
-def leaders(seen: Sequence[Election], *, asked_to_end: bool = False) -> Check:
-    """Of a fault after the first look, watched until the last one."""
-    return single_leader.judge(
-        seen, Sight(what="leases"), injected=seen[0].at, until=seen[-1].at, asked_to_end=asked_to_end
+def check_single_leader(polls: Sequence[Election], *, asked_to_end: bool = False) -> Check:
+    """Evaluate the polls for a fault that lasts from the first poll to the last."""
+    return single_leader.evaluate(
+        polls, PollHistory(kind="leases"), injected=polls[0].at, until=polls[-1].at, asked_to_end=asked_to_end
     )
 
 
-def test_a_takeover_after_the_lease_ran_out_is_fine() -> None:
-    check = leaders(looks(look(5.0, "b", 2, 4.2, 4.2)))
+def test_takeover_after_the_lease_expired_passes() -> None:
+    check = check_single_leader(steady_polls(poll(5.0, "b", 2, 4.2, 4.2)))
     assert check.verdict == "pass"
     assert "1 change(s) of leader" in check.message
 
 
 def test_a_takeover_while_the_old_leader_may_still_act_fails() -> None:
-    check = leaders(looks(look(3.0, "b", 2, 2.5, 2.5)))
+    check = check_single_leader(steady_polls(poll(3.0, "b", 2, 2.5, 2.5)))
     assert check.verdict == "fail"
     assert "b took over 1.50 s after a had renewed its Lease for 3 s" in check.message
 
 
-def test_who_waits_for_a_lease_tells_its_renewals_apart_by_the_second() -> None:
-    """Seen on the lab: taken 2.74 s after the last renewal, of 3 s."""
-    renewed = look(1.0, "a", 1, 0.0, 1.96)
-    assert leaders(looks(renewed, look(5.0, "b", 2, 4.7, 4.7))).verdict == "pass"
-    check = leaders(looks(renewed, look(5.0, "b", 2, 3.7, 3.7)))
+def test_lease_expiry_allows_for_renew_times_truncated_to_seconds() -> None:
+    """On the lab, a Lease of 3 s was taken over 2.74 s after its last renewal."""
+    renewed = poll(1.0, "a", 1, 0.0, 1.96)
+    assert check_single_leader(steady_polls(renewed, poll(5.0, "b", 2, 4.7, 4.7))).verdict == "pass"
+    check = check_single_leader(steady_polls(renewed, poll(5.0, "b", 2, 3.7, 3.7)))
     assert "b took over 1.74 s after a had renewed its Lease for 3 s" in check.message
 
 
-def test_a_lease_given_back_may_be_taken_at_once() -> None:
-    assert leaders(looks(look(2.0, "", 1, 0.0, 1.4), look(2.1, "b", 2, 1.5, 1.5))).verdict == "pass"
+def test_released_lease_may_be_acquired_at_once() -> None:
+    assert check_single_leader(steady_polls(poll(2.0, "", 1, 0.0, 1.4), poll(2.1, "b", 2, 1.5, 1.5))).verdict == "pass"
 
 
-def test_who_is_asked_to_end_gives_its_lease_back_unseen() -> None:
-    early = looks(look(3.0, "b", 2, 2.5, 2.5))
-    assert leaders(early, asked_to_end=True).verdict == "pass"
-    again = looks(look(3.0, "b", 2, 2.5, 2.5), look(4.0, "a", 3, 3.9, 3.9))
-    assert leaders(again, asked_to_end=True).verdict == "fail"
+def test_gracefully_stopped_leader_may_release_its_lease_between_polls() -> None:
+    early = steady_polls(poll(3.0, "b", 2, 2.5, 2.5))
+    assert check_single_leader(early, asked_to_end=True).verdict == "pass"
+    again = steady_polls(poll(3.0, "b", 2, 2.5, 2.5), poll(4.0, "a", 3, 3.9, 3.9))
+    assert check_single_leader(again, asked_to_end=True).verdict == "fail"
 
 
-def test_a_change_of_holder_that_was_not_counted_fails() -> None:
-    assert leaders(looks(look(5.0, "b", 1, 4.5, 4.5))).verdict == "fail"
+def test_holder_change_without_a_lease_transition_fails() -> None:
+    assert check_single_leader(steady_polls(poll(5.0, "b", 1, 4.5, 4.5))).verdict == "fail"
 
 
-def test_too_few_looks_prove_nothing() -> None:
-    assert leaders(looks()[:3]).verdict == "unknown"
+def test_single_leader_is_unknown_with_too_few_polls() -> None:
+    assert check_single_leader(steady_polls()[:3]).verdict == "unknown"
 
 
-def static(at: float, pod: str, old: int | None, new: int | None) -> Change:
+def restart_change(at: float, pod: str, old: int | None, new: int | None) -> Change:
     def state(restarts: int | None) -> StaticPod | None:
         return None if restarts is None else StaticPod(restarts, True)
 
     return Change(at=at, subject=f"static/{pod}", old=state(old), new=state(new))
 
 
-HIT = {"kube-apiserver-master-1"}
-SEEN = Sight(what="static-pods", seen=(9.0, 20.0))
+VICTIM_PODS = {"kube-apiserver-master-1"}
+POLL_HISTORY = PollHistory(kind="static-pods", succeeded=(9.0, 20.0))
 
 
-def test_a_restart_that_stays_alone_is_a_pass() -> None:
-    changes = [static(12, "kube-apiserver-master-1", 0, 1)]
-    check = coupled_restarts.judge(changes, HIT, injected=10, sight=SEEN)
+def test_restart_of_only_the_victim_passes() -> None:
+    changes = [restart_change(12, "kube-apiserver-master-1", 0, 1)]
+    check = coupled_restarts.evaluate(changes, VICTIM_PODS, injected=10, history=POLL_HISTORY)
     assert check.verdict == "pass"
     assert "within 10.0 s" in check.message
 
 
 def test_a_component_that_restarts_with_another_one_is_named() -> None:
-    changes = [static(12, "kube-apiserver-master-1", 0, 1), static(13, "kube-scheduler-master-1", 2, 3)]
-    check = coupled_restarts.judge(changes, HIT, injected=10, sight=SEEN)
+    changes = [restart_change(12, "kube-apiserver-master-1", 0, 1), restart_change(13, "kube-scheduler-master-1", 2, 3)]
+    check = coupled_restarts.evaluate(changes, VICTIM_PODS, injected=10, history=POLL_HISTORY)
     assert check.verdict == "fail"
     assert "kube-scheduler-master-1 (1 time(s)) restarted" in check.message
 
 
-def test_restarts_from_before_are_not_the_faults_even_when_an_old_cache_shows_them_late() -> None:
+def test_earlier_restart_shown_late_by_a_stale_cache_is_ignored() -> None:
     changes = [
-        static(5, "kube-scheduler-master-1", 0, 1),
-        static(11, "kube-scheduler-master-1", 1, 0),  # another API server, whose cache is behind
-        static(12, "kube-scheduler-master-1", 0, 1),
+        restart_change(5, "kube-scheduler-master-1", 0, 1),
+        restart_change(11, "kube-scheduler-master-1", 1, 0),  # another API server, whose cache is behind
+        restart_change(12, "kube-scheduler-master-1", 0, 1),
     ]
-    assert coupled_restarts.judge(changes, HIT, injected=10, sight=SEEN).verdict == "pass"
+    assert coupled_restarts.evaluate(changes, VICTIM_PODS, injected=10, history=POLL_HISTORY).verdict == "pass"
 
 
-def test_a_pod_whose_mirror_was_away_for_a_moment_has_not_restarted() -> None:
-    changes = [static(11, "etcd-master-2", 3, None), static(12, "etcd-master-2", None, 3)]
-    assert coupled_restarts.judge(changes, HIT, injected=10, sight=SEEN).verdict == "pass"
+def test_recreated_mirror_pod_is_not_a_restart() -> None:
+    changes = [restart_change(11, "etcd-master-2", 3, None), restart_change(12, "etcd-master-2", None, 3)]
+    assert coupled_restarts.evaluate(changes, VICTIM_PODS, injected=10, history=POLL_HISTORY).verdict == "pass"
 
 
-def test_a_leader_that_lost_its_lease_had_to_restart_and_a_follower_had_not() -> None:
+def test_only_a_leader_that_lost_its_lease_may_restart() -> None:
     lost = Change(at=12, subject="lease/kube-scheduler", old=("master-1_uid", 3), new=("master-2_uid", 4))
     leader, follower = "kube-scheduler-master-1", "kube-scheduler-master-3"
-    check = coupled_restarts.judge([lost, static(13, leader, 0, 1)], HIT, injected=10, sight=SEEN)
+    check = coupled_restarts.evaluate(
+        [lost, restart_change(13, leader, 0, 1)], VICTIM_PODS, injected=10, history=POLL_HISTORY
+    )
     assert check.verdict == "pass"
     assert f"except {leader}, which had to because it could not renew its Lease" in check.message
-    check = coupled_restarts.judge([lost, static(13, follower, 0, 1)], HIT, injected=10, sight=SEEN)
+    check = coupled_restarts.evaluate(
+        [lost, restart_change(13, follower, 0, 1)], VICTIM_PODS, injected=10, history=POLL_HISTORY
+    )
     assert check.verdict == "fail"
 
 
-@pytest.mark.parametrize("seen", [(), (9.0,), (9.0, 12.0), (11.0, 20.0)])
-def test_without_a_look_before_and_one_after_the_injection_coupling_is_unknown(seen: tuple[float, ...]) -> None:
-    assert coupled_restarts.judge([], HIT, 10, Sight(what="static-pods", seen=seen)).verdict == "unknown"
+@pytest.mark.parametrize("poll_times", [(), (9.0,), (9.0, 12.0), (11.0, 20.0)])
+def test_coupled_restarts_are_unknown_without_polls_before_and_after_the_injection(
+    poll_times: tuple[float, ...],
+) -> None:
+    assert (
+        coupled_restarts.evaluate([], VICTIM_PODS, 10, PollHistory(kind="static-pods", succeeded=poll_times)).verdict
+        == "unknown"
+    )

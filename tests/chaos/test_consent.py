@@ -14,6 +14,9 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import plan_text
 from tests.chaos.fake_api import PODS, FakeApi, pod
 
+pytestmark = pytest.mark.timed
+
+
 WEB = "Service reference/web (4 Ready pods)"
 
 
@@ -88,5 +91,5 @@ def test_the_actions_of_a_users_experiment_have_a_blast_radius(
     method = [{"type": "action", "name": "disrupt", "provider": provider}]
     file = tmp_path / "own.json"
     file.write_text(json.dumps({"title": "own", "description": "own", "method": method}))
-    refusals = [one for one in runner.plan(str(file), settings).refusals if "--accept-outage" in one]
-    assert [one.partition(":")[0] for one in refusals] == ([expected] if expected else [])
+    refusals = [refusal for refusal in runner.plan(str(file), settings).refusals if "--accept-outage" in refusal]
+    assert [refusal.partition(":")[0] for refusal in refusals] == ([expected] if expected else [])

@@ -1,4 +1,4 @@
-"""What Prometheus is believed, how finely, and what happens when it and the prober differ."""
+"""How Prometheus corroborates an experiment: its queries, their resolution, and disagreements with the prober."""
 
 from __future__ import annotations
 
@@ -6,26 +6,30 @@ from collections.abc import Callable, Sequence
 from typing import Any, cast
 
 import msgspec
+import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.corroboration import errors, recovered
 from evenkeel.chaos.corroboration.corroborate import agreement, recovery
-from evenkeel.chaos.corroboration.view import View
-from evenkeel.chaos.result import Statement, Target
+from evenkeel.chaos.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.chaos.settings import Settings
 from evenkeel.profile import ErrorRatio
 from evenkeel.prometheus.client import Prometheus
 from evenkeel.prometheus.series import Series
 
+pytestmark = pytest.mark.timed
+
+
 INJECTED, HEALTHY, NOW = 100.0, 112.0, 120.0
 RULE = ErrorRatio(name="application", failed="bad", all="every", target="app")
 
 
-def view(up: Sequence[Series] = ()) -> View:
-    """Scraped every second from 90 to 120; injected at 100, healthy at 112."""
-    nobody = cast("Prometheus", None)  # pure functions ask nobody
-    return View(
-        prometheus=nobody,
+def query_period(up: Sequence[Series] = ()) -> QueryPeriod:
+    """Return a query period with the injection at 100 s, a healthy cluster at 112 s and the query at 120 s."""
+    no_prometheus = cast("Prometheus", None)  # the functions under test send no queries
+    return QueryPeriod(
+        prometheus=no_prometheus,
         injected=INJECTED,
         healthy=HEALTHY,
         now=NOW,
@@ -43,58 +47,58 @@ def scraped(value: Callable[[float], float], *, until: float = NOW, since: float
     return Series(labels=labels, times=times, values=[value(t) for t in times])
 
 
-def targets_of(*up: Series) -> Statement:
-    return recovered.targets(view(up))
+def evaluate_targets(*up: Series) -> PrometheusObservation:
+    return recovered.targets(query_period(up))
 
 
-def test_targets_that_came_back_are_dated_within_two_scrapes() -> None:
-    said = targets_of(
+def test_target_recovery_is_timed_within_two_scrapes() -> None:
+    observed = evaluate_targets(
         scraped(lambda _: 1, job="etcd", node="master-1"),
         scraped(lambda t: 0 if 103 <= t < 110 else 1, job="etcd", node="master-2"),
     )
-    assert (said.verdict, said.lost_s, said.back_s, said.resolution_s) == ("pass", 3.0, 10.0, 2.0)
-    assert "1 of 2 were down (etcd master-2)" in said.message
+    assert (observed.verdict, observed.lost_s, observed.back_s, observed.resolution_s) == ("pass", 3.0, 10.0, 2.0)
+    assert "1 of 2 were down (etcd master-2)" in observed.message
 
 
 def test_a_target_still_down_is_no_recovery() -> None:
-    said = targets_of(scraped(lambda t: 1 if t < 103 else 0, job="kubelet", node="worker-1"))
-    assert (said.verdict, said.back_s) == ("fail", None)
-    assert "kubelet 0 of 1" in said.message
+    observed = evaluate_targets(scraped(lambda t: 1 if t < 103 else 0, job="kubelet", node="worker-1"))
+    assert (observed.verdict, observed.back_s) == ("fail", None)
+    assert "kubelet 0 of 1" in observed.message
 
 
 def test_a_replaced_target_of_the_same_job_is_a_recovery() -> None:
-    said = targets_of(
+    observed = evaluate_targets(
         scraped(lambda _: 1, job="app", pod="old", until=104),
         scraped(lambda _: 1, job="app", pod="new", since=108),
     )
-    assert said.verdict == "pass"
+    assert observed.verdict == "pass"
 
 
 def test_a_target_that_was_down_before_is_not_waited_for() -> None:
-    said = targets_of(scraped(lambda _: 0, job="broken"), scraped(lambda _: 1, job="etcd"))
-    assert said.verdict == "pass"
+    observed = evaluate_targets(scraped(lambda _: 0, job="broken"), scraped(lambda _: 1, job="etcd"))
+    assert observed.verdict == "pass"
 
 
-def test_a_prometheus_that_began_after_the_fault_can_not_compare() -> None:
-    assert targets_of(scraped(lambda _: 1, since=105, job="etcd")).verdict == "unknown"
+def test_targets_are_unknown_when_scraping_began_after_the_fault() -> None:
+    assert evaluate_targets(scraped(lambda _: 1, since=105, job="etcd")).verdict == "unknown"
 
 
-def test_one_late_scrape_is_no_loss() -> None:
-    assert targets_of(scraped(lambda t: 0 if t == NOW else 1, job="apiserver")).verdict == "pass"
+def test_one_failed_last_scrape_is_not_an_outage() -> None:
+    assert evaluate_targets(scraped(lambda t: 0 if t == NOW else 1, job="apiserver")).verdict == "pass"
 
 
-def test_without_samples_nothing_is_said() -> None:
-    assert targets_of().verdict == "unknown"
+def test_targets_are_unknown_without_samples() -> None:
+    assert evaluate_targets().verdict == "unknown"
 
 
-def ready(**of: Callable[[float], float]) -> Statement:
-    """Pods by name with their counters of good probes."""
-    return recovered.probes(view(), "probes", [scraped(value, pod=pod) for pod, value in of.items()])
+def evaluate_readiness(**counters: Callable[[float], float]) -> PrometheusObservation:
+    """Evaluate readiness from each pod's counter of successful probes."""
+    return recovered.probes(query_period(), "probes", [scraped(value, pod=pod) for pod, value in counters.items()])
 
 
-def test_readiness_is_lost_with_a_pods_probes_and_back_with_its_replacements() -> None:
-    said = recovered.probes(
-        view(),
+def test_readiness_drops_with_a_pod_and_recovers_with_its_replacement() -> None:
+    observed = recovered.probes(
+        query_period(),
         "probes",
         [
             scraped(lambda t: t, pod="a"),
@@ -102,55 +106,57 @@ def test_readiness_is_lost_with_a_pods_probes_and_back_with_its_replacements() -
             scraped(lambda t: t - 107, pod="c", since=108),
         ],
     )
-    assert said.verdict == "pass"
-    assert said.lost_s is not None
-    assert said.back_s is not None
-    assert 1 <= said.lost_s <= 1 + 5 + 1
-    assert 7 <= said.back_s <= 10
+    assert observed.verdict == "pass"
+    assert observed.lost_s is not None
+    assert observed.back_s is not None
+    assert 1 <= observed.lost_s <= 1 + 5 + 1
+    assert 7 <= observed.back_s <= 10
 
 
 def test_a_pod_that_does_not_come_back_is_no_recovery() -> None:
-    assert ready(a=lambda t: t, b=lambda t: min(t, 101)).verdict == "fail"
+    assert evaluate_readiness(a=lambda t: t, b=lambda t: min(t, 101)).verdict == "fail"
 
 
 def test_no_readiness_exported_is_not_applicable() -> None:
-    assert recovered.probes(view(), "probes", []).verdict == "not-applicable"
+    assert recovered.probes(query_period(), "probes", []).verdict == "not-applicable"
 
 
-def errors_of(failed: Callable[[float], float], lately: float = 200) -> Statement:
-    return errors.judge(view([]), RULE, 1.0, 5.0, [scraped(failed)], everything=800, lately=lately)
+def evaluate_errors(failed: Callable[[float], float], recent_total: float = 200) -> PrometheusObservation:
+    return errors.evaluate(query_period([]), RULE, 1.0, 5.0, [scraped(failed)], total=800, recent_total=recent_total)
 
 
-def test_failures_during_the_fault_only_are_back_under_the_threshold() -> None:
-    said = errors_of(lambda t: 7 if t < 102 else 30)
-    assert (said.verdict, said.lost_s, said.back_s) == ("pass", 2.0, 2.0)
-    assert "23 of 800 requests failed" in said.message
+def test_errors_that_end_with_the_fault_pass() -> None:
+    observed = evaluate_errors(lambda t: 7 if t < 102 else 30)
+    assert (observed.verdict, observed.lost_s, observed.back_s) == ("pass", 2.0, 2.0)
+    assert "23 of 800 requests failed" in observed.message
 
 
-def test_failures_that_go_on_are_no_recovery() -> None:
-    assert errors_of(lambda t: max(0, t - 101)).verdict == "fail"
+def test_errors_that_continue_fail() -> None:
+    assert evaluate_errors(lambda t: max(0, t - 101)).verdict == "fail"
 
 
-def test_more_failures_than_prometheus_knows_requests_are_no_percentage() -> None:
-    said = errors_of(lambda t: max(0, t - 101) * 100, lately=50)
-    assert said.verdict == "fail"
-    assert "1900 requests failed, seen" in said.message
-    assert "%" not in said.message
+def test_percentage_is_omitted_when_errors_exceed_the_request_count() -> None:
+    observed = evaluate_errors(lambda t: max(0, t - 101) * 100, recent_total=50)
+    assert observed.verdict == "fail"
+    assert "1900 requests failed, seen" in observed.message
+    assert "%" not in observed.message
 
 
 def test_a_few_failures_under_the_threshold_are_allowed() -> None:
-    assert errors_of(lambda t: 1 if t >= 118 else 0).verdict == "pass"
+    assert evaluate_errors(lambda t: 1 if t >= 118 else 0).verdict == "pass"
 
 
-def test_no_request_is_no_share() -> None:
-    assert errors_of(lambda _: 0, lately=0).verdict == "unknown"
+def test_error_ratio_is_unknown_without_requests() -> None:
+    assert evaluate_errors(lambda _: 0, recent_total=0).verdict == "unknown"
 
 
-def statement(**fields: Any) -> Statement:
-    return Statement(**{"name": "errors of the application", "query": "q", "verdict": "pass", "message": "m"} | fields)
+def observation(**fields: Any) -> PrometheusObservation:
+    return PrometheusObservation(
+        **{"name": "errors of the application", "query": "q", "verdict": "pass", "message": "m"} | fields
+    )
 
 
-def app(longest: float, failed: int) -> Target:
+def app_target(longest: float, failed: int) -> Target:
     return Target(
         name="app",
         kind="app",
@@ -163,44 +169,46 @@ def app(longest: float, failed: int) -> Target:
     )
 
 
-def agreed(said: Statement, probed: Target, healthy: float | None = 12.0) -> Any:
-    return agreement([said], {"errors of the application": "app"}, [probed], healthy)
+def check_agreement(observed: PrometheusObservation, probed: Target, healthy: float | None = 12.0) -> Any:
+    return agreement([observed], {"errors of the application": "app"}, [probed], healthy)
 
 
 def test_an_outage_that_prometheus_did_not_see_is_reported_with_both_figures() -> None:
-    check = agreed(statement(resolution_s=2.0, message="0 of 800 requests failed"), app(3.2, 64))
+    check = check_agreement(observation(resolution_s=2.0, message="0 of 800 requests failed"), app_target(3.2, 64))
     assert (check.verdict, check.judged) == ("unknown", False)
     assert "64 of 900 probes failed, longest outage 3.20 s" in check.message
     assert "0 of 800 requests failed" in check.message
 
 
-def test_an_outage_finer_than_prometheus_can_tell_contradicts_nothing() -> None:
-    assert agreed(statement(resolution_s=2.0), app(1.9, 38)).verdict == "pass"
+def test_outage_below_the_scrape_resolution_is_not_a_disagreement() -> None:
+    assert check_agreement(observation(resolution_s=2.0), app_target(1.9, 38)).verdict == "pass"
 
 
-def test_failures_that_no_probe_met_are_reported() -> None:
-    check = agreed(statement(resolution_s=2.0, lost_s=3.0, message="9 of 800 requests failed"), app(0, 0))
+def test_errors_that_the_prober_did_not_see_are_reported() -> None:
+    check = check_agreement(
+        observation(resolution_s=2.0, lost_s=3.0, message="9 of 800 requests failed"), app_target(0, 0)
+    )
     assert check.verdict == "unknown"
     assert "0 of 900 probes failed" in check.message
 
 
-def test_a_recovery_later_than_the_api_said_is_reported() -> None:
-    check = agreement([statement(name="readiness", back_s=20.0, lost_s=1.0, resolution_s=2.0)], {}, [], 12.0)
+def test_recovery_later_in_prometheus_than_in_the_api_is_reported() -> None:
+    check = agreement([observation(name="readiness", back_s=20.0, lost_s=1.0, resolution_s=2.0)], {}, [], 12.0)
     assert check.verdict == "unknown"
     assert "+12.0 s" in check.message
     assert "+20.0 s ± 2.0" in check.message
 
 
-def test_what_is_not_back_fails_and_what_could_not_be_asked_does_not() -> None:
-    assert recovery([statement(verdict="fail"), statement()]).verdict == "fail"
-    assert recovery([statement(verdict="unknown"), statement()]).verdict == "pass"
-    unsure = recovery([statement(verdict="unknown")])
-    assert (unsure.verdict, unsure.judged) == ("not-applicable", False)
+def test_recovery_check_fails_on_a_failed_query_result_but_not_on_an_unknown_one() -> None:
+    assert recovery([observation(verdict="fail"), observation()]).verdict == "fail"
+    assert recovery([observation(verdict="unknown"), observation()]).verdict == "pass"
+    inconclusive = recovery([observation(verdict="unknown")])
+    assert (inconclusive.verdict, inconclusive.judged) == ("not-applicable", False)
 
 
-def test_a_silent_prometheus_is_said_and_fails_nothing(settings: Settings) -> None:
+def test_unreachable_prometheus_is_reported_and_does_not_affect_the_verdict(settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, prometheus_url="http://127.0.0.1:1"))
     assert "rometheus" not in result.reason
-    assert "no answer from http://127.0.0.1:1" in result.corroboration.reason
-    [said] = [check for check in result.checks if check.name == "prometheus-recovery"]
-    assert (said.verdict, said.judged) == ("not-applicable", False)
+    assert "no response from http://127.0.0.1:1" in result.corroboration.reason
+    [recovery_check] = [check for check in result.checks if check.name == "prometheus-recovery"]
+    assert (recovery_check.verdict, recovery_check.judged) == ("not-applicable", False)

@@ -9,19 +9,22 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.chaos.procedure import ending
+from evenkeel.chaos.procedure import teardown
 from evenkeel.chaos.result import Check, Result
 from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.data import servers
 from tests.data.servers import Server
 
+pytestmark = pytest.mark.timed
+
+
 client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 KILLED = f"DELETE {PODS}/web-0"
 
 
 @pytest.fixture
-def cache() -> Iterator[Server]:
+def redis_server() -> Iterator[Server]:
     with servers.folder() as home:
         started = servers.redis(home, "--requirepass", "secret-word")
         yield started
@@ -29,35 +32,37 @@ def cache() -> Iterator[Server]:
 
 
 @pytest.fixture
-def writing(settings: Settings, cache: Server) -> Settings:
-    return msgspec.structs.replace(settings, data=f"redis://:secret-word@127.0.0.1:{cache.port}")
+def data_settings(settings: Settings, redis_server: Server) -> Settings:
+    return msgspec.structs.replace(settings, data=f"redis://:secret-word@127.0.0.1:{redis_server.port}")
 
 
-def about_data(result: Result) -> Check:
-    return next(check for check in result.checks if check.name == ending.DATA)
+def data_check(result: Result) -> Check:
+    return next(check for check in result.checks if check.name == teardown.DATA)
 
 
-def test_a_system_that_keeps_its_writes_passes_and_its_history_is_kept(writing: Settings) -> None:
-    result = runner.run("pod-kill", writing)
-    check = about_data(result)
+def test_data_store_that_keeps_its_writes_passes_and_its_history_is_saved(data_settings: Settings) -> None:
+    result = runner.run("pod-kill", data_settings)
+    check = data_check(result)
     assert check.verdict == "pass", check.message
     assert "every acknowledged write is there, once and in order" in check.message
-    assert "secret-word" not in msgspec.json.encode(result).decode() + repr(writing)
-    history = next(Path(writing.run_directory).glob("*.data.gz"))
+    assert "secret-word" not in msgspec.json.encode(result).decode() + repr(data_settings)
+    history = next(Path(data_settings.run_directory).glob("*.data.gz"))
     assert history.name in check.message
 
 
-def test_a_system_that_loses_its_writes_fails_the_experiment(api: FakeApi, writing: Settings, cache: Server) -> None:
-    with client.Redis(port=cache.port, password="secret-word") as asked:
-        api.meanwhile[KILLED] = lambda: asked.flushall()
-        result = runner.run("pod-kill", writing)
+def test_data_store_that_loses_writes_fails_the_experiment(
+    api: FakeApi, data_settings: Settings, redis_server: Server
+) -> None:
+    with client.Redis(port=redis_server.port, password="secret-word") as connection:
+        api.before_request[KILLED] = lambda: connection.flushall()
+        result = runner.run("pod-kill", data_settings)
     assert result.verdict == "fail"
     assert "acknowledged but lost" in result.reason
 
 
-def test_nothing_is_broken_when_the_system_takes_no_writes(api: FakeApi, settings: Settings) -> None:
-    nobody = msgspec.structs.replace(settings, data=f"redis://127.0.0.1:{servers.free_port()}")
-    result = runner.run("pod-kill", nobody)
+def test_fault_is_not_injected_when_the_data_store_accepts_no_writes(api: FakeApi, settings: Settings) -> None:
+    unreachable = msgspec.structs.replace(settings, data=f"redis://127.0.0.1:{servers.free_port()}")
+    result = runner.run("pod-kill", unreachable)
     assert result.verdict == "unknown"
-    assert "does not take a write: ConnectionError" in result.reason
+    assert "does not accept writes: ConnectionError" in result.reason
     assert KILLED not in api.changed

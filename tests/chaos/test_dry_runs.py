@@ -13,11 +13,16 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.safety.state import journal_paths
 from tests.chaos.fake_api import FakeApi
 
-AIMS = [(name, target) for name, one in experiment.every().items() for target in catalogue.fault(one.fault).targets]
+pytestmark = pytest.mark.timed
 
 
-@pytest.mark.parametrize(("name", "target"), AIMS, ids=lambda value: value)
-def test_a_dry_run_changes_nothing_and_never_says_nothing(
+EXPERIMENT_TARGETS = [
+    (name, target) for name, spec in experiment.load_all().items() for target in catalogue.fault(spec.fault).targets
+]
+
+
+@pytest.mark.parametrize(("name", "target"), EXPERIMENT_TARGETS, ids=lambda value: value)
+def test_dry_run_changes_nothing_and_gives_a_plan_or_a_refusal(
     api: FakeApi, settings: Settings, name: str, target: str
 ) -> None:
     plan = runner.plan(name, settings, target)
@@ -25,33 +30,33 @@ def test_a_dry_run_changes_nothing_and_never_says_nothing(
     assert journal_paths() == []
     assert plan.would or plan.refusals
     if plan.would:
-        assert plan.undo, "how it is mended"
+        assert plan.undo, "the plan must describe the rollback"
 
 
-def test_it_asks_nothing_that_it_could_not_do_without(api: FakeApi, settings: Settings) -> None:
+def test_dry_run_sends_only_reads_and_access_reviews(api: FakeApi, settings: Settings) -> None:
     runner.plan("pod-kill", settings)
-    assert {method for method, path in api.asked if "selfsubjectaccessreviews" not in path} == {"GET"}
+    assert {method for method, path in api.requests if "selfsubjectaccessreviews" not in path} == {"GET"}
 
 
-def test_where_the_lab_is_needed_it_says_so(settings: Settings, tmp_path: Path) -> None:
+def test_dry_run_names_a_missing_capability(settings: Settings, tmp_path: Path) -> None:
     plan = runner.plan("master-power-cut", settings)
     assert plan.would == ""
-    assert "nothing is known that switches its nodes" in plan.refusals[0]
+    assert "no power switch is configured for its nodes" in plan.refusals[0]
 
 
-def test_an_application_that_is_not_there_is_asked_for(settings: Settings) -> None:
+def test_dry_run_names_a_missing_application(settings: Settings) -> None:
     plan = runner.plan("pod-kill", msgspec.structs.replace(settings, app="shop/cart"))
-    assert "Deployment shop/cart: is not there; name the application" in plan.refusals[0]
+    assert "Deployment shop/cart: does not exist; name the application" in plan.refusals[0]
 
 
-def test_a_hog_that_nobody_could_see_is_not_made(settings: Settings) -> None:
+def test_cpu_hog_is_refused_without_a_metrics_api(settings: Settings) -> None:
     plan = runner.plan("resource-hog", settings, "cpu")
     assert plan.would == ""
     assert "fake has no metrics API" in plan.refusals[0]
     assert "install metrics-server, or use --target memory" in plan.refusals[0]
 
 
-def test_probes_are_kept_where_the_run_was_started(settings: Settings) -> None:
-    """The prober works elsewhere."""
+def test_relative_run_directory_is_resolved_against_the_working_directory(settings: Settings) -> None:
+    """The prober has another working directory."""
     relative = msgspec.structs.replace(settings, run_directory="mine")
     assert relative.samples_directory() == Path.cwd() / "mine"

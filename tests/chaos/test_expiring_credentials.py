@@ -13,15 +13,17 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import access, runner
-from evenkeel.chaos.procedure import ending, recovery
+from evenkeel.chaos.procedure import recovery, teardown
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube import kubeconfig
-from tests.access.site import Plugin
+from tests.access.environment import Plugin
 from tests.chaos.fake_api import FakeApi
-from tests.chaos.running import KILLED, Run
+from tests.chaos.run_process import KILLED, Run
+
+pytestmark = pytest.mark.timed
 
 
-def use(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
+def use_exec_plugin(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
     Path(settings.kubeconfig).write_text(json.dumps(kubeconfig.document("fake", {"server": api.url}, {"exec": plugin})))
 
 
@@ -29,7 +31,7 @@ def use(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
 def plugin(api: FakeApi, settings: Settings, tmp_path: Path) -> Plugin:
     plugin = Plugin(tmp_path)
     plugin.issue("first")
-    use(api, settings, plugin.config)
+    use_exec_plugin(api, settings, plugin.config)
     return plugin
 
 
@@ -38,7 +40,7 @@ def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, sett
         plugin.issue("second")
         api.revoked.add("Bearer first")
 
-    api.meanwhile[KILLED] = revoke
+    api.before_request[KILLED] = revoke
     result = runner.run("pod-kill", settings)
     assert result.verdict != "fail", result.reason  # the refresh leaves a gap, which a busy machine widens
     assert result.healthy
@@ -46,6 +48,7 @@ def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, sett
     assert len(plugin.runs) <= 4
 
 
+@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_a_token_is_refreshed_before_it_expires(
     api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -56,7 +59,7 @@ def test_a_token_is_refreshed_before_it_expires(
         clock = SimpleNamespace(time=lambda: time.time() + 3545, monotonic=time.monotonic)
         monkeypatch.setattr("evenkeel.kube.connection.credentials.time", clock)
 
-    api.meanwhile[KILLED] = nearly_expire
+    api.before_request[KILLED] = nearly_expire
     result = runner.run("pod-kill", settings)
     assert result.verdict == "pass", result.reason
     assert ("evenkeel-prober", "Bearer second") in api.callers
@@ -72,28 +75,31 @@ def test_a_token_that_stays_expired_is_not_an_outage(
             plugin.output.unlink()
         observe(run)
 
-    def log_in_and_tidy(run: Any) -> None:
+    def log_in_and_clean_up(run: Any) -> None:
         api.revoked.clear()
-        tidy(run)
+        clean_up(run)
 
-    observe, tidy = recovery.observe, ending.tidy
-    api.replaces_pods = False  # nobody can see whether it does
+    observe = recovery.observe
+    clean_up = teardown.clean_up
+    api.replaces_pods = False  # the run cannot observe this without credentials
     monkeypatch.setattr(access, "GIVE_UP_S", 2.0)
     monkeypatch.setattr(recovery, "observe", expire)
-    monkeypatch.setattr(ending, "tidy", log_in_and_tidy)
+    monkeypatch.setattr(teardown, "clean_up", log_in_and_clean_up)
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown", result.reason
     assert result.reason.startswith("not measured for")
     assert ("exec plugin" if plugin_fails else "401") in result.reason
-    assert {(one.verdict, one.failed) for one in result.targets if one.kind.startswith("api")} == {("unknown", 0)}
+    assert {(target.verdict, target.failed) for target in result.targets if target.kind.startswith("api")} == {
+        ("unknown", 0)
+    }
     assert "fail" not in {check.verdict for check in result.checks}
-    assert b"answers again" not in msgspec.json.encode(result)
+    assert b"responds again" not in msgspec.json.encode(result)
 
 
 def test_a_plugin_that_the_watchdog_could_not_run_refuses_the_fault(
     api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    use(api, settings, {**plugin.config, "interactiveMode": "Always"})
+    use_exec_plugin(api, settings, {**plugin.config, "interactiveMode": "Always"})
     monkeypatch.setattr(os, "isatty", lambda descriptor: descriptor == 0)
     assert "the watchdog has no terminal" in runner.run("pod-kill", settings).reason
     assert not api.changed
@@ -102,12 +108,12 @@ def test_a_plugin_that_the_watchdog_could_not_run_refuses_the_fault(
 def test_the_watchdog_rolls_back_with_merged_files_and_a_plugin_with_relative_arguments(
     api: FakeApi, settings: Settings, plugin: Plugin, quick: Path, tmp_path: Path
 ) -> None:
-    use(api, settings, {**plugin.config, "command": "cat", "args": [plugin.output.name]})
+    use_exec_plugin(api, settings, {**plugin.config, "command": "cat", "args": [plugin.output.name]})
     (tmp_path / "empty").touch()
     run = Run(api, quick, tmp_path, kubeconfig="empty:kubeconfig", directory=tmp_path)
     try:
-        run.until_broken()
+        run.wait_for_injection()
         run.process.kill()
-        assert run.undone(), run.left()
+        assert run.is_cleaned_up(), run.leftovers()
     finally:
         run.close()

@@ -1,4 +1,4 @@
-"""A fault's window as Grafana gets it: POST /api/annotations of a server that answers as it does."""
+"""The annotation of a fault's time range, posted to a fake Grafana server."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
 from evenkeel.profile.fields import MonitoringServer, Secret
-from tests.lies.secrets.authority import Authority
+from tests.adversarial.secrets.authority import Authority
+
+pytestmark = pytest.mark.timed
+
 
 RESULT = Result(
     name="pod-kill",
@@ -34,8 +37,8 @@ RESULT = Result(
 )
 
 
-class Grafana:
-    """What was posted to it. `token`: the only one that may."""
+class FakeGrafana:
+    """A fake Grafana server that records the annotations posted with `token`."""
 
     def __init__(self) -> None:
         self.written: list[dict[str, Any]] = []
@@ -45,36 +48,36 @@ class Grafana:
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                status, said = 404, {"message": "Not found"}
+                status, response = 404, {"message": "Not found"}
                 if self.headers.get("Authorization") != f"Bearer {outer.token}":
-                    status, said = 401, {"message": "Unauthorized"}
+                    status, response = 401, {"message": "Unauthorized"}
                 elif self.path == "/api/annotations" and body["text"] and body["time"] <= body["timeEnd"]:
                     outer.written.append(body)
-                    status, said = 200, {"message": "Annotation added", "id": len(outer.written)}
-                data = json.dumps(said).encode()
+                    status, response = 200, {"message": "Annotation added", "id": len(outer.written)}
+                data = json.dumps(response).encode()
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(data)))
                 self.end_headers()
                 self.wfile.write(data)
 
             def log_message(self, *_: object) -> None:
-                """Silent."""
+                """Log nothing."""
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
 
 
 @pytest.fixture
-def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[Grafana]:
-    found = Grafana()
-    monkeypatch.setenv("GRAFANA_TOKEN", found.token)
-    threading.Thread(target=found.server.serve_forever, args=(0.05,), daemon=True).start()
-    yield found
-    found.server.shutdown()
-    found.server.server_close()
+def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeGrafana]:
+    fake = FakeGrafana()
+    monkeypatch.setenv("GRAFANA_TOKEN", fake.token)
+    threading.Thread(target=fake.server.serve_forever, args=(0.05,), daemon=True).start()
+    yield fake
+    fake.server.shutdown()
+    fake.server.server_close()
 
 
-def test_the_window_reaches_from_the_injection_to_health(server: Grafana) -> None:
+def test_annotation_spans_from_the_injection_until_the_cluster_is_healthy(server: FakeGrafana) -> None:
     check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
     assert check is not None
     assert (check.verdict, check.judged) == ("pass", False)
@@ -86,7 +89,7 @@ def test_the_window_reaches_from_the_injection_to_health(server: Grafana) -> Non
 
 
 def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_token(
-    server: Grafana, monkeypatch: pytest.MonkeyPatch
+    server: FakeGrafana, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("GRAFANA_TOKEN", "wr0ng")
     check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
@@ -96,7 +99,8 @@ def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_toke
     assert "wr0ng" not in check.message
 
 
-def test_a_grafana_that_does_not_answer_is_given_up_on(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.rerun_if_cpu_starved(reason="expects the request to give up within 3 s")
+def test_request_to_an_unresponsive_grafana_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(grafana, "TIMEOUT_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         began = time.monotonic()
@@ -107,36 +111,38 @@ def test_a_grafana_that_does_not_answer_is_given_up_on(monkeypatch: pytest.Monke
     assert not check.judged
 
 
-def test_grafana_has_its_own_authority_and_credentials(tmp_path: Path) -> None:
-    server, authority = Grafana(), Authority()
+def test_grafana_uses_its_own_ca_and_token(tmp_path: Path) -> None:
+    server = FakeGrafana()
+    authority = Authority()
     (tmp_path / "ca").write_bytes(authority.certificate)
     (tmp_path / "pair").write_bytes(b"".join(authority.pair("grafana")))
     (tmp_path / "token").write_text(server.token)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tmp_path / "pair")
     server.server.socket = context.wrap_socket(server.server.socket, server_side=True)
-    url, token = server.url.replace("http", "https"), Secret(file=f"{tmp_path}/token")
+    url = server.url.replace("http", "https")
+    token = Secret(file=f"{tmp_path}/token")
     with server.server:
         threading.Thread(target=server.server.handle_request, daemon=True).start()
         check = grafana.annotate(MonitoringServer(url=url, ca_file=f"{tmp_path}/ca", bearer_token=token), RESULT)
     assert server.written, check
 
 
-def test_nothing_injected_is_nothing_to_annotate() -> None:
+def test_no_annotation_is_written_without_an_injection() -> None:
     assert (
         grafana.annotate(MonitoringServer(url="http://127.0.0.1:1"), msgspec.structs.replace(RESULT, injected=None))
         is None
     )
 
 
-def test_an_experiment_tells_grafana_its_window(server: Grafana, settings: Settings) -> None:
+def test_experiment_writes_an_annotation(server: FakeGrafana, settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, grafana_url=server.url))
     assert result.injected is not None, result.reason
     [written] = server.written
     assert written["timeEnd"] >= written["time"]
 
 
-def test_a_silent_grafana_does_not_change_the_verdict(settings: Settings) -> None:
+def test_unreachable_grafana_does_not_change_the_verdict(settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, grafana_url="http://127.0.0.1:1"))
     assert "rafana" not in result.reason
     assert next(c.message for c in result.checks if c.name == "grafana-annotation").startswith("not written")

@@ -1,4 +1,4 @@
-"""A service that keeps failing a share of its requests is out, however short each gap between successes is."""
+"""A service that keeps failing a share of its requests has an outage, however short each gap between successes is."""
 
 from __future__ import annotations
 
@@ -12,10 +12,12 @@ from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
 from evenkeel.prober.config import Target
-from evenkeel.prober.outage import outage
+from evenkeel.prober.outage import compute_outage
 from evenkeel.prober.partial import longest_partial_outage
 from evenkeel.prober.sample import Outcome, Recording, Sample
 from tests.chaos.fake_api import FakeApi
+
+pytestmark = pytest.mark.timed
 
 
 def samples(pattern: str) -> list[Sample]:
@@ -36,7 +38,7 @@ def samples(pattern: str) -> list[Sample]:
     ],
 )
 def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str, seconds: float, share: float) -> None:
-    partial = longest_partial_outage(outage(samples(pattern), 0.1).windows, 0.1)
+    partial = longest_partial_outage(compute_outage(samples(pattern), 0.1).windows, 0.1)
     assert partial.seconds == pytest.approx(seconds, abs=0.6)
     assert partial.share == pytest.approx(share, abs=0.02)
 

@@ -1,4 +1,4 @@
-"""The experiment files are Chaos Toolkit's own: plain `chaos run` accepts them, and is as safe."""
+"""The experiment files are valid for Chaos Toolkit: plain `chaos run` runs them with the same safeguards."""
 
 from __future__ import annotations
 
@@ -15,28 +15,37 @@ import pytest
 import yaml
 from chaoslib.experiment import ensure_experiment_is_valid
 
-from evenkeel.chaos import experiment
+from evenkeel.chaos import experiment, hypothesis
 from evenkeel.chaos.faults import catalogue
+from evenkeel.kube.objects.pod import LabelSelector, Requirement
 from evenkeel.safety.journal import Journal
-from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
+from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
+
+pytestmark = pytest.mark.timed
+
 
 ROOT = Path(__file__).resolve().parents[2]
 CHAOS = Path(sys.executable).with_name("chaos")
 
 
-@pytest.mark.parametrize("path", sorted(experiment.HERE.rglob("*.yaml")), ids=lambda p: p.stem)
-def test_every_experiment_file_is_short_valid_and_aims_at_something(path: Path) -> None:
-    assert len(path.read_text().splitlines()) <= 20
+@pytest.mark.parametrize("path", sorted(experiment.FOLDER.rglob("*.yaml")), ids=lambda p: p.stem)
+def test_every_experiment_file_is_short_and_valid_and_has_a_known_target(path: Path) -> None:
+    before, _, rest = path.read_text().partition("steady-state-hypothesis:\n")
+    probes, method, after = rest.partition("method:\n")
+    assert probes.count("module: chaosk8s.") == 2
+    assert len((before + method + after).splitlines()) <= 20
     ensure_experiment_is_valid(yaml.safe_load(path.read_text()))
-    read = experiment.read(path)
-    assert read.target in catalogue.fault(read.fault).targets
+    parsed = experiment.read(path)
+    assert parsed.target in catalogue.fault(parsed.fault).targets
 
 
 class ChaosRun:
     """`chaos run` of one quick experiment file against the simulated cluster."""
 
-    def __init__(self, api: FakeApi, file: Path, folder: Path, state: Path, allowed: bool) -> None:
-        self.api, self.folder, self.state = api, folder, state
+    def __init__(self, api: FakeApi, file: Path, folder: Path, state: Path, allowed: bool, **variables: str) -> None:
+        self.api = api
+        self.folder = folder
+        self.state = state
         environment = {
             **{k: v for k, v in os.environ.items() if not k.startswith("EVENKEEL_")},
             "KUBECONFIG": str(api.kubeconfig(folder)),
@@ -45,6 +54,7 @@ class ChaosRun:
             "EVENKEEL_STATE": str(state),
             "EVENKEEL_APP_URL": f"{api.url}/healthz",
             "PYTHONPATH": str(ROOT),
+            **variables,
         }
         if allowed:
             environment["EVENKEEL_ALLOW_DISRUPTION"] = "yes"
@@ -58,27 +68,27 @@ class ChaosRun:
             start_new_session=True,
         )
 
-    def until(self, what: str, within_s: float = 20.0) -> None:
+    def wait_until(self, request: str, within_s: float = 20.0) -> None:
         """Wait for a request to the API."""
         deadline = time.monotonic() + within_s
-        while what not in self.api.changed:
-            assert time.monotonic() < deadline, f"{what} was not seen within {within_s} s: {self.api.changed[-3:]}"
+        while request not in self.api.changed:
+            assert time.monotonic() < deadline, f"{request} was not seen within {within_s} s: {self.api.changed[-3:]}"
             time.sleep(0.01)
 
     def end(self) -> tuple[int, str]:
-        """Exit code and output."""
-        said, _ = self.process.communicate(timeout=60)
-        return self.process.returncode, said
+        """Wait for the process, and return its exit code and output."""
+        output, _ = self.process.communicate(timeout=60)
+        return self.process.returncode, output
 
-    def left(self) -> list[str]:
+    def leftovers(self) -> list[str]:
         return [p for p in self.api.objects if p.startswith((RUN_LEASE, WRITES))]
 
-    def undone(self, within_s: float = 10.0) -> bool:
+    def is_cleaned_up(self, within_s: float = 10.0) -> bool:
         """Whether nothing is left, neither in the cluster nor in the journal."""
         deadline = time.monotonic() + within_s
         while time.monotonic() < deadline:
             journals = [Journal(p) for p in (self.state / "undo").glob("*.jsonl")]
-            if journals and not self.left() and not any(j.pending() for j in journals):
+            if journals and not self.leftovers() and not any(j.pending() for j in journals):
                 return True
             time.sleep(0.05)
         return False
@@ -86,55 +96,130 @@ class ChaosRun:
 
 @pytest.fixture
 def chaos_run(api: FakeApi, quick: Path, state: Path, tmp_path: Path) -> Iterator[type[ChaosRun]]:
-    made: list[ChaosRun] = []
+    runs: list[ChaosRun] = []
 
-    class Made(ChaosRun):
-        def __init__(self, name: str = "pod-kill", allowed: bool = True) -> None:
-            super().__init__(api, quick / f"{name}.yaml", tmp_path, state, allowed)
-            made.append(self)
+    class TrackedRun(ChaosRun):
+        def __init__(self, name: str = "pod-kill", allowed: bool = True, **variables: str) -> None:
+            super().__init__(api, quick / f"{name}.yaml", tmp_path, state, allowed, **variables)
+            runs.append(self)
 
-    yield Made  # type: ignore[misc]
-    for one in made:
-        if one.process.poll() is None:
-            one.process.kill()
-        one.process.communicate()
+    yield TrackedRun  # type: ignore[misc]
+    for run in runs:
+        if run.process.poll() is None:
+            run.process.kill()
+        run.process.communicate()
 
 
-def test_without_permission_it_ends_with_exit_code_4_and_asks_nothing(chaos_run: type, api: FakeApi) -> None:
-    code, said = chaos_run(allowed=False).end()
+def test_run_without_allow_disruption_exits_with_4_and_changes_nothing(chaos_run: type, api: FakeApi) -> None:
+    code, output = chaos_run(allowed=False).end()
     assert code == 4
-    assert "EVENKEEL_ALLOW_DISRUPTION=yes" in said
+    assert "EVENKEEL_ALLOW_DISRUPTION=yes" in output
     assert api.changed == []
 
 
-def test_with_permission_its_journal_holds_the_result(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
-    code, said = chaos_run().end()
-    assert code == 0, said
+@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+def test_chaos_toolkit_journal_contains_the_result(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+    code, output = chaos_run().end()
+    assert code == 0, output
     journal = json.loads((tmp_path / "journal.json").read_text())
     assert journal["evenkeel"]["verdict"] == "pass"
     assert f"DELETE {PODS}/web-0" in api.changed
 
 
-def test_a_missed_budget_is_a_deviation_and_exit_code_1(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+def probe_results(folder: Path, moment: str) -> dict[str, bool]:
+    """Return whether each probe of the hypothesis was within its tolerance, "before" or "after" the method."""
+    probes = json.loads((folder / "journal.json").read_text())["steady_states"][moment]["probes"]
+    assert all(probe["status"] == "succeeded" for probe in probes), probes
+    return {probe["activity"]["name"]: probe["tolerance_met"] for probe in probes}
+
+
+@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+def test_the_hypothesis_probes_the_cluster_of_the_fault_and_not_the_current_context(
+    chaos_run: type, api: FakeApi, tmp_path: Path
+) -> None:
+    with FakeApi() as production:
+        config = json.loads(api.kubeconfig(tmp_path).read_text())
+        config["clusters"].append({"name": "production", "cluster": {"server": production.url}})
+        config["contexts"].append({"name": "production", "context": {"cluster": "production", "user": "fake"}})
+        kubeconfig = tmp_path / "two-contexts"
+        kubeconfig.write_text(json.dumps(config | {"current-context": "production"}))
+        variables = {"KUBECONFIG": str(kubeconfig), "KUBERNETES_CONTEXT": "production"}
+        code, output = chaos_run(**variables).end()
+        assert code == 0, output
+        for moment in ("before", "after"):
+            assert probe_results(tmp_path, moment) == {
+                "application-replicas-are-running": True,
+                "nodes-are-ready": True,
+            }
+        assert "s3cr3t" not in (tmp_path / "journal.json").read_text()
+
+        code, output = chaos_run(**variables, EVENKEEL_CONTEXT="misspelled").end()
+        assert code == 1
+        assert "the steady-state hypothesis can't be evaluated" in output
+        assert production.callers == set()
+
+
+def test_a_missing_replica_fails_the_hypothesis_before_the_fault(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+    api.objects[f"{PODS}/web-3"]["status"]["phase"] = "Pending"
+    code, _ = chaos_run().end()
+    assert (code, api.changed) == (1, [])
+    assert probe_results(tmp_path, "before") == {"application-replicas-are-running": False}
+
+
+def test_a_node_that_is_not_ready_fails_the_hypothesis(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+    api.objects["/api/v1/nodes/worker-1"]["status"]["conditions"][0]["status"] = "Unknown"
+    code, _ = chaos_run().end()
+    assert (code, api.changed) == (1, [])
+    assert probe_results(tmp_path, "before")["nodes-are-ready"] is False
+
+
+def test_the_hypothesis_follows_a_stateful_set_and_omits_nodes_when_confined(
+    chaos_run: type, api: FakeApi, tmp_path: Path
+) -> None:
+    api.objects["/apis/apps/v1/namespaces/shop/statefulsets/db"] = {
+        "metadata": {"name": "db"},
+        "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "db"}}, "template": TEMPLATE},
+    }
+    api.objects["/api/v1/namespaces/shop"] = {"metadata": {"name": "shop"}}
+    api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
+    api.forbidden.add("delete pods")  # the fault is refused at once
+    _, output = chaos_run(EVENKEEL_APP="statefulset/shop/db", EVENKEEL_NAMESPACE="shop").end()
+    assert "Steady state hypothesis is met" in output, output
+    assert probe_results(tmp_path, "before") == {"application-replicas-are-running": True}
+    assert ("GET", PODS) not in api.requests
+
+
+def test_the_pod_probe_gets_every_part_of_a_label_selector() -> None:
+    expressions = [
+        Requirement(key="tier", operator="In", values=["a", "b"]),
+        Requirement(key="track", operator="NotIn", values=["canary"]),
+        Requirement(key="team", operator="Exists"),
+        Requirement(key="debug", operator="DoesNotExist"),
+    ]
+    selector = LabelSelector(match_labels={"app": "web"}, match_expressions=expressions)
+    assert hypothesis.format_selector(selector) == "app=web,tier in (a,b),track notin (canary),team,!debug"
+
+
+def test_missed_limit_is_a_deviation_and_exit_code_1(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
     api.app_outage_s = 1.0
     code, _ = chaos_run().end()
     journal = json.loads((tmp_path / "journal.json").read_text())
     assert (code, journal["deviated"], journal["evenkeel"]["verdict"]) == (1, True, "fail")
 
 
-def test_killed_in_the_middle_it_is_undone_by_the_watchdog(chaos_run: type) -> None:
+def test_watchdog_rolls_back_when_chaos_run_is_killed(chaos_run: type) -> None:
     run = chaos_run()
-    run.until(f"DELETE {PODS}/web-0")
+    run.wait_until(f"DELETE {PODS}/web-0")
     os.kill(run.process.pid, signal.SIGKILL)
-    assert run.undone()
+    assert run.is_cleaned_up()
     [log] = (run.state / "undo").glob("*.watchdog.log")
     assert "the runner died" in log.read_text()
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
-def test_ended_by_a_signal_it_is_undone(chaos_run: type, number: signal.Signals) -> None:
+def test_chaos_run_is_rolled_back_after_a_signal(chaos_run: type, number: signal.Signals) -> None:
     run = chaos_run()
-    run.until(f"DELETE {PODS}/web-0")
+    run.wait_until(f"DELETE {PODS}/web-0")
     os.kill(run.process.pid, number)
     run.end()
-    assert run.undone()
+    assert run.is_cleaned_up()

@@ -10,10 +10,13 @@ from msgspec.structs import replace
 from evenkeel.chaos import runner, starvation
 from evenkeel.chaos.result import FAIL, Check, Result, Target
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.nodes.verbs import NodeVerbs
+from evenkeel.clusters.nodes.operations import NodeOperations
 from evenkeel.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from evenkeel.result.model import Bucket
 from tests.chaos.fake_api import PODS, FakeApi
+
+pytestmark = pytest.mark.timed
+
 
 STARVED = starvation.Contention(other_share=0.5, waiting_share=0.9)
 
@@ -25,7 +28,7 @@ def reading(at: float, *, cluster: float, other: float, waiting: float = 0.9) ->
 
 def share_machine(monkeypatch: pytest.MonkeyPatch, *, other: float) -> None:
     clock = itertools.count(0, 10)
-    monkeypatch.setattr(NodeVerbs, "cpu_usage", lambda _: reading(next(clock), cluster=2 - other, other=other))
+    monkeypatch.setattr(NodeOperations, "cpu_usage", lambda _: reading(next(clock), cluster=2 - other, other=other))
 
 
 def kills(api: FakeApi) -> int:
@@ -50,12 +53,12 @@ def test_a_machine_is_starved_only_when_other_work_took_cpu_time_that_was_needed
 )
 def test_the_overhead_of_the_cluster_is_not_other_work(overhead: float, other_share: float, starved: bool) -> None:
     readings = [reading(at, cluster=2 - 2 * other_share, other=2 * other_share) for at in (10, 20)]
-    measured = starvation.contention([replace(one, overhead_share=overhead) for one in readings])
+    measured = starvation.contention([replace(usage, overhead_share=overhead) for usage in readings])
     assert measured is not None
     assert measured.starved == starved
 
 
-def test_a_counter_that_went_back_is_no_measurement() -> None:
+def test_counter_reset_gives_no_measurement() -> None:
     readings = [reading(10, cluster=1, other=1), reading(20, cluster=1, other=1, waiting=0)]
     assert starvation.contention(readings) is None
 
@@ -101,7 +104,7 @@ def test_starvation_explains_only_moderate_delays() -> None:
         Target(name="until-rollback", verdict=FAIL, longest_outage_s=2, budget_s=1, cut_short=True),
     ]
     starvation.account_for(result, STARVED)
-    changed = {one.name: one.verdict for one in (*result.checks, *result.targets) if one.verdict != FAIL}
+    changed = {item.name: item.verdict for item in (*result.checks, *result.targets) if item.verdict != FAIL}
     assert changed == {"late": "unknown", "slow": "unknown", "shared-machine": "unknown"}
 
 

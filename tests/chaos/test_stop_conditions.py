@@ -24,15 +24,18 @@ from evenkeel.prober.sample import Outcome, Recording, Sample
 from tests.chaos.fake_api import FakeApi
 from tests.prometheus.server import serving
 
-BUSIEST = "PATCH /api/v1/nodes/worker-2"
+pytestmark = pytest.mark.timed
+
+
+PATCH_BUSIEST_NODE = "PATCH /api/v1/nodes/worker-2"
 
 
 def fail_while_cordoned(api: FakeApi) -> None:
     def cordon() -> None:
-        api.app_back = math.inf
-        api.meanwhile[BUSIEST] = lambda: setattr(api, "app_back", 0.0)
+        api.app_recovers_at = math.inf
+        api.before_request[PATCH_BUSIEST_NODE] = lambda: setattr(api, "app_recovers_at", 0.0)
 
-    api.meanwhile[BUSIEST] = cordon
+    api.before_request[PATCH_BUSIEST_NODE] = cordon
 
 
 def fault_seconds(result: Result) -> float:
@@ -42,7 +45,7 @@ def fault_seconds(result: Result) -> float:
 
 
 def test_a_long_outage_ends_a_drain_that_would_block_for_minutes(api: FakeApi, settings: Settings) -> None:
-    api.deaf = True
+    api.ignores_pod_deletion = True
     fail_while_cordoned(api)
     result = runner.run("node-drain", replace(settings, stop_after_outage=1.5))
     assert 1.5 <= fault_seconds(result) < 20
@@ -74,10 +77,10 @@ def test_an_outage_below_the_limit_is_observed_to_its_end(api: FakeApi, settings
 
 
 def test_losing_prometheus_stops_the_fault(api: FakeApi, settings: Settings) -> None:
-    api.deaf = True
+    api.ignores_pod_deletion = True
     with serving() as prometheus:
-        prometheus.answers["errors"] = [{"metric": {}, "value": [0, "0"]}]
-        api.meanwhile[BUSIEST] = lambda: setattr(prometheus, "status", 500)
+        prometheus.results["errors"] = [{"metric": {}, "value": [0, "0"]}]
+        api.before_request[PATCH_BUSIEST_NODE] = lambda: setattr(prometheus, "status", 500)
         result = runner.run("node-drain", replace(settings, prometheus_url=prometheus.url, stop_on_query=["errors"]))
     assert fault_seconds(result) < 20
     assert api.cordoned() == []
@@ -95,7 +98,7 @@ def test_the_dry_run_evaluates_every_condition_of_the_command_line(settings: Set
     cluster = ["--kubeconfig", settings.kubeconfig, "--context", "fake", "--profile", "lab"]
     conditions = ["--stop-on-query", "first", "--stop-on-query", "second", "--stop-on-alert", "Third"]
     with serving() as prometheus:
-        prometheus.answers["time()"] = [0, "0"]
+        prometheus.results["time()"] = [0, "0"]
         options = [*cluster, *conditions, "--prometheus-url", prometheus.url]
         result = CliRunner().invoke(chaos.app, ["run", "pod-kill", "--dry-run", *options])
     assert result.exit_code == 5, result.output
@@ -126,7 +129,7 @@ def test_a_stop_ends_a_pause_of_chaos_toolkit_and_runs_its_rollbacks(
     fail_while_cordoned(api)
     result = runner.run(str(file), replace(settings, accept_outage=True, stop_after_outage=1.5))
     assert fault_seconds(result) < 60
-    assert api.changed.count(BUSIEST) == 2
+    assert api.changed.count(PATCH_BUSIEST_NODE) == 2
     assert result.stopped
     assert result.healthy
 

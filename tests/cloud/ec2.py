@@ -13,7 +13,7 @@ import boto3
 import pytest
 
 from evenkeel.lab.artifacts import pypi
-from evenkeel.lab.artifacts.cache import filled, key
+from evenkeel.lab.artifacts.cache import ensure_entry_with_lock, key
 from tests.programs import CACHE
 
 LOCK = Path(__file__).with_name("requirements.lock")
@@ -28,7 +28,7 @@ sys.stdin.read()
 
 
 class Ec2:
-    """What a node group does with instances, which are named by their provider ids."""
+    """The EC2 operations that a node group performs. Instances are identified by their provider ids."""
 
     def __init__(self) -> None:
         self._client = boto3.Session().client("ec2")
@@ -48,7 +48,9 @@ class Ec2:
 @contextmanager
 def served(folder: Path) -> Iterator[Ec2]:
     """Start moto, and set the environment so that `aws` is on PATH and can reach nothing else."""
-    packages = filled(CACHE / "moto" / key([LOCK.read_text(), sys.version]), CACHE / "moto", print, _install)
+    packages = ensure_entry_with_lock(
+        CACHE / "moto" / key([LOCK.read_text(), sys.version]), CACHE / "moto", print, _install
+    )
     (folder / "aws").write_text(f'#!/bin/sh\nPYTHONPATH="{packages}" exec "{sys.executable}" -m awscli "$@"\n')
     (folder / "aws").chmod(0o755)
     with (

@@ -9,7 +9,9 @@ import pytest
 from evenkeel.clusters.cluster import ClusterError, Node
 from evenkeel.clusters.nodes.switches.command import CommandSwitch
 from tests.cloud.ec2 import Ec2, served
-from tests.lab.ways.power_commands import examples
+from tests.lab.node_access.power_commands import examples
+
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +28,7 @@ def switch(ec2: Ec2) -> CommandSwitch:
     return CommandSwitch(examples()["aws"], lambda _: "", [node(ec2.launch(), "n2")])
 
 
-def test_a_stopped_instance_is_not_given_up_in_the_wrong_region_and_is_started_in_the_right_one(ec2: Ec2) -> None:
+def test_power_on_fails_in_the_wrong_region_and_succeeds_in_the_right_one(ec2: Ec2) -> None:
     instance = ec2.launch()
     switch(ec2).off(node(instance))
     with pytest.MonkeyPatch.context() as patch:

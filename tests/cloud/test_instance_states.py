@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.cluster import ClusterError, Completed, Node
+from evenkeel.clusters.cluster import ClusterError, CommandResult, Node
 from evenkeel.clusters.nodes.switches import command
 from evenkeel.clusters.nodes.switches.instance_state import parse
 from evenkeel.profile import Power
-from tests.lab.ways.power_commands import PROGRAMS, examples
+from tests.lab.node_access.power_commands import PROGRAMS, examples
 
 NODE = Node(name="n1", role="worker", address="10.0.0.7")
 SCALE_SET_VM = (
@@ -22,11 +22,11 @@ AKS_NODE = Node(name="aks-pool-vmss000003", role="worker", address="10.0.0.7", p
 @pytest.fixture(autouse=True)
 def short_waits(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.chdir(tmp_path)
-    for name in ("LOOK_S", "CONFIRM_S", "START_TIMEOUT_S"):
+    for name in ("POLL_INTERVAL_S", "CONFIRM_S", "START_TIMEOUT_S"):
         monkeypatch.setattr(command, name, 0)
 
 
-def scripted(states: str, exit_code: int = 0) -> command.CommandSwitch:
+def scripted_switch(states: str, exit_code: int = 0) -> command.CommandSwitch:
     """Return a switch whose instance reports these states in turn, the last one for ever. It logs to the file `log`."""
     Path("states").write_text(states)
     power = Power(
@@ -49,34 +49,34 @@ def scripted(states: str, exit_code: int = 0) -> command.CommandSwitch:
     ],
 )
 def test_a_rollback_starts_an_instance_exactly_when_it_has_stopped(log: str) -> None:
-    scripted(log.replace("START ", "")).on(NODE)
+    scripted_switch(log.replace("START ", "")).on(NODE)
     assert Path("log").read_text().split() == log.split()
 
 
 def test_a_pending_instance_is_stopped_once_it_runs() -> None:
-    scripted("pending running stopping").off(NODE)
+    scripted_switch("pending running stopping").off(NODE)
     assert Path("log").read_text().split() == ["pending", "running", "STOP", "stopping"]
 
 
 def test_a_start_that_loses_the_race_with_a_termination_is_no_error() -> None:
-    scripted("stopped shutting-down", exit_code=1).on(NODE)
+    scripted_switch("stopped shutting-down", exit_code=1).on(NODE)
 
 
 @pytest.mark.parametrize(("states", "exit_code"), [("stopped pending stopped", 0), ("stopped", 1), ("None", 0)])
 def test_a_rollback_fails_while_the_instance_may_be_off(states: str, exit_code: int) -> None:
     with pytest.raises(ClusterError, match="n1"):
-        scripted(states, exit_code).on(NODE)
+        scripted_switch(states, exit_code).on(NODE)
 
 
 def test_an_instance_that_is_stuck_stopping_fails_the_rollback(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(command, "TRANSITION_TIMEOUT_S", 0)
     with pytest.raises(ClusterError, match="still stopping"):
-        scripted("stopping").on(NODE)
+        scripted_switch("stopping").on(NODE)
 
 
 @pytest.mark.parametrize("example", PROGRAMS)
-def test_no_providers_stopped_instance_is_taken_for_terminated(example: str) -> None:
-    assert parse(Completed(returncode=0, stdout=PROGRAMS[example].says_off, stderr="")) == "stopped"
+def test_stopped_state_of_every_provider_is_parsed_as_stopped(example: str) -> None:
+    assert parse(CommandResult(returncode=0, stdout=PROGRAMS[example].output_off, stderr="")) == "stopped"
 
 
 @pytest.mark.parametrize(
@@ -91,18 +91,18 @@ def test_no_providers_stopped_instance_is_taken_for_terminated(example: str) -> 
     ],
 )
 def test_only_an_error_about_the_instance_means_not_found(error: str, state: str | None) -> None:
-    assert parse(Completed(returncode=1, stdout="", stderr=error)) == state
+    assert parse(CommandResult(returncode=1, stdout="", stderr=error)) == state
 
 
 def test_the_aks_example_addresses_one_instance_of_the_scale_set() -> None:
     power = examples()["az rest"]
     for line, action in ((power.switch_off, "poweroff"), (power.switch_on, "start"), (power.state, "instanceView")):
-        words = command.filled(line, AKS_NODE)
-        assert words[words.index("--url") + 1].startswith(f"{SCALE_SET_VM}/{action}?")
+        arguments = command.expand_command(line, AKS_NODE)
+        assert arguments[arguments.index("--url") + 1].startswith(f"{SCALE_SET_VM}/{action}?")
 
 
-def test_a_command_that_would_miss_the_machine_is_refused() -> None:
+def test_command_that_cannot_address_the_instance_is_rejected() -> None:
     with pytest.raises(ClusterError, match="scale set"):
-        command.filled(examples()["az"].switch_off, AKS_NODE)
+        command.expand_command(examples()["az"].switch_off, AKS_NODE)
     with pytest.raises(ClusterError, match="providerID"):
-        command.filled(examples()["aws"].switch_off, NODE)
+        command.expand_command(examples()["aws"].switch_off, NODE)

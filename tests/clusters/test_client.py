@@ -1,4 +1,4 @@
-"""Reading an API with the credentials of a kubeconfig."""
+"""The API client authenticates with the credentials of a kubeconfig."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from evenkeel.kube.rest import Rest, RestError
 
 @pytest.fixture
 def api() -> Iterator[tuple[str, list[dict[str, str]]]]:
-    """The address of a server that answers everything, and the headers of what it was asked."""
-    asked: list[dict[str, str]] = []
+    """Yield the URL of a server that responds 200 to every GET, and the headers of the requests it receives."""
+    request_headers: list[dict[str, str]] = []
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            asked.append({name.lower(): value for name, value in self.headers.items()})
+            request_headers.append({name.lower(): value for name, value in self.headers.items()})
             self.send_response(200)
             self.send_header("Content-Length", "2")
             self.end_headers()
@@ -36,12 +36,12 @@ def api() -> Iterator[tuple[str, list[dict[str, str]]]]:
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     Thread(target=server.serve_forever, daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_port}", asked
+    yield f"http://127.0.0.1:{server.server_port}", request_headers
     server.shutdown()
     server.server_close()
 
 
-def opened(directory: Path, server: dict[str, Any], user: dict[str, Any]) -> Client:
+def open_client(directory: Path, server: dict[str, Any], user: dict[str, Any]) -> Client:
     content = {
         "current-context": "here",
         "contexts": [{"name": "here", "context": {"cluster": "c", "user": "u"}}],
@@ -54,60 +54,63 @@ def opened(directory: Path, server: dict[str, Any], user: dict[str, Any]) -> Cli
 
 
 def test_a_token_is_sent(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
-    address, asked = api
-    found = opened(tmp_path, {"server": address}, {"token": "t0ken"})
-    assert found.ask("GET", "/version", {"Accept": "application/json"}, (1, 1)).body == b"{}"
-    assert (asked[0]["authorization"], asked[0]["accept"]) == ("Bearer t0ken", "application/json")
+    address, request_headers = api
+    client = open_client(tmp_path, {"server": address}, {"token": "t0ken"})
+    assert client.request("GET", "/version", {"Accept": "application/json"}, (1, 1)).body == b"{}"
+    assert (request_headers[0]["authorization"], request_headers[0]["accept"]) == ("Bearer t0ken", "application/json")
 
 
-def test_a_token_file_is_found_beside_the_kubeconfig(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
-    address, asked = api
+def test_token_file_is_relative_to_the_kubeconfig(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
+    address, request_headers = api
     (tmp_path / "token").write_text("from-file\n")
-    opened(tmp_path, {"server": address}, {"tokenFile": "token"}).ask("GET", "/", {}, (1, 1))
-    assert asked[0]["authorization"] == "Bearer from-file"
+    open_client(tmp_path, {"server": address}, {"tokenFile": "token"}).request("GET", "/", {}, (1, 1))
+    assert request_headers[0]["authorization"] == "Bearer from-file"
 
 
 def test_a_token_file_that_is_replaced_is_read_again(
     api: tuple[str, list[dict[str, str]]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As the kubelet replaces that of a pod, long before it expires; for a moment there may be none."""
+    """The kubelet rotates a pod's token long before it expires, and the file may be missing for a moment."""
     monkeypatch.setattr("evenkeel.kube.connection.login.REREAD_S", 0.0)
-    monkeypatch.setattr("evenkeel.kube.connection.credentials.RETRY_S", (0.0,))
-    address, asked = api
+    monkeypatch.setattr("evenkeel.kube.connection.credentials.RETRY_DELAYS_S", (0.0,))
+    address, request_headers = api
     (tmp_path / "token").write_text("first")
-    client = opened(tmp_path, {"server": address}, {"tokenFile": "token"})
+    client = open_client(tmp_path, {"server": address}, {"tokenFile": "token"})
     (tmp_path / "token").unlink()
-    client.ask("GET", "/", {}, (1, 1))
+    client.request("GET", "/", {}, (1, 1))
     (tmp_path / "token").write_text("second")
-    client.ask("GET", "/", {}, (1, 1))
-    assert [one["authorization"] for one in asked] == ["Bearer first", "Bearer second"]
+    client.request("GET", "/", {}, (1, 1))
+    assert [headers["authorization"] for headers in request_headers] == ["Bearer first", "Bearer second"]
 
 
-def test_no_credentials_are_none(api: tuple[str, list[dict[str, str]]], tmp_path: Path) -> None:
-    address, asked = api
-    opened(tmp_path, {"server": address}, {}).ask("GET", "/", {}, (1, 1))
-    assert "authorization" not in asked[0]
+def test_no_authorization_header_is_sent_without_credentials(
+    api: tuple[str, list[dict[str, str]]], tmp_path: Path
+) -> None:
+    address, request_headers = api
+    open_client(tmp_path, {"server": address}, {}).request("GET", "/", {}, (1, 1))
+    assert "authorization" not in request_headers[0]
 
 
-def test_a_certificate_that_is_none_is_refused_by_the_name_of_the_kubeconfig(tmp_path: Path) -> None:
+def test_invalid_ca_certificate_error_names_the_kubeconfig(tmp_path: Path) -> None:
     with pytest.raises(ClusterError, match=str(tmp_path / "kubeconfig")):
-        opened(tmp_path, {"server": "https://127.0.0.1:1", "certificate-authority-data": "bm9uc2Vuc2U="}, {})
+        open_client(tmp_path, {"server": "https://127.0.0.1:1", "certificate-authority-data": "bm9uc2Vuc2U="}, {})
 
 
-def test_reading_is_tried_again_when_a_balancer_ends_a_connection_that_just_begins(
+def test_get_is_retried_after_a_tls_eof_but_delete_is_not(
     api: tuple[str, list[dict[str, str]]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As it does for a moment when an API server has failed."""
-    client, ended = opened(tmp_path, {"server": api[0]}, {}), [SSLError("EOF occurred in violation of protocol")]
+    """A load balancer closes new connections for a moment after an API server has failed."""
+    client = open_client(tmp_path, {"server": api[0]}, {})
+    pending_errors = [SSLError("EOF occurred in violation of protocol")]
     send = client.send
 
-    def sent(*arguments: Any) -> Any:
-        if ended:
-            raise ended.pop()
+    def send_or_fail(*arguments: Any) -> Any:
+        if pending_errors:
+            raise pending_errors.pop()
         return send(*arguments)
 
-    monkeypatch.setattr(client, "send", sent)
+    monkeypatch.setattr(client, "send", send_or_fail)
     assert Rest(client).request("GET", "/version") == b"{}"
-    ended.append(SSLError("EOF occurred in violation of protocol"))
-    with pytest.raises(RestError, match="DELETE /version: no answer"):
+    pending_errors.append(SSLError("EOF occurred in violation of protocol"))
+    with pytest.raises(RestError, match="DELETE /version: no response"):
         Rest(client).request("DELETE", "/version")

@@ -1,4 +1,4 @@
-"""Keys as files that no disk sees."""
+"""Private keys are available as files without being written to disk."""
 
 from __future__ import annotations
 
@@ -13,41 +13,41 @@ from evenkeel.kube import key_files
 from evenkeel.kube.client import connect
 from evenkeel.prober.config import Config, Target
 from evenkeel.prober.prober import Prober
-from tests.lies.secrets import test_a_killed_run_leaves_no_private_key as killed
-from tests.lies.secrets.authority import Authority, kubeconfig, serving
+from tests.adversarial.secrets import test_private_key_cleanup as killed
+from tests.adversarial.secrets.authority import Authority, kubeconfig, serving
 
 
-def test_a_file_is_kept_once_and_read_by_a_child() -> None:
-    name = key_files.kept(b"secret")
-    assert key_files.kept(b"secret") == name
+def test_key_is_stored_once_and_readable_by_a_child_process() -> None:
+    name = key_files.store(b"secret")
+    assert key_files.store(b"secret") == name
     assert subprocess.run(["cat", name], capture_output=True, check=True).stdout == b"secret"
 
 
-def test_a_prober_shows_the_certificate_of_the_kubeconfig(tmp_path: Path) -> None:
+def test_prober_presents_the_client_certificate_of_the_kubeconfig(tmp_path: Path) -> None:
     authority = Authority()
     pair = authority.pair("prober")
-    with serving(authority, tmp_path) as (address, seen):
-        file = kubeconfig(tmp_path / "kubeconfig", address, authority, killed.by_file(*pair, tmp_path))
+    with serving(authority, tmp_path) as (address, client_names):
+        file = kubeconfig(tmp_path / "kubeconfig", address, authority, killed.embedded_key_user(*pair, tmp_path))
         tls = connect(KubeconfigCluster.open(file, None)).tls
-        one = Target(name="api", url=f"{address}/", tls=tls)
-        with Prober(Config(targets=[one], samples=str(tmp_path / "samples"))):
+        target = Target(name="api", url=f"{address}/", tls=tls)
+        with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))):
             deadline = time.monotonic() + 5
-            while not seen and time.monotonic() < deadline:
+            while not client_names and time.monotonic() < deadline:
                 time.sleep(0.05)
-    assert seen[0] == "prober"
+    assert client_names[0] == "prober"
 
 
-def test_without_files_in_memory_they_are_in_a_directory_of_the_owner_alone(tmp_path: Path) -> None:
+def test_without_memfd_keys_are_in_a_private_temporary_directory(tmp_path: Path) -> None:
     """macOS has no memfd_create."""
     program = (
         "import os, tests.portability.without_linux\n"
         "from evenkeel.kube import key_files\n"
-        "name = key_files.kept(b'secret')\n"
+        "name = key_files.store(b'secret')\n"
         "assert open(name, 'rb').read() == b'secret'\n"
         "print(oct(os.stat(os.path.dirname(name)).st_mode & 0o777), oct(os.stat(name).st_mode & 0o777))\n"
     )
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     root = Path(__file__).resolve().parents[2]
-    done = subprocess.run([sys.executable, "-c", program], env=environment, cwd=root, capture_output=True, check=True)
-    assert done.stdout == b"0o700 0o600\n"
+    result = subprocess.run([sys.executable, "-c", program], env=environment, cwd=root, capture_output=True, check=True)
+    assert result.stdout == b"0o700 0o600\n"
     assert list(tmp_path.iterdir()) == []

@@ -1,4 +1,4 @@
-"""A kubeconfig leads to a cluster, or to one line that says what is wrong with it."""
+"""A kubeconfig either opens a cluster or gives a one-line error that names the problem."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from evenkeel.clusters import open_cluster, reopen
 from evenkeel.clusters.cluster import Capability, ClusterError, Unsupported
 from evenkeel.kube.client import connect
 
-GOOD = {
+VALID_KUBECONFIG = {
     "current-context": "prod",
     "contexts": [
         {"name": "prod", "context": {"cluster": "one", "user": "me"}},
@@ -25,34 +25,34 @@ GOOD = {
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
     path = tmp_path / "config"
-    path.write_text(yaml.safe_dump(GOOD))
+    path.write_text(yaml.safe_dump(VALID_KUBECONFIG))
     return path
 
 
-def test_the_current_context_is_taken_unless_another_is_named(file: Path) -> None:
+def test_current_context_is_the_default(file: Path) -> None:
     cluster = open_cluster("kubeconfig", file)
     assert (cluster.context, connect(cluster).host) == ("prod", "https://127.0.0.1:1")
 
 
-def test_an_unknown_context_is_refused_with_those_there_are(file: Path) -> None:
+def test_unknown_context_error_lists_the_choices(file: Path) -> None:
     with pytest.raises(ClusterError, match=r"no context 'staging'; choose from prod, lost"):
         open_cluster("kubeconfig", file, "staging")
 
 
-def test_a_context_without_a_cluster_is_named(file: Path) -> None:
+def test_context_without_a_cluster_is_an_error(file: Path) -> None:
     with pytest.raises(ClusterError, match=r"context 'lost' names no cluster"):
         open_cluster("kubeconfig", file, "lost")
 
 
-@pytest.mark.parametrize(("text", "wrong"), [("a: [", "is not YAML"), ("just words", "is not a kubeconfig")])
-def test_a_file_that_is_no_kubeconfig_is_named(tmp_path: Path, text: str, wrong: str) -> None:
+@pytest.mark.parametrize(("text", "message"), [("a: [", "is not YAML"), ("just words", "is not a kubeconfig")])
+def test_invalid_kubeconfig_error_names_the_file(tmp_path: Path, text: str, message: str) -> None:
     path = tmp_path / "broken"
     path.write_text(text)
-    with pytest.raises(ClusterError, match=f"{path}.*{wrong}"):
+    with pytest.raises(ClusterError, match=f"{path}.*{message}"):
         open_cluster("kubeconfig", path)
 
 
-def test_a_missing_file_is_named(tmp_path: Path) -> None:
+def test_missing_kubeconfig_error_names_the_file(tmp_path: Path) -> None:
     with pytest.raises(ClusterError, match="nowhere"):
         open_cluster("kubeconfig", tmp_path / "nowhere")
 
@@ -62,7 +62,7 @@ def test_another_process_reopens_the_same_cluster(file: Path) -> None:
     assert (cluster.kubeconfig, cluster.context) == (file, "prod")
 
 
-def test_a_verb_without_its_capability_says_why(file: Path) -> None:
+def test_unsupported_operation_error_names_the_missing_capability(file: Path) -> None:
     cluster = open_cluster("kubeconfig", file)
     assert Capability.LOAD_BALANCER not in cluster.capabilities
     with pytest.raises(Unsupported, match=r"load-balancer on cluster 'prod': what balances its API servers"):

@@ -1,4 +1,4 @@
-"""What the lab's Prometheus is told to scrape, and how."""
+"""The scrape configuration of the lab's Prometheus."""
 
 from __future__ import annotations
 
@@ -7,12 +7,13 @@ from pathlib import Path
 import yaml
 
 from evenkeel.lab import templates
-from tests.clusters.test_lab_plans import site
+from tests.clusters.test_lab_spec import lab_spec
 
 
-def test_no_connection_of_a_scrape_outlives_a_machine_that_lost_power(tmp_path: Path) -> None:
-    templates.write("prometheus", tmp_path, site=site(tmp_path))
-    told = yaml.safe_load((tmp_path / "prometheus.yml").read_text())
-    encrypted = [job for job in told["scrape_configs"] if job.get("scheme") == "https"]
-    assert {"apiserver", "kubelet", "probes"} <= {job["job_name"] for job in encrypted}
-    assert [job["job_name"] for job in encrypted if job.get("enable_http2", True)] == []
+def test_https_scrapes_do_not_use_http2(tmp_path: Path) -> None:
+    """An HTTP/2 connection would outlive a node that lost power."""
+    templates.write("prometheus", tmp_path, spec=lab_spec(tmp_path))
+    config = yaml.safe_load((tmp_path / "prometheus.yml").read_text())
+    https_jobs = [job for job in config["scrape_configs"] if job.get("scheme") == "https"]
+    assert {"apiserver", "kubelet", "probes"} <= {job["job_name"] for job in https_jobs}
+    assert [job["job_name"] for job in https_jobs if job.get("enable_http2", True)] == []

@@ -1,4 +1,4 @@
-"""Waiting for a lab that starts: what its API refuses for a moment is asked again, and what it never takes is told."""
+"""While the lab starts, API errors are retried, and a timeout reports the last one."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab import readiness
 
 
-def test_a_change_whose_connection_was_cut_is_made_again_until_it_is_taken() -> None:
-    tries: list[int] = []
+def test_api_error_is_retried_until_the_request_succeeds() -> None:
+    attempts: list[int] = []
 
     def apply() -> None:
-        tries.append(len(tries))
-        if len(tries) < 3:
+        attempts.append(len(attempts))
+        if len(attempts) < 3:
             raise RestError("kubectl apply: Unable to connect to the server: unexpected EOF")
 
     readiness.wait_for("the add-ons", apply, timeout_s=30)
 
-    assert len(tries) == 3
+    assert len(attempts) == 3
 
 
-def test_a_change_that_is_never_taken_is_told_with_the_last_refusal() -> None:
+def test_timeout_reports_the_last_api_error() -> None:
     def apply() -> None:
         raise RestError("kubectl apply: no matches for kind Widget")
 
@@ -34,23 +34,23 @@ def test_a_change_that_is_never_taken_is_told_with_the_last_refusal() -> None:
         readiness.wait_for("the add-ons", apply, timeout_s=0.2)
 
 
-def test_what_is_no_answer_of_the_api_is_not_tried_again() -> None:
-    tries: list[int] = []
+def test_other_errors_are_not_retried() -> None:
+    attempts: list[int] = []
 
     def apply() -> None:
-        tries.append(len(tries))
+        attempts.append(len(attempts))
         raise ClusterError("node master-1 is off")
 
     with pytest.raises(ClusterError, match="node master-1 is off"):
         readiness.wait_for("the add-ons", apply, timeout_s=30)
 
-    assert len(tries) == 1
+    assert len(attempts) == 1
 
 
-def test_pods_of_the_earlier_release_do_not_count() -> None:
-    rolling = {"observedGeneration": 2, "replicas": 3, "availableReplicas": 3, "updatedReplicas": 1}
+def test_pods_of_the_previous_revision_do_not_count_as_ready() -> None:
+    status = {"observedGeneration": 2, "replicas": 3, "availableReplicas": 3, "updatedReplicas": 1}
     rest = create_autospec(Rest, instance=True)
-    rest.get.return_value = {"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": rolling}
+    rest.get.return_value = {"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": status}
     assert readiness.workload_missing(rest, "deployments/web") == ["web 1 of 2 updated"]
-    rolling |= {"replicas": 2, "updatedReplicas": 2}
+    status |= {"replicas": 2, "updatedReplicas": 2}
     assert readiness.workload_missing(rest, "deployments/web") == []

@@ -8,8 +8,8 @@ import pytest
 
 from evenkeel import clusters, profile
 from evenkeel.chaos.checks.recoveries import follows_rollback
-from evenkeel.chaos.faults.catalogue import every
-from evenkeel.chaos.faults.fault import Step
+from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.faults.observation import Step
 from evenkeel.clusters.detection import select_profile
 
 KIND = {"provider": "kubeconfig", "distribution": "kind"}
@@ -40,24 +40,24 @@ def test_a_profile_file_extends_the_detected_profile_unless_it_names_another(tmp
 
 @pytest.mark.parametrize("name", ["kubeadm", "managed", "kind", "edge"])
 def test_the_measured_stock_timings_pass(name: str) -> None:
-    """The figures are from docs/faults-on-kind.md and docs/recovery-times.md."""
-    budget = profile.load(name).budget
-    assert all(budget(fault, "takeover") > 18.2 for fault in ("F-09", "F-10", "F-12", "F-17", "F-29"))
-    assert all(budget(fault, "replacement-ready") > 69 + 300 for fault in ("F-04", "F-05", "F-09", "F-29"))
-    assert budget("F-19", "replacement-ready") > 18.3
-    assert budget("F-30", "names") > 61
+    """The figures are from faults-on-kind.md and recovery-times.md in docs/explanation/measurements."""
+    limit = profile.load(name).budget
+    assert all(limit(fault, "takeover") > 18.2 for fault in ("F-09", "F-10", "F-12", "F-17", "F-29"))
+    assert all(limit(fault, "replacement-ready") > 69 + 300 for fault in ("F-04", "F-05", "F-09", "F-29"))
+    assert limit("F-19", "replacement-ready") > 18.3
+    assert limit("F-30", "names") > 61
 
 
 @pytest.mark.parametrize("name", ["kubeadm", "managed"])
-def test_stock_timings_excuse_no_outage(name: str) -> None:
+def test_stock_timings_do_not_relax_outage_limits(name: str) -> None:
     loaded = profile.load(name)
-    assert {loaded.budget(fault, kind) for fault in every() for kind in ("app", "dns", "api-write")} == {5}
+    assert {loaded.budget(fault, kind) for fault in all_faults() for kind in ("app", "dns", "api-write")} == {5}
     assert loaded.objective("F-04", "replacement-ready") == 5
 
 
-def test_tighter_objectives_are_a_choice() -> None:
-    assert profile.of({"name": "tuned", "stock_timings": False}).budget("F-10", "takeover") == 5
-    assert profile.of({"name": "tuned", "budgets": {"F-10": {"*": 3}}}).budget("F-10", "takeover") == 3
+def test_profile_can_tighten_recovery_objectives() -> None:
+    assert profile.from_dict({"name": "tuned", "stock_timings": False}).budget("F-10", "takeover") == 5
+    assert profile.from_dict({"name": "tuned", "budgets": {"F-10": {"*": 3}}}).budget("F-10", "takeover") == 3
 
 
 def test_pods_that_come_back_with_their_node_were_not_replaced() -> None:

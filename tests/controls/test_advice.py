@@ -5,47 +5,47 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.audit import catalogue
-from evenkeel.audit.advice import ADVICE, Weights
+from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.expect import Expect, Finding
-from evenkeel.audit.verdict import Outcome, conclude
+from evenkeel.audit.verdict import Outcome, compute_outcome
 from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 
 CART = "Deployment shop/cart"
-ALONE = Cause(object=CART, what="runs one pod", controls=["APP-01"])
-CALM = Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.POD, effect=Effect.OK, allowed_s=5)])
+SINGLE_REPLICA = Cause(object=CART, what="runs one pod", controls=["APP-01"])
+HEALTHY_ROW = Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.POD, effect=Effect.OK, allowed_s=5)])
 
 
-def lost(effect: Effect = Effect.OUT, **more: object) -> Row:
-    given = {"seconds": 358.0, "allowed_s": 5.0, "causes": [ALONE]} | more
-    return Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.NODE, effect=effect, **given)])
+def outage_row(effect: Effect = Effect.OUT, **overrides: object) -> Row:
+    fields = {"seconds": 358.0, "allowed_s": 5.0, "causes": [SINGLE_REPLICA]} | overrides
+    return Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.NODE, effect=effect, **fields)])
 
 
-def outcome(control: str, *rows: Row, weights: Weights | None = None) -> Outcome:
+def outcome(control: str, *rows: Row, classifier: FindingClassifier | None = None) -> Outcome:
     expect = Expect()
     expect(CART, False, "is wrong", path="spec.replicas", value=1)
-    given = weights or Weights(Matrix(rows=list(rows)))
-    return conclude(catalogue.controls()[control], expect, None, weights=given)
+    effective_classifier = classifier or FindingClassifier(Matrix(rows=list(rows)))
+    return compute_outcome(catalogue.all_controls()[control], expect, None, classifier=effective_classifier)
 
 
-def test_a_finding_fails_the_audit_where_a_loss_is_not_survived_because_of_it() -> None:
-    assert (outcome("APP-01", lost()).verdict, outcome("APP-01", CALM).verdict) == ("fail", "advice")
+def test_finding_fails_the_audit_only_if_it_causes_an_outage() -> None:
+    assert (outcome("APP-01", outage_row()).verdict, outcome("APP-01", HEALTHY_ROW).verdict) == ("fail", "advice")
 
 
-def test_within_the_allowed_time_it_is_advice() -> None:
-    assert outcome("APP-01", lost(seconds=3.0)).verdict == "advice"
-    assert outcome("APP-01", lost(allowed_s=None)).verdict == "advice", "the profile does not ask to survive it"
+def test_outage_within_the_objective_is_advice() -> None:
+    assert outcome("APP-01", outage_row(seconds=3.0)).verdict == "advice"
+    assert outcome("APP-01", outage_row(allowed_s=None)).verdict == "advice", "the profile does not ask to survive it"
 
 
 @pytest.mark.parametrize(
     ("row", "severity"),
-    [(lost(), "high"), (lost(possible=True), "medium"), (lost(Effect.PART, share=0.5), "medium")],
+    [(outage_row(), "high"), (outage_row(possible=True), "medium"), (outage_row(Effect.PART, share=0.5), "medium")],
 )
-def test_its_severity_is_that_of_the_loss(row: Row, severity: str) -> None:
+def test_severity_follows_the_impact_of_the_scenario(row: Row, severity: str) -> None:
     assert outcome("APP-01", row).severity == severity
 
 
-def test_harm_that_needs_no_loss_always_fails() -> None:
-    assert outcome("APP-33", CALM).verdict == "fail"
+def test_control_that_is_not_advisory_always_fails() -> None:
+    assert outcome("APP-33", HEALTHY_ROW).verdict == "fail"
 
 
 @pytest.mark.parametrize(
@@ -59,39 +59,42 @@ def test_harm_that_needs_no_loss_always_fails() -> None:
         ),
     ],
 )
-def test_where_nobody_can_tell_what_a_loss_costs_nothing_is_advice(row: Row) -> None:
+def test_finding_is_not_advice_when_the_impact_is_unknown(row: Row) -> None:
     assert outcome("APP-01", row).verdict == "fail"
 
 
 def test_without_a_matrix_nothing_is_advice() -> None:
-    assert outcome("APP-01", weights=Weights()).verdict == "fail"
-    assert outcome("APP-01", weights=Weights(Matrix(reason="services could not be read"))).verdict == "fail"
+    assert outcome("APP-01", classifier=FindingClassifier()).verdict == "fail"
+    assert (
+        outcome("APP-01", classifier=FindingClassifier(Matrix(reason="services could not be read"))).verdict == "fail"
+    )
 
 
-def test_the_same_cause_is_said_once_however_many_controls_see_it() -> None:
-    weights = Weights(Matrix(rows=[lost()]))
-    assert outcome("APP-01", weights=weights).verdict == "fail"
-    assert outcome("LCM-17", weights=weights).verdict == "advice"
+def test_same_cause_fails_only_the_first_control_that_reports_it() -> None:
+    classifier = FindingClassifier(Matrix(rows=[outage_row()]))
+    assert outcome("APP-01", classifier=classifier).verdict == "fail"
+    assert outcome("LCM-17", classifier=classifier).verdict == "advice"
     other = Finding("Deployment shop/web", "spec.replicas", 1, "is wrong")
-    assert weights.severity(catalogue.controls()["LCM-17"], other) != ADVICE
+    assert classifier.severity(catalogue.all_controls()["LCM-17"], other) != ADVICE
 
 
 def test_one_field_can_be_wrong_in_two_ways() -> None:
-    weights, controls = Weights(Matrix(rows=[CALM])), catalogue.controls()
-    for control, seconds in (("APP-05", 31), ("APP-06", 10)):  # too patient, and not patient enough
+    classifier = FindingClassifier(Matrix(rows=[HEALTHY_ROW]))
+    controls = catalogue.all_controls()
+    for control, seconds in (("APP-05", 31), ("APP-06", 10)):  # too slow, and too fast
         finding = Finding(CART, "spec.template.spec.containers[0].livenessProbe", seconds, "is wrong")
-        assert weights.severity(controls[control], finding) != ADVICE
+        assert classifier.severity(controls[control], finding) != ADVICE
 
 
-def test_what_the_cluster_lacks_counts_for_whichever_object_shows_it() -> None:
-    late = Cause(object="the control plane", what="notices dead nodes late", controls=["SYS-30"])
-    weights = Weights(Matrix(rows=[lost(causes=[late])]))
-    shown = Finding("Pod kube-system/kube-controller-manager-a", "--node-monitor-grace-period", None, "50 s")
-    assert weights.severity(catalogue.controls()["SYS-30"], shown) == "high"
+def test_cluster_wide_cause_applies_to_any_object_that_shows_it() -> None:
+    slow_detection = Cause(object="the control plane", what="notices dead nodes late", controls=["SYS-30"])
+    classifier = FindingClassifier(Matrix(rows=[outage_row(causes=[slow_detection])]))
+    finding = Finding("Pod kube-system/kube-controller-manager-a", "--node-monitor-grace-period", None, "50 s")
+    assert classifier.severity(catalogue.all_controls()["SYS-30"], finding) == "high"
 
 
-def test_a_control_leaves_a_fault_to_the_one_that_the_matrix_names() -> None:
+def test_duplicate_finding_is_advice_when_the_matrix_names_the_other_control() -> None:
     webhook = Finding(CART, "spec.replicas", 1, "1 replica to answer a webhook", same_as="APP-01")
-    control = catalogue.controls()["SYS-23"]
-    assert Weights(Matrix(rows=[lost()])).severity(control, webhook) == ADVICE
-    assert Weights(Matrix(rows=[CALM])).severity(control, webhook) == "high"
+    control = catalogue.all_controls()["SYS-23"]
+    assert FindingClassifier(Matrix(rows=[outage_row()])).severity(control, webhook) == ADVICE
+    assert FindingClassifier(Matrix(rows=[HEALTHY_ROW])).severity(control, webhook) == "high"

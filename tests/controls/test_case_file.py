@@ -1,4 +1,4 @@
-"""How a case is made of common objects and what it changes; a mistake in such a file is named with its line."""
+"""A case consists of common objects and its changes. An error in a case file is reported with its line."""
 
 from __future__ import annotations
 
@@ -31,10 +31,11 @@ cases:
 """
 
 
-WEB, PROXY = {"name": "web"}, {"name": "proxy"}
+WEB = {"name": "web"}
+PROXY = {"name": "proxy"}
 
 
-def written(folder: Path, text: str) -> Path:
+def write_case_file(folder: Path, text: str) -> Path:
     file = folder / "APP-01.yaml"
     file.write_text(text)
     return file
@@ -44,14 +45,14 @@ def all_objects(file: Path) -> list[Any]:
     return [case.objects() for case in case_file.read(file)]
 
 
-def changed(folder: Path, change: str) -> dict[str, Any]:
+def objects_after(folder: Path, change: str) -> dict[str, Any]:
     """The objects of a case with one change, by kind."""
-    file = written(folder, FILE.replace("Deployment shop/web spec.replicas: 1", change))
+    file = write_case_file(folder, FILE.replace("Deployment shop/web spec.replicas: 1", change))
     return {each["kind"]: each for each in case_file.read(file)[1].objects()}
 
 
-def test_a_case_without_a_word_has_the_common_objects(tmp_path: Path) -> None:
-    case = case_file.read(written(tmp_path, FILE))[0]
+def test_empty_case_has_the_common_objects(tmp_path: Path) -> None:
+    case = case_file.read(write_case_file(tmp_path, FILE))[0]
     assert (str(case), case.verdict, case.line) == ("APP-01/passes-two", "pass", 12)
     assert [each["kind"] for each in case.objects()] == ["Deployment", "Node"]
 
@@ -67,26 +68,26 @@ def test_a_case_without_a_word_has_the_common_objects(tmp_path: Path) -> None:
     ],
 )
 def test_a_change_sets_or_removes_one_field(tmp_path: Path, change: str, spec: dict[str, Any]) -> None:
-    assert changed(tmp_path, f"Deployment shop/web {change}")["Deployment"]["spec"] == spec
+    assert objects_after(tmp_path, f"Deployment shop/web {change}")["Deployment"]["spec"] == spec
 
 
-def test_a_change_of_one_case_leaves_the_others_alone(tmp_path: Path) -> None:
-    first, second = case_file.read(written(tmp_path, FILE))
+def test_change_does_not_affect_other_cases(tmp_path: Path) -> None:
+    first, second = case_file.read(write_case_file(tmp_path, FILE))
     assert second.objects()[0]["spec"]["replicas"] == 1
     assert first.objects()[0]["spec"]["replicas"] == 2
 
 
-def test_a_change_reaches_into_an_annotation_that_is_json(tmp_path: Path) -> None:
-    found = changed(tmp_path, "Deployment shop/web metadata.annotations[example.com/applied].replicas: 3")
-    assert found["Deployment"]["metadata"]["annotations"] == {"example.com/applied": '{"replicas": 3}'}
+def test_change_can_edit_a_json_annotation(tmp_path: Path) -> None:
+    objects = objects_after(tmp_path, "Deployment shop/web metadata.annotations[example.com/applied].replicas: 3")
+    assert objects["Deployment"]["metadata"]["annotations"] == {"example.com/applied": '{"replicas": 3}'}
 
 
 def test_an_object_is_removed_by_null(tmp_path: Path) -> None:
-    assert list(changed(tmp_path, "Node a: null")) == ["Deployment"]
+    assert list(objects_after(tmp_path, "Node a: null")) == ["Deployment"]
 
 
 @pytest.mark.parametrize(
-    ("change", "complaint"),
+    ("change", "message"),
     [
         (("finds:", "find:"), "14: fails-one: the object contains unknown field find"),
         (("cases:", "case:"), "1: the object contains unknown field case"),
@@ -100,11 +101,9 @@ def test_an_object_is_removed_by_null(tmp_path: Path) -> None:
         (("{name: a}", "{name: a"), "11: broken YAML"),
     ],
 )
-def test_a_mistake_is_one_line_that_names_file_line_and_case(
-    tmp_path: Path, change: tuple[str, str], complaint: str
-) -> None:
-    file = written(tmp_path, FILE.replace(*change))
+def test_error_is_one_line_with_file_line_and_case(tmp_path: Path, change: tuple[str, str], message: str) -> None:
+    file = write_case_file(tmp_path, FILE.replace(*change))
     with pytest.raises(CaseError) as error:
         all_objects(file)
-    assert str(error.value).startswith(f"{file}:{complaint}")
+    assert str(error.value).startswith(f"{file}:{message}")
     assert "\n" not in str(error.value)

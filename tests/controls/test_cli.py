@@ -1,4 +1,4 @@
-"""The command line: every mistake is one clear line and exit code 4, and nothing is half done."""
+"""The command line: every usage error is one clear line with exit code 4, and leaves no partial output."""
 
 from __future__ import annotations
 
@@ -22,30 +22,32 @@ spec:
     metadata: {labels: {app: web}}
     spec: {containers: [{name: web, image: "web:1"}]}
 """
-ONE = GOOD.replace("replicas: 2", "replicas: 1")
+ONE_REPLICA = GOOD.replace("replicas: 2", "replicas: 1")
 
 
-class Ran:
+class CliResult:
     def __init__(self, code: object, out: str, err: str) -> None:
-        self.code, self.out, self.err = code, out, err
+        self.code = code
+        self.out = out
+        self.err = err
 
 
-Run = Callable[..., Ran]
+Run = Callable[..., CliResult]
 
 
 @pytest.fixture
 def run(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path) -> Run:
-    def call(*arguments: str) -> Ran:
+    def call(*arguments: str) -> CliResult:
         monkeypatch.setattr(sys, "argv", ["evenkeel", *arguments])
-        with pytest.raises(SystemExit) as end:
+        with pytest.raises(SystemExit) as exit_info:
             program.main()
         captured = capsys.readouterr()
-        return Ran(end.value.code, captured.out, captured.err)
+        return CliResult(exit_info.value.code, captured.out, captured.err)
 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBECONFIG", "nowhere")
     (tmp_path / "good.yaml").write_text(GOOD)
-    (tmp_path / "one.yaml").write_text(ONE)
+    (tmp_path / "one.yaml").write_text(ONE_REPLICA)
     (tmp_path / "broken.yaml").write_text("a: 1\nb: [1\nc: 2\n")
     (tmp_path / "empty").mkdir()
     (tmp_path / "kubeconfig").write_text(
@@ -61,29 +63,29 @@ def run(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp
 
 
 def test_nothing_failed_is_exit_code_0(run: Run) -> None:
-    ran = run("audit", "--manifests", "good.yaml", "--controls", "APP-01")
-    assert (ran.code, ran.err) == (0, "")
-    assert "1 control passed" in ran.out
+    result = run("audit", "--manifests", "good.yaml", "--controls", "APP-01")
+    assert (result.code, result.err) == (0, "")
+    assert "1 control passed" in result.out
 
 
 def test_without_options_the_current_context_is_audited(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBECONFIG", "kubeconfig")
-    ran = run("audit")
-    assert (ran.code, ran.out) == (4, "")
-    assert "cluster 'x' at https://127.0.0.1:1 can't be reached" in ran.err
+    result = run("audit")
+    assert (result.code, result.out) == (4, "")
+    assert "cluster 'x' at https://127.0.0.1:1 can't be reached" in result.err
 
 
 def test_a_failed_control_is_exit_code_1_and_names_file_and_line(run: Run) -> None:
-    ran = run("audit", "--manifests", "one.yaml", "--controls", "APP-01")
-    assert ran.code == 1
-    assert "one.yaml:5" in ran.out
-    assert "shop/web" in ran.out
+    result = run("audit", "--manifests", "one.yaml", "--controls", "APP-01")
+    assert result.code == 1
+    assert "one.yaml:5" in result.out
+    assert "shop/web" in result.out
 
 
 @pytest.mark.parametrize(
-    ("arguments", "complaint"),
+    ("arguments", "message"),
     [
-        (("audit",), "nothing to judge: give --manifests PATH"),
+        (("audit",), "nothing to check: give --manifests PATH"),
         (("audit", "--bogus"), "No such option: --bogus"),
         (("bogus",), "No such command 'bogus'"),
         (("audit", "--manifests", "nowhere"), "nowhere: no such file or directory"),
@@ -105,62 +107,62 @@ def test_a_failed_control_is_exit_code_1_and_names_file_and_line(run: Run) -> No
     ],
     ids=lambda part: " ".join(part) if isinstance(part, tuple) else "",
 )
-def test_a_mistake_is_one_line_and_exit_code_4(run: Run, arguments: tuple[str, ...], complaint: str) -> None:
-    ran = run(*arguments)
-    assert ran.code == 4
-    assert complaint in ran.err
-    assert ran.err.startswith("ERROR: ")
-    assert ran.err.count("\n") == 1
-    assert ran.out == ""
+def test_usage_error_is_one_line_and_exit_code_4(run: Run, arguments: tuple[str, ...], message: str) -> None:
+    result = run(*arguments)
+    assert result.code == 4
+    assert message in result.err
+    assert result.err.startswith("ERROR: ")
+    assert result.err.count("\n") == 1
+    assert result.out == ""
 
 
-def test_a_broken_file_is_named_the_others_are_judged_and_the_run_ends_with_4(run: Run) -> None:
-    ran = run("audit", "--manifests", "broken.yaml", "--manifests", "one.yaml", "--controls", "APP-01")
-    assert ran.code == 4
-    assert ran.err.startswith("ERROR: broken.yaml:3: broken YAML")
-    assert "one.yaml:5" in ran.out
+def test_broken_file_is_reported_and_others_are_evaluated_with_exit_code_4(run: Run) -> None:
+    result = run("audit", "--manifests", "broken.yaml", "--manifests", "one.yaml", "--controls", "APP-01")
+    assert result.code == 4
+    assert result.err.startswith("ERROR: broken.yaml:3: broken YAML")
+    assert "one.yaml:5" in result.out
 
 
-def test_a_broken_file_alone_makes_nothing_pass(run: Run) -> None:
-    ran = run(
+def test_broken_file_prevents_a_pass(run: Run) -> None:
+    result = run(
         "audit", "--manifests", "broken.yaml", "--manifests", "good.yaml", "--controls", "APP-01", "--output", "json"
     )
-    assert ran.code == 4
-    document = json.loads(ran.out)
+    assert result.code == 4
+    document = json.loads(result.out)
     assert document["summary"]["verdict"] != "pass"
     assert document["problems"][0].startswith("broken.yaml:3")
 
 
-def test_no_object_to_judge_is_exit_code_5(run: Run) -> None:
+def test_no_objects_is_exit_code_5(run: Run) -> None:
     assert run("audit", "--manifests", "empty").code == 5
 
 
 def test_json_is_the_content_of_run_json_and_nothing_else(run: Run) -> None:
-    ran = run("audit", "--manifests", "one.yaml", "--controls", "APP-01,APP-12", "--output", "json")
-    document = json.loads(ran.out)
-    assert ran.err == ""
+    result = run("audit", "--manifests", "one.yaml", "--controls", "APP-01,APP-12", "--output", "json")
+    document = json.loads(result.out)
+    assert result.err == ""
     assert document["schema"] == "evenkeel.run/v1"
-    assert document["summary"]["exit_code"] == ran.code == 1
+    assert document["summary"]["exit_code"] == result.code == 1
     finding = document["controls"][0]["findings"][0]
     assert (finding["object"], finding["path"], finding["line"]) == ("Deployment shop/web", "spec.replicas", 5)
 
 
-def test_a_run_directory_gets_the_same_run(run: Run, tmp_path: Path) -> None:
-    ran = run("audit", "--manifests", "one.yaml", "--controls", "APP-01", "--output", "json", "--run-dir", "out")
+def test_run_directory_gets_the_same_json(run: Run, tmp_path: Path) -> None:
+    result = run("audit", "--manifests", "one.yaml", "--controls", "APP-01", "--output", "json", "--run-dir", "out")
     written = json.loads((tmp_path / "out" / "run.json").read_text())
-    assert written == json.loads(ran.out)
+    assert written == json.loads(result.out)
     assert written["summary"]["exit_code"] == 1
 
 
-def test_an_object_that_the_api_would_refuse_is_named_and_exit_code_4(run: Run, tmp_path: Path) -> None:
+def test_invalid_object_is_reported_with_exit_code_4(run: Run, tmp_path: Path) -> None:
     (tmp_path / "typed.yaml").write_text(GOOD + "---\n" + GOOD.replace("replicas: 2", 'replicas: "2"'))
-    ran = run("audit", "--manifests", "typed.yaml", "--controls", "APP-01")
-    assert ran.code == 4
-    assert "typed.yaml:11: Deployment shop/web: spec.replicas: expected int" in ran.err
+    result = run("audit", "--manifests", "typed.yaml", "--controls", "APP-01")
+    assert result.code == 4
+    assert "typed.yaml:11: Deployment shop/web: spec.replicas: expected int" in result.err
 
 
 def test_unknown_fails_only_when_strict(run: Run, tmp_path: Path) -> None:
-    """A Service whose pods an operator may make: nobody can know."""
+    """The result is unknown for a Service whose pods an operator may create."""
     service = "apiVersion: v1\nkind: Service\nmetadata: {name: s}\nspec: {selector: {a: b}, ports: [{port: 1}]}\n"
     kafka = "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: k}\n"
     (tmp_path / "both.yaml").write_text(f"{service}---\n{kafka}")
@@ -169,22 +171,22 @@ def test_unknown_fails_only_when_strict(run: Run, tmp_path: Path) -> None:
     assert run(*arguments, "--strict").code == 1
 
 
-def test_standard_input_is_judged(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sys, "stdin", io.StringIO(ONE))
-    ran = run("audit", "--manifests", "-", "--controls", "APP-01")
-    assert ran.code == 1
-    assert "standard input:5" in ran.out
+def test_manifests_are_read_from_standard_input(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "stdin", io.StringIO(ONE_REPLICA))
+    result = run("audit", "--manifests", "-", "--controls", "APP-01")
+    assert result.code == 1
+    assert "standard input:5" in result.out
 
 
-def test_an_explanation_has_claim_reason_judgement_remedy_and_source(run: Run) -> None:
-    ran = run("explain", "app-13")
-    assert ran.code == 0
-    for word in ("APP-13", "why:", "judged:", "remedy:", "source:", "test:"):
-        assert word in ran.out
+def test_explain_shows_reason_check_remedy_and_source(run: Run) -> None:
+    result = run("explain", "app-13")
+    assert result.code == 0
+    for word in ("APP-13", "why:", "check:", "remedy:", "source:", "test:"):
+        assert word in result.out
 
 
-def test_the_catalogue_page_in_docs_is_the_one_the_code_makes(run: Run) -> None:
-    page = Path(__file__).parents[2] / "docs" / "controls.md"
+def test_generated_controls_page_is_up_to_date(run: Run) -> None:
+    page = Path(__file__).parents[2] / "docs" / "reference" / "controls.md"
     assert run("catalogue", "--markdown").out == page.read_text(), (
-        "run: evenkeel catalogue --markdown > docs/controls.md"
+        "run: evenkeel catalogue --markdown > docs/reference/controls.md"
     )

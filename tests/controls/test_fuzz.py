@@ -1,4 +1,4 @@
-"""Whatever an object looks like, no control breaks: what the API would refuse is named, the rest is judged."""
+"""No object makes a control raise an exception: invalid objects are reported, and the rest are evaluated."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from evenkeel import profile as profiles
-from evenkeel.audit import catalogue, nouns, verdict
+from evenkeel.audit import catalogue, fixtures, verdict
 from evenkeel.audit.waivers import Waivers
 from evenkeel.snapshot import manifests
-from evenkeel.snapshot.saved import answers
+from evenkeel.snapshot.saved import replay_evidence
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.controls import case_file
 
-AUDITED = [c for c in catalogue.controls().values() if c.layer not in ("recovery", "elasticity")]
+AUDITED = [c for c in catalogue.all_controls().values() if c.layer not in ("recovery", "elasticity")]
 VERDICTS = {"pass", "fail", "unknown", "waived", "not-applicable"}
 GARBAGE = [None, "", "x", "1%", "-1%", "9" * 30, -1, 0, 1, 2**40, 1.5, True, [], {}, [None], [{}], {"": None}, "\0é"]
 
@@ -29,15 +29,15 @@ def corpus() -> list[Any]:
     return [each for each in objects if each.get("kind", "Evidence") != "Evidence"]
 
 
-def places(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
-    """The paths of everything within a document, but for what makes it the kind it is."""
+def field_paths(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
+    """Return the paths of all fields in a document, except its kind and apiVersion."""
     keys = value if isinstance(value, dict) else range(len(value)) if isinstance(value, list) else ()
-    found = []
+    paths = []
     for key in keys:
         if path or key not in ("kind", "apiVersion"):
-            found.append((*path, key))
-            found += places(value[key], (*path, key))
-    return found
+            paths.append((*path, key))
+            paths += field_paths(value[key], (*path, key))
+    return paths
 
 
 @st.composite
@@ -47,12 +47,12 @@ def broken_documents(draw: st.DrawFn) -> list[Any]:
     for index in draw(st.lists(st.integers(0, len(corpus()) - 1), min_size=1, max_size=6)):
         document = copy.deepcopy(corpus()[index])
         for _ in range(draw(st.integers(0, 3))):
-            paths = places(document)
+            paths = field_paths(document)
             if not paths:
                 break
-            *above, last = paths[draw(st.integers(0, len(paths) - 1))]
+            *parent_keys, last = paths[draw(st.integers(0, len(paths) - 1))]
             parent = document
-            for key in above:
+            for key in parent_keys:
                 parent = parent[key]
             if draw(st.booleans()):
                 parent[last] = copy.deepcopy(draw(st.sampled_from(GARBAGE)))
@@ -73,17 +73,17 @@ def test_no_object_breaks_a_control(documents: list[Any], live: bool, name: str)
         read.objects,
         source="saved" if live else "manifests",
         problems=read.problems,
-        others=read.others,
-        ask=answers({}) if live else None,
+        other_objects=read.other_objects,
+        evidence_source=replay_evidence({}) if live else None,
     )
-    arguments = nouns.given(snapshot, _profile(name), waivers=Waivers())
+    arguments = fixtures.fixture_values(snapshot, _profile(name), waivers=Waivers())
     for control in AUDITED:
-        outcome = verdict.judge(control, snapshot, arguments)
+        outcome = verdict.evaluate_control(control, snapshot, arguments)
         assert outcome.error is None, f"{control.id} broke: {outcome.error!r}"
         assert outcome.verdict in VERDICTS
         if outcome.verdict == "pass":
-            assert outcome.judged, f"{control.id} passes without having looked at anything"
-            assert not snapshot.unread(), f"{control.id} passes though an object it reads could not be decoded"
+            assert outcome.checked_counts, f"{control.id} passes without having looked at anything"
+            assert not snapshot.decode_problems(), f"{control.id} passes though an object it reads could not be decoded"
 
 
 @cache

@@ -1,6 +1,6 @@
-"""Every control against cases that it must fail, and near misses that it must pass.
+"""Every control is tested with cases that it must fail, and with near misses that it must pass.
 
-They stand in tests/controls/cases, one file a control; docs/adding-a-control.md says how they are written.
+The cases are in tests/controls/cases, one file per control. docs/how-to/adding-a-control.md describes the format.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from evenkeel import profile as profiles
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.nouns import given
+from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.waivers import Waivers
 from evenkeel.kube import kinds
 from evenkeel.snapshot import manifests
-from evenkeel.snapshot.saved import Answer, answers
+from evenkeel.snapshot.saved import RecordedEvidence, replay_evidence
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.controls import case_file
 from tests.controls.case_file import Case
@@ -28,36 +28,38 @@ CASES = case_file.read_all()
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
 
 
-def recorded(case: Case, control: Control) -> Snapshot:
-    """The case as manifests, or as the recording of a cluster where the control needs one."""
+def case_snapshot(case: Case, control: Control) -> Snapshot:
+    """Return the case as a snapshot of manifests, or of a cluster if the control needs one."""
     reader = manifests.Reader()
-    if case.says.text:
-        reader.text(case.says.text, str(case.file), case.line)
-    told = {}
+    if case.spec.text:
+        reader.text(case.spec.text, str(case.file), case.line)
+    evidence_data = {}
     for each in case.objects():
         if each.get("kind") == "Evidence":
-            told[each["metadata"]["name"]] = each["data"]
+            evidence_data[each["metadata"]["name"]] = each["data"]
         else:
             reader.document(each, str(case.file), case.line)
     read = manifests.snapshot(reader)
-    if not control.live and case.says.taken is None:
+    if not control.live and case.spec.taken is None:
         return read
     unreadable = {}
-    for name, reason in case.says.unreadable.items():
+    for name, reason in case.spec.unreadable.items():
         kind = kinds.by_key(name)
         assert kind is not None, f"{case.place}: unreadable: no kind {name}"
         unreadable[kind.model] = reason
     evidence = {
-        name: Answer(unreadable=data["unreadable"]) if set(data) == {"unreadable"} else Answer(data=data)
-        for name, data in told.items()
+        name: RecordedEvidence(unreadable=data["unreadable"])
+        if set(data) == {"unreadable"}
+        else RecordedEvidence(data=data)
+        for name, data in evidence_data.items()
     }
     return Snapshot(
         read.objects,
         source="saved",
-        taken=case.says.taken or NOON,
+        taken=case.spec.taken or NOON,
         unreadable=unreadable,
         problems=read.problems,
-        ask=answers(evidence),
+        evidence_source=replay_evidence(evidence),
     )
 
 
@@ -67,40 +69,40 @@ def _profile(name: str, settings: bytes) -> profiles.Profile:
     values = msgspec.to_builtins(profiles.load(name))
     for section, changed in msgspec.json.decode(settings).items():
         values[section] = {**values[section], **changed} if isinstance(changed, dict) else changed
-    return profiles.of(values)
+    return profiles.from_dict(values)
 
 
-def judged(case: Case, control: Control) -> verdict.Outcome:
-    snapshot = recorded(case, control)
-    waivers = Waivers(case.says.waivers)
-    for other, found in case.says.found.items():
-        waivers.judged.add(other)
-        waivers.waiver(other, Finding(found, "", None, ""))
-    profile = _profile(case.says.profile, msgspec.json.encode(case.says.settings))
-    return verdict.judge(control, snapshot, given(snapshot, profile, waivers=waivers))
+def evaluate_case(case: Case, control: Control) -> verdict.Outcome:
+    snapshot = case_snapshot(case, control)
+    waivers = Waivers(case.spec.waivers)
+    for control_id, reference in case.spec.found.items():
+        waivers.evaluated_controls.add(control_id)
+        waivers.find(control_id, Finding(reference, "", None, ""))
+    profile = _profile(case.spec.profile, msgspec.json.encode(case.spec.settings))
+    return verdict.evaluate_control(control, snapshot, fixture_values(snapshot, profile, waivers=waivers))
 
 
 @pytest.mark.parametrize("case", CASES, ids=str)
-def test_a_control_gives_each_of_its_cases_exactly_the_verdict_in_its_name(case: Case) -> None:
-    outcome = judged(case, catalogue.controls()[case.control])
+def test_case_gets_the_verdict_in_its_name(case: Case) -> None:
+    outcome = evaluate_case(case, catalogue.all_controls()[case.control])
     assert outcome.error is None, f"{case.place}: the control broke: {outcome.error!r}"
-    assert outcome.verdict == case.verdict, _said(case, outcome)
-    found = [f"{f.object} {f.path} {f.value} {f.message}" for f in outcome.open]
+    assert outcome.verdict == case.verdict, _describe(case, outcome)
+    findings = [f"{f.object} {f.path} {f.value} {f.message}" for f in outcome.open_findings]
     for line in case.finds:
-        assert any(all(word in text for word in line.split()) for text in found), (
-            f"nothing found about {line}\n{_said(case, outcome)}"
+        assert any(all(word in text for word in line.split()) for text in findings), (
+            f"nothing found about {line}\n{_describe(case, outcome)}"
         )
     if case.finds:
-        assert len(found) == len(case.finds), f"as many findings as `finds` has\n{_said(case, outcome)}"
+        assert len(findings) == len(case.finds), f"as many findings as `finds` has\n{_describe(case, outcome)}"
 
 
-def _said(case: Case, outcome: verdict.Outcome) -> str:
-    return "\n".join([case.place, outcome.reason, verdict.summary(outcome)])
+def _describe(case: Case, outcome: verdict.Outcome) -> str:
+    return "\n".join([case.place, outcome.reason, verdict.format_findings(outcome)])
 
 
 @pytest.mark.parametrize(
     "control",
-    [c for c in catalogue.controls().values() if c.layer not in ("recovery", "elasticity")],
+    [c for c in catalogue.all_controls().values() if c.layer not in ("recovery", "elasticity")],
     ids=lambda control: control.id,
 )
 def test_every_control_has_a_case_that_it_fails_and_one_that_it_passes(control: Control) -> None:
@@ -109,16 +111,16 @@ def test_every_control_has_a_case_that_it_fails_and_one_that_it_passes(control: 
     assert not missing, f"{case_file.FOLDER}/{control.layer}/{control.id}.yaml has no case that must {missing}"
 
 
-@pytest.mark.parametrize("control", catalogue.controls().values(), ids=lambda control: control.id)
-def test_every_control_says_why_how_what_to_do_and_whence(control: Control) -> None:
-    for name in ("title", "reason", "judged", "remedy", "source"):
+@pytest.mark.parametrize("control", catalogue.all_controls().values(), ids=lambda control: control.id)
+def test_every_control_has_title_reason_evaluation_remedy_and_source(control: Control) -> None:
+    for name in ("title", "reason", "evaluation", "remedy", "source"):
         text = getattr(control, name)
         assert len(text.strip()) > (3 if name == "source" else 15), f"{control.id}: {name} says nothing: {text!r}"
     assert not control.title.endswith("."), f"{control.id}: a title is a claim, without a full stop"
 
 
-def test_every_file_of_cases_belongs_to_a_control_and_lies_in_its_layer() -> None:
-    controls = catalogue.controls()
+def test_every_case_file_belongs_to_a_control_and_is_in_its_layer() -> None:
+    controls = catalogue.all_controls()
     for file in case_file.FOLDER.rglob("*.yaml"):
         assert file.stem in controls, f"{file}: no control has this id"
         layer = file.relative_to(case_file.FOLDER).parts[0]

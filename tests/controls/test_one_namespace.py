@@ -7,25 +7,25 @@ import pytest
 
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.control import Control
-from evenkeel.audit.nouns import given
+from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.waivers import Waivers
 from evenkeel.profile import Profile
 from evenkeel.snapshot.snapshot import Snapshot
-from tests.controls.test_mutants import CASES, NOON, _profile, recorded
+from tests.controls.test_mutants import CASES, NOON, _profile, case_snapshot
 
 
 def evaluate(control: Control, snapshot: Snapshot, profile: Profile) -> verdict.Outcome:
-    return verdict.judge(control, snapshot, given(snapshot, profile, waivers=Waivers()))
+    return verdict.evaluate_control(control, snapshot, fixture_values(snapshot, profile, waivers=Waivers()))
 
 
 @pytest.mark.parametrize("control_id", sorted({case.control for case in CASES}))
 def test_reading_one_namespace_neither_hides_nor_invents_a_finding(control_id: str) -> None:
-    control = catalogue.controls()[control_id]
+    control = catalogue.all_controls()[control_id]
     for case in (case for case in CASES if case.control == control_id):
-        whole = Snapshot(recorded(case, control).objects, source="saved", taken=case.says.taken or NOON)
+        whole = Snapshot(case_snapshot(case, control).objects, source="saved", taken=case.spec.taken or NOON)
         for namespace in {each.namespace for objects in whole.objects.values() for each in objects} - {""}:
-            profile = _profile(case.says.profile, msgspec.json.encode(case.says.settings)).for_namespace(namespace)
-            confined = evaluate(control, whole.confined(namespace), profile)
+            profile = _profile(case.spec.profile, msgspec.json.encode(case.spec.settings)).for_namespace(namespace)
+            confined = evaluate(control, whole.restrict_to_namespace(namespace), profile)
             if confined.verdict == "unknown":
                 continue
             expected = {(finding.object, finding.path) for finding in evaluate(control, whole, profile).findings}

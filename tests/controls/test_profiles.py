@@ -1,4 +1,4 @@
-"""Profiles: built-in ones load, one's own extend them, and mistakes are named."""
+"""Profiles: built-in ones load, custom ones extend them, and errors name the key."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def test_a_built_in_profile_loads_and_knows_its_name(name: str) -> None:
     assert loaded.description
 
 
-def test_a_budget_is_the_targets_else_the_faults_else_the_recovery_budget() -> None:
+def test_objective_falls_back_from_target_to_fault_to_profile() -> None:
     lab = profiles.load("lab")
     assert lab.budget("F-10", "api-write") == 4
     assert lab.budget("F-20", "anything") == 3
@@ -25,28 +25,28 @@ def test_a_budget_is_the_targets_else_the_faults_else_the_recovery_budget() -> N
     assert "the profile has no budgets.F-99.app" in lab.budget_by_default("F-99", "app")
 
 
-def test_ones_own_profile_extends_a_built_in_one_section_by_section(tmp_path: Path) -> None:
+def test_custom_profile_extends_a_built_in_one_section_by_section(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("extends: lab\nmin_replicas: 3\nbudgets: {F-10: {api-write: 2}}\nscope: {exclude: [infra-*]}\n")
-    mine = profiles.load(str(file))
-    assert (mine.name, mine.min_replicas) == ("mine", 3)
-    assert mine.budget("F-10", "api-write") == 2
-    assert mine.budget("F-10", "api-read") == 1
-    assert not mine.in_scope("infra-dns")
-    assert mine.in_scope("shop")
+    custom = profiles.load(str(file))
+    assert (custom.name, custom.min_replicas) == ("mine", 3)
+    assert custom.budget("F-10", "api-write") == 2
+    assert custom.budget("F-10", "api-read") == 1
+    assert not custom.in_scope("infra-dns")
+    assert custom.in_scope("shop")
 
 
-def test_manifests_of_kube_system_are_judged_unless_ones_own_scope_leaves_them_out() -> None:
+def test_kube_system_manifests_are_in_scope_unless_a_custom_scope_excludes_them() -> None:
     managed = profiles.load("managed")
     assert not managed.in_scope("kube-system")
     assert managed.for_manifests().in_scope("kube-system")
     assert not managed.in_scope("kube-system")
-    mine = profiles.Profile(name="mine", scope=profiles.Scope(exclude=["kube-*"]))
-    assert not mine.for_manifests().in_scope("kube-system")
+    custom = profiles.Profile(name="mine", scope=profiles.Scope(exclude=["kube-*"]))
+    assert not custom.for_manifests().in_scope("kube-system")
 
 
 @pytest.mark.parametrize(
-    ("text", "complaint"),
+    ("text", "expected"),
     [
         ("min_replica: 3\n", "unknown key 'min_replica' (did you mean min_replicas"),
         ("etcd: {max_lag: 3}\n", "unknown key 'etcd.max_lag' (did you mean max_applied_lag"),
@@ -57,17 +57,17 @@ def test_manifests_of_kube_system_are_judged_unless_ones_own_scope_leaves_them_o
         ("- 1\n", "expected keys and values"),
     ],
 )
-def test_a_mistake_is_one_line_that_names_the_key(tmp_path: Path, text: str, complaint: str) -> None:
+def test_error_is_one_line_that_names_the_key(tmp_path: Path, text: str, expected: str) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text(text)
     with pytest.raises(profiles.ProfileError) as error:
         profiles.load(str(file))
-    assert complaint in str(error.value)
+    assert expected in str(error.value)
     assert str(file) in str(error.value)
     assert "\n" not in str(error.value)
 
 
-def test_an_unknown_name_is_answered_with_near_ones() -> None:
+def test_unknown_profile_name_gets_suggestions() -> None:
     with pytest.raises(profiles.ProfileError, match="did you mean managed"):
         profiles.load("manged")
 
@@ -80,11 +80,11 @@ def test_nothing_may_be_disrupted_unless_the_profile_names_it() -> None:
     assert not staging.may_disrupt("prod", "shop")
 
 
-def test_every_mistake_of_a_profile_is_named_at_once(tmp_path: Path) -> None:
+def test_all_errors_of_a_profile_are_reported_together(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("min_replicas: -1\nrecovery_budgets: 4\netcd: {max_fsync: 3}\n")
     with pytest.raises(profiles.ProfileError) as refused:
         profiles.load(str(file))
-    said = str(refused.value)
-    assert all(name in said for name in ("min_replicas", "recovery_budget_s", "max_fsync_p99_s")), said
-    assert "\n" not in said
+    message = str(refused.value)
+    assert all(name in message for name in ("min_replicas", "recovery_budget_s", "max_fsync_p99_s")), message
+    assert "\n" not in message

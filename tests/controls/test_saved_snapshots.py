@@ -9,32 +9,35 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.audit import catalogue, verdict, vocabulary
-from evenkeel.audit.nouns import given
+from evenkeel.audit import catalogue, keywords, verdict
+from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.waivers import Waivers
 from evenkeel.snapshot import saved
-from evenkeel.snapshot.evidence import ASKERS
-from evenkeel.snapshot.saved import answers
+from evenkeel.snapshot.evidence import COLLECTORS
+from evenkeel.snapshot.saved import replay_evidence
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.controls.case_file import Case
-from tests.controls.test_mutants import CASES, _profile, recorded
+from tests.controls.test_mutants import CASES, _profile, case_snapshot
 
-words = cache(vocabulary.words)
+pytestmark = pytest.mark.integration
 
 
-def judged(case: Case, snapshot: Snapshot) -> tuple[str, list[str]]:
-    """The verdict, and the objects that something was found about."""
-    profile = _profile(case.says.profile, msgspec.json.encode(case.says.settings))
-    control = catalogue.controls()[case.control]
-    outcome = verdict.judge(control, snapshot, given(snapshot, profile, waivers=Waivers()))
-    return outcome.verdict, sorted(finding.object for finding in outcome.open)
+cached_keywords = cache(keywords.control_keywords)
+
+
+def verdict_and_objects(case: Case, snapshot: Snapshot) -> tuple[str, list[str]]:
+    """Return the verdict and the objects that have findings."""
+    profile = _profile(case.spec.profile, msgspec.json.encode(case.spec.settings))
+    control = catalogue.all_controls()[case.control]
+    outcome = verdict.evaluate_control(control, snapshot, fixture_values(snapshot, profile, waivers=Waivers()))
+    return outcome.verdict, sorted(finding.object for finding in outcome.open_findings)
 
 
 @pytest.mark.parametrize("control", sorted({case.control for case in CASES}))
 def test_a_saved_snapshot_gets_the_verdict_of_its_cluster(control: str, tmp_path: Path) -> None:
-    """Where this fails after a change: whatever a control looks for in free text must stand in its code as a text."""
+    """If this fails: any word that a control searches for in free text must be a string literal in its code."""
     for case in (each for each in CASES if each.control == control):
-        read = recorded(case, catalogue.controls()[control])
+        read = case_snapshot(case, catalogue.all_controls()[control])
         for each in chain.from_iterable(read.objects.values()):
             each.unplaced = False  # a cluster knows the namespace of everything
         cluster = Snapshot(
@@ -43,7 +46,9 @@ def test_a_saved_snapshot_gets_the_verdict_of_its_cluster(control: str, tmp_path
             taken=read.taken,
             unreadable=read.unreadable,
             problems=read.problems,
-            ask=read.ask if read.live else answers({}),
+            evidence_source=read.evidence if read.live else replay_evidence({}),
         )
-        saved.save(cluster, tmp_path / "file", tuple(ASKERS), words())
-        assert judged(case, saved.load(tmp_path / "file")) == judged(case, cluster), case.place
+        saved.save(cluster, tmp_path / "file", tuple(COLLECTORS), cached_keywords())
+        assert verdict_and_objects(case, saved.load(tmp_path / "file")) == verdict_and_objects(case, cluster), (
+            case.place
+        )

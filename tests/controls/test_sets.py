@@ -1,4 +1,4 @@
-"""Which controls a run is about: the standard set, the complete one, and those that are named."""
+"""Which controls a run includes: the standard set, the complete set, and those selected by id."""
 
 from __future__ import annotations
 
@@ -25,32 +25,32 @@ def test_long(expect):
 '''
 
 
-def judged(pytester: pytest.Pytester, *options: str) -> set[str]:
+def selected_controls(pytester: pytest.Pytester, *options: str) -> set[str]:
     pytester.makepyfile(test_suite=SUITE)
     manifest = pytester.path / "nothing.yaml"
     manifest.write_text("")
-    done = pytester.runpytest_inprocess("-pevenkeel.audit.plugin", f"--manifests={manifest}", "-v", *options)
-    return {name for name in ("test_quick", "test_long") if f"{name} " in done.stdout.str()}
+    result = pytester.runpytest_inprocess("-pevenkeel.audit.plugin", f"--manifests={manifest}", "-v", *options)
+    return {name for name in ("test_quick", "test_long") if f"{name} " in result.stdout.str()}
 
 
-def test_what_takes_long_is_left_out_of_the_standard_set(pytester: pytest.Pytester) -> None:
-    assert judged(pytester) == {"test_quick"}
+def test_standard_set_excludes_controls_of_the_complete_set(pytester: pytest.Pytester) -> None:
+    assert selected_controls(pytester) == {"test_quick"}
 
 
 def test_the_complete_set_has_everything(pytester: pytest.Pytester) -> None:
-    assert judged(pytester, "--set=complete") == {"test_quick", "test_long"}
+    assert selected_controls(pytester, "--set=complete") == {"test_quick", "test_long"}
 
 
-def test_a_control_that_is_named_belongs_to_the_run_whatever_its_set(pytester: pytest.Pytester) -> None:
-    assert judged(pytester, "--controls=APP-98") == {"test_long"}
+def test_control_selected_by_id_runs_whatever_its_set(pytester: pytest.Pytester) -> None:
+    assert selected_controls(pytester, "--controls=APP-98") == {"test_long"}
 
 
-def test_its_layer_alone_does_not_name_it(pytester: pytest.Pytester) -> None:
-    assert judged(pytester, "--controls=APP") == {"test_quick"}
+def test_selecting_a_layer_does_not_add_the_complete_set(pytester: pytest.Pytester) -> None:
+    assert selected_controls(pytester, "--controls=APP") == {"test_quick"}
 
 
 def test_sets_select_by_marker_too(pytester: pytest.Pytester) -> None:
-    assert judged(pytester, "--set=complete", "-m", "set_complete") == {"test_long"}
+    assert selected_controls(pytester, "--set=complete", "-m", "set_complete") == {"test_long"}
 
 
 def test_a_set_that_does_not_exist_is_refused() -> None:

@@ -1,4 +1,4 @@
-"""Verdicts: what can't be read is never a pass, and what breaks says so."""
+"""Verdicts: unreadable input is never a pass, and an exception in a control is reported."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from evenkeel.audit.control import Control, control, control_of
+from evenkeel.audit.control import Control, control, get_control
 from evenkeel.audit.expect import Expect
-from evenkeel.audit.verdict import Outcome, judge
+from evenkeel.audit.verdict import Outcome, evaluate_control
 from evenkeel.audit.waivers import Selector, Waiver, Waivers
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Metadata
@@ -20,42 +20,46 @@ from evenkeel.snapshot.snapshot import Snapshot
 WEB = Deployment(kind="Deployment", metadata=Metadata(name="web", namespace="shop"))
 
 
-def made(body: Callable[..., None], *, live: bool = False) -> Control:
+def make_control(body: Callable[..., None], *, live: bool = False) -> Control:
     body.__doc__ = "How it is judged, for this test."
     marked = control("APP-99", "A claim", severity="low", reason="because", remedy="mend it", source="S0-1", live=live)(
         body
     )
-    found = control_of(marked)
-    assert found is not None
-    return found
+    result = get_control(marked)
+    assert result is not None
+    return result
 
 
-def outcome(body: Callable[..., None], *, live: bool = False, waivers: Waivers | None = None, **more: Any) -> Outcome:
-    snapshot = Snapshot({Deployment: [WEB]}, source=more.pop("source", "saved"), **more)
-    return judge(made(body, live=live), snapshot, {"snapshot": snapshot}, waivers=waivers or Waivers())
+def outcome(
+    body: Callable[..., None], *, live: bool = False, waivers: Waivers | None = None, **options: Any
+) -> Outcome:
+    snapshot = Snapshot({Deployment: [WEB]}, source=options.pop("source", "saved"), **options)
+    return evaluate_control(
+        make_control(body, live=live), snapshot, {"snapshot": snapshot}, waivers=waivers or Waivers()
+    )
 
 
-def test_an_object_that_holds_makes_a_pass() -> None:
+def test_met_expectation_is_a_pass() -> None:
     def body(expect: Expect) -> None:
         expect(WEB, True)
 
     assert outcome(body).verdict == "pass"
 
 
-def test_a_finding_makes_a_fail_and_judging_goes_on() -> None:
+def test_finding_is_a_fail_and_evaluation_continues() -> None:
     def body(expect: Expect) -> None:
         expect(WEB, False, "wrong", path="spec.replicas", value=1)
         expect("other", False, "wrong too")
 
-    found = outcome(body)
-    assert found.verdict == "fail"
-    assert found.as_dict()["findings"] == [
+    result = outcome(body)
+    assert result.verdict == "fail"
+    assert result.as_dict()["findings"] == [
         {"object": "Deployment shop/web", "path": "spec.replicas", "value": 1, "message": "wrong"},
         {"object": "other", "path": "", "value": None, "message": "wrong too"},
     ]
 
 
-def test_judging_nothing_is_not_applicable() -> None:
+def test_control_without_objects_is_not_applicable() -> None:
     def body(expect: Expect) -> None:
         expect.note("looked")
 
@@ -65,65 +69,65 @@ def test_judging_nothing_is_not_applicable() -> None:
 def test_a_kind_that_may_not_be_listed_is_unknown_with_the_reason() -> None:
     def body(snapshot: Snapshot, expect: Expect) -> None:
         expect(WEB, True)
-        snapshot.of(Deployment)
+        snapshot.list_objects(Deployment)
 
-    found = outcome(body, unreadable={Deployment: "forbidden"})
-    assert (found.verdict, found.reason) == ("unknown", "deployments could not be read: forbidden")
+    result = outcome(body, unreadable={Deployment: "forbidden"})
+    assert (result.verdict, result.reason) == ("unknown", "deployments could not be read: forbidden")
 
 
-def test_a_finding_that_may_rest_on_what_could_not_be_read_is_unknown() -> None:
+def test_finding_is_unknown_if_a_kind_was_unreadable() -> None:
     def body(snapshot: Snapshot, expect: Expect) -> None:
         expect(WEB, False, "wrong")
-        snapshot.of(Deployment)
+        snapshot.list_objects(Deployment)
 
     assert outcome(body, unreadable={Deployment: "forbidden"}).verdict == "unknown"
 
 
-def test_an_object_that_did_not_decode_spoils_a_pass_of_its_readers_only() -> None:
+def test_undecodable_object_makes_only_controls_that_read_its_kind_unknown() -> None:
     def reader(snapshot: Snapshot, expect: Expect) -> None:
-        for each in snapshot.of(Deployment):
+        for each in snapshot.list_objects(Deployment):
             expect(each, True)
 
-    def stranger(expect: Expect) -> None:
+    def non_reader(expect: Expect) -> None:
         expect("cluster", True)
 
     problems = [Problem(kind="Deployment", object="Deployment bad", message="spec.replicas: expected int, got str")]
     assert outcome(reader, problems=problems).verdict == "unknown"
     assert "Deployment bad" in outcome(reader, problems=problems).reason
-    assert outcome(stranger, problems=problems).verdict == "pass"
+    assert outcome(non_reader, problems=problems).verdict == "pass"
 
 
-def test_a_reader_of_a_cached_index_counts_as_a_reader_of_what_it_was_built_from() -> None:
+def test_cached_index_counts_as_reading_its_source_kinds() -> None:
     def index(snapshot: Snapshot) -> int:
-        return len(snapshot.of(Deployment))
+        return len(snapshot.list_objects(Deployment))
 
     def body(snapshot: Snapshot, expect: Expect) -> None:
         snapshot.derive(index)
-        snapshot.forget_reads()  # as between two controls
+        snapshot.reset_kinds_read()  # as between two controls
         expect("cluster", snapshot.derive(index))
 
     problems = [Problem(kind="Deployment", message="bad")]
     assert outcome(body, problems=problems).verdict == "unknown"
 
 
-def test_a_control_that_breaks_is_unknown_and_says_how() -> None:
+def test_exception_in_a_control_is_unknown_with_the_error() -> None:
     def body(expect: Expect) -> None:
         expect(WEB, True)
         raise KeyError("oops")
 
-    found = outcome(body)
-    assert found.verdict == "unknown"
-    assert "KeyError" in found.reason
-    assert isinstance(found.error, KeyError)
+    result = outcome(body)
+    assert result.verdict == "unknown"
+    assert "KeyError" in result.reason
+    assert isinstance(result.error, KeyError)
 
 
 def test_an_assertion_is_a_finding() -> None:
     def body() -> None:
         raise AssertionError("6.1 s, of 5 s")
 
-    found = outcome(body)
-    assert found.verdict == "fail"
-    assert found.open[0].message == "6.1 s, of 5 s"
+    result = outcome(body)
+    assert result.verdict == "fail"
+    assert result.open_findings[0].message == "6.1 s, of 5 s"
 
 
 def test_a_control_without_expectations_passes_by_not_asserting() -> None:
@@ -137,11 +141,11 @@ def test_a_skip_is_unknown() -> None:
     def body() -> None:
         pytest.skip("no such capability")
 
-    found = outcome(body)
-    assert (found.verdict, found.reason) == ("unknown", "no such capability")
+    result = outcome(body)
+    assert (result.verdict, result.reason) == ("unknown", "no such capability")
 
 
-def test_one_uncertain_object_makes_the_rest_unknown_but_not_a_finding() -> None:
+def test_uncertain_object_turns_a_pass_into_unknown_but_not_a_fail() -> None:
     def body(expect: Expect) -> None:
         expect(WEB, True)
         expect.uncertain(WEB, "out of sight")
@@ -158,8 +162,8 @@ def test_a_live_control_is_not_applicable_to_manifests_and_is_not_run() -> None:
     def body(expect: Expect) -> None:
         raise AssertionError("run")
 
-    found = outcome(body, live=True, source="manifests")
-    assert (found.verdict, found.reason) == ("not-applicable", "needs a live cluster")
+    result = outcome(body, live=True, source="manifests")
+    assert (result.verdict, result.reason) == ("not-applicable", "needs a live cluster")
 
 
 def waiver(**changes: Any) -> Waivers:
@@ -177,13 +181,13 @@ def failing(expect: Expect) -> None:
     expect(WEB, False, "wrong")
 
 
-def test_a_waived_finding_makes_the_verdict_waived_with_who_answers_for_it() -> None:
-    found = outcome(failing, waivers=waiver())
-    assert found.verdict == "waived"
-    said = found.as_dict()["findings"][0]
-    assert said["waiver"]["owner"] == "shop team"
-    assert said["waiver"]["expires"] == "2027-03-31"
-    assert said["message"] == "wrong"
+def test_waived_finding_has_verdict_waived_and_names_the_owner() -> None:
+    result = outcome(failing, waivers=waiver())
+    assert result.verdict == "waived"
+    finding = result.as_dict()["findings"][0]
+    assert finding["waiver"]["owner"] == "shop team"
+    assert finding["waiver"]["expires"] == "2027-03-31"
+    assert finding["message"] == "wrong"
 
 
 @pytest.mark.parametrize(
@@ -197,7 +201,7 @@ def test_a_waived_finding_makes_the_verdict_waived_with_who_answers_for_it() -> 
         {"selector": Selector(labels={"app": "web"})},
     ],
 )
-def test_a_waiver_that_is_expired_or_of_something_else_waives_nothing(changes: dict[str, Any]) -> None:
+def test_expired_or_unrelated_waiver_waives_nothing(changes: dict[str, Any]) -> None:
     assert outcome(failing, waivers=waiver(**changes)).verdict == "fail"
 
 
@@ -206,9 +210,9 @@ def test_one_finding_without_a_waiver_is_still_a_fail() -> None:
         expect(WEB, False, "wrong")
         expect("cluster", False, "wrong")
 
-    found = outcome(body, waivers=waiver())
-    assert found.verdict == "fail"
-    assert [f.object for f in found.open] == ["cluster"]
+    result = outcome(body, waivers=waiver())
+    assert result.verdict == "fail"
+    assert [f.object for f in result.open_findings] == ["cluster"]
 
 
 def test_an_annotation_waives_only_where_the_profile_allows_it() -> None:
@@ -225,7 +229,7 @@ def test_an_annotation_waives_only_where_the_profile_allows_it() -> None:
     assert outcome(body, waivers=allowed).verdict == "waived"
 
 
-def test_a_control_without_a_word_of_remedy_is_refused_where_it_is_written() -> None:
+def test_invalid_control_is_refused_at_definition() -> None:
     with pytest.raises(ValueError, match="remedy is empty"):
         control("APP-99", "A claim", severity="low", reason="because", remedy=" ", source="S0-1")(failing)
     with pytest.raises(ValueError, match="control id"):

@@ -1,4 +1,4 @@
-"""The waivers file: what it may say, and what becomes of entries that nothing needs any more."""
+"""The waivers file: its format, and the findings for expired or unused entries."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import pytest
 
 from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.verdict import judge
-from evenkeel.audit.waivers import WaiverError, Waivers, read
+from evenkeel.audit.verdict import evaluate_control
+from evenkeel.audit.waivers import WaiverError, Waivers, read_waivers
 from evenkeel.snapshot.snapshot import Snapshot
 
 GOOD = """waivers:
@@ -24,20 +24,20 @@ GOOD = """waivers:
 WEB = Finding("Deployment shop/web-2", "", None, "no budget")
 
 
-def written(tmp_path: Path, text: str) -> Path:
+def write_waivers(tmp_path: Path, text: str) -> Path:
     file = tmp_path / "waivers.yaml"
     file.write_text(text)
     return file
 
 
 def verdict_of(waivers: Waivers) -> tuple[str, list[str]]:
-    control = catalogue.controls()["LCM-25"]
-    outcome = judge(control, Snapshot({}, source="manifests"), {"waivers": waivers})
-    return outcome.verdict, [finding.message for finding in outcome.open]
+    control = catalogue.all_controls()["LCM-25"]
+    outcome = evaluate_control(control, Snapshot({}, source="manifests"), {"waivers": waivers})
+    return outcome.verdict, [finding.message for finding in outcome.open_findings]
 
 
-def test_an_entry_is_read_whole(tmp_path: Path) -> None:
-    (waiver,) = read(written(tmp_path, GOOD)).waivers
+def test_all_fields_of_a_waiver_are_read(tmp_path: Path) -> None:
+    (waiver,) = read_waivers(write_waivers(tmp_path, GOOD)).waivers
     assert (waiver.control, waiver.owner, waiver.expires, waiver.ticket) == (
         "APP-12",
         "shop team",
@@ -47,7 +47,7 @@ def test_an_entry_is_read_whole(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("change", "complaint"),
+    ("change", "message"),
     [
         (("owner: shop team", "owner:"), "owner is missing"),
         (("justification", "justifcation"), "unknown key 'justifcation' (did you mean justification?)"),
@@ -57,41 +57,39 @@ def test_an_entry_is_read_whole(tmp_path: Path) -> None:
         (("- control", "- - control"), "broken YAML"),
     ],
 )
-def test_a_mistake_is_one_line_that_names_file_and_entry(
-    tmp_path: Path, change: tuple[str, str], complaint: str
-) -> None:
-    file = written(tmp_path, GOOD.replace(*change))
+def test_error_is_one_line_that_names_file_and_entry(tmp_path: Path, change: tuple[str, str], message: str) -> None:
+    file = write_waivers(tmp_path, GOOD.replace(*change))
     with pytest.raises(WaiverError) as error:
-        read(file)
-    assert complaint in str(error.value)
+        read_waivers(file)
+    assert message in str(error.value)
     assert str(file) in str(error.value)
     assert "\n" not in str(error.value)
 
 
-def test_a_waiver_that_is_used_and_in_date_passes(tmp_path: Path) -> None:
-    waivers = read(written(tmp_path, GOOD), today=date(2027, 3, 31))
-    assert waivers.waiver("APP-12", WEB) is not None
-    waivers.judged.add("APP-12")
+def test_matched_and_unexpired_waiver_passes(tmp_path: Path) -> None:
+    waivers = read_waivers(write_waivers(tmp_path, GOOD), today=date(2027, 3, 31))
+    assert waivers.find("APP-12", WEB) is not None
+    waivers.evaluated_controls.add("APP-12")
     assert verdict_of(waivers) == ("pass", [])
 
 
 def test_an_expired_waiver_is_a_finding_and_waives_nothing(tmp_path: Path) -> None:
-    waivers = read(written(tmp_path, GOOD), today=date(2027, 4, 1))
-    assert waivers.waiver("APP-12", WEB) is None
-    waivers.judged.add("APP-12")
+    waivers = read_waivers(write_waivers(tmp_path, GOOD), today=date(2027, 4, 1))
+    assert waivers.find("APP-12", WEB) is None
+    waivers.evaluated_controls.add("APP-12")
     assert verdict_of(waivers) == ("fail", ["expired on 2027-03-31"])
 
 
 def test_a_waiver_that_matches_no_finding_is_a_finding(tmp_path: Path) -> None:
-    waivers = read(written(tmp_path, GOOD), today=date(2027, 1, 1))
-    waivers.judged.add("APP-12")
+    waivers = read_waivers(write_waivers(tmp_path, GOOD), today=date(2027, 1, 1))
+    waivers.evaluated_controls.add("APP-12")
     assert verdict_of(waivers) == ("fail", ["no finding matches it any more"])
 
 
-def test_a_waiver_of_a_control_that_was_not_judged_is_left_alone(tmp_path: Path) -> None:
-    waivers = read(written(tmp_path, GOOD), today=date(2027, 1, 1))
+def test_waiver_of_a_control_that_did_not_run_is_no_finding(tmp_path: Path) -> None:
+    waivers = read_waivers(write_waivers(tmp_path, GOOD), today=date(2027, 1, 1))
     assert verdict_of(waivers) == ("pass", [])
 
 
-def test_without_waivers_there_is_nothing_to_judge() -> None:
+def test_without_waivers_the_control_is_not_applicable() -> None:
     assert verdict_of(Waivers())[0] == "not-applicable"

@@ -1,4 +1,4 @@
-"""A check of a system in which something happens meanwhile."""
+"""Helpers that check a data system's durability while a test disrupts it."""
 
 from __future__ import annotations
 
@@ -7,52 +7,57 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Protocol
 
-from evenkeel.data import history, judging, reading
-from evenkeel.data.history import Outcome, Wrote
-from evenkeel.data.judging import Account
+from evenkeel.data import evaluation, history, readback
+from evenkeel.data.evaluation import WriteSummary
+from evenkeel.data.history import Outcome, WriteRecord
 from evenkeel.data.writer import Writer
 from evenkeel.timing.waiting import attempts
-from tests.data.servers import PATIENCE_S, Line
+from tests.data.servers import TIMEOUT_S, Link
 
 RATE = 400.0  # so that a test is short
 
 
-def acknowledged(path: Path, since_us: int = 0) -> int:
-    """Writes that began since then, as the growing history has them."""
+def count_acknowledged(path: Path, since_us: int = 0) -> int:
+    """Return the number of acknowledged writes in the history that began at or after `since_us`."""
     _, records = history.read(path)
-    writes = (each for each in records if isinstance(each, Wrote) and each.began_us >= since_us)
-    return sum(each.outcome is Outcome.ACKNOWLEDGED for each in writes)
+    writes = (record for record in records if isinstance(record, WriteRecord) and record.began_us >= since_us)
+    return sum(record.outcome is Outcome.ACKNOWLEDGED for record in writes)
 
 
-def more(path: Path, count: int) -> None:
-    """Returns when so many writes were acknowledged that began after this call. What is in the history by now tells
-    less: it is written a moment later."""
+def wait_for_writes(path: Path, count: int) -> None:
+    """Wait until `count` writes that began after this call have been acknowledged.
+
+    Start times are compared because the history file is written with a delay.
+    """
     header, _ = history.read(path)
-    now = header.since(time.monotonic())
-    for _ in attempts(PATIENCE_S, 0.1):
-        if acknowledged(path, now) >= count:
+    now = header.elapsed_us(time.monotonic())
+    for _ in attempts(TIMEOUT_S, 0.1):
+        if count_acknowledged(path, now) >= count:
             return
-    raise AssertionError(f"no {count} writes were acknowledged within {PATIENCE_S:g} s")
+    raise AssertionError(f"no {count} writes were acknowledged within {TIMEOUT_S:g} s")
 
 
-def check(url: str, folder: Path, meanwhile: Callable[[Path], None], rate: float = RATE) -> tuple[Account, Path]:
-    """`meanwhile` gets the path of the history, and is called when some writes were acknowledged."""
+def check(url: str, folder: Path, disrupt: Callable[[Path], None], rate: float = RATE) -> tuple[WriteSummary, Path]:
+    """Write to `url`, read the writes back, and return the summary and the history's path.
+
+    `disrupt` is called with the history's path after the first writes were acknowledged.
+    """
     writer = Writer(url, folder, rate)
     writer.start()
     try:
-        more(writer.path, 20)
-        meanwhile(writer.path)
+        wait_for_writes(writer.path, 20)
+        disrupt(writer.path)
         assert writer.stop() == ""
     finally:
         writer.stop()
-    reading.read_back(writer.path, url, PATIENCE_S)
-    return judging.judge(writer.path), writer.path
+    readback.read_back(writer.path, url, TIMEOUT_S)
+    return evaluation.evaluate(writer.path), writer.path
 
 
-class Pair(Protocol):
-    """A primary and its copy, which follows it over the line."""
+class ReplicatedSystem(Protocol):
+    """A primary and a replica that replicates through `link`."""
 
-    line: Line
+    link: Link
 
     @property
     def url(self) -> str: ...
@@ -60,14 +65,14 @@ class Pair(Protocol):
     def fail_over(self) -> None: ...
 
 
-def check_a_late_copy(system: Pair, folder: Path) -> Account:
-    """The copy is cut off, the primary takes 50 more writes and dies, and the copy takes its place."""
+def check_lagging_replica(system: ReplicatedSystem, folder: Path) -> WriteSummary:
+    """Cut off the replica, let the primary accept 50 more writes, fail over, and return the summary."""
 
-    def meanwhile(history: Path) -> None:
-        system.line.cut()
-        more(history, 50)
+    def disrupt(history: Path) -> None:
+        system.link.cut()
+        wait_for_writes(history, 50)
         system.fail_over()
-        more(history, 20)
+        wait_for_writes(history, 20)
 
-    account, _ = check(system.url, folder, meanwhile)
-    return account
+    summary, _ = check(system.url, folder, disrupt)
+    return summary

@@ -1,4 +1,4 @@
-"""What the tests of real servers share."""
+"""Fixtures for the tests that start real servers."""
 
 from __future__ import annotations
 
@@ -12,6 +12,6 @@ from tests.data import servers
 
 @pytest.fixture
 def home() -> Iterator[Path]:
-    """The folder of a test's servers."""
+    """Yield a temporary directory for the test's servers."""
     with servers.folder() as path:
         yield path

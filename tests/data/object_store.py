@@ -1,4 +1,4 @@
-"""A real object store on 127.0.0.1 that speaks S3: SeaweedFS, with as many servers for its volumes as a test wants."""
+"""A real S3-compatible object store on 127.0.0.1: SeaweedFS with any number of volume servers."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from evenkeel.lab.systems.seaweedfs import PACKAGE
 from evenkeel.timing.waiting import attempts
 from tests.data import servers
-from tests.data.servers import PATIENCE_S, Server, free_ports
+from tests.data.servers import TIMEOUT_S, Server, free_ports
 from tests.programs import conda_program
 
 ONE_COPY, TWO_COPIES = "000", "001"  # as SeaweedFS writes it: copies in other data centers, racks and servers
@@ -24,17 +24,20 @@ LOCAL = ("-ip=127.0.0.1", "-ip.bind=127.0.0.1")
 
 
 class ObjectStore:
-    """Who keeps the names of objects runs from the start. Their content is on volume servers: see `add`."""
+    """A SeaweedFS master, filer and S3 gateway. Object data is stored on the servers from `add_volume_server`."""
 
     def __init__(self, home: Path, copies: str) -> None:
         self._home = home
         self._program = conda_program("weed", PACKAGE).path
         parts = ("master", "filer", "s3")
         numbers = free_ports(2 * len(parts))
-        port, calls = dict(zip(parts, numbers, strict=False)), dict(zip(parts, numbers[len(parts) :], strict=True))
-        ports = [f"-{name}.port={port[name]}" for name in port] + [f"-{name}.port.grpc={calls[name]}" for name in port]
-        self._ports = {*port.values(), *calls.values()}
-        self._master = f"127.0.0.1:{port['master']}.{calls['master']}"
+        port = dict(zip(parts, numbers, strict=False))
+        grpc_port = dict(zip(parts, numbers[len(parts) :], strict=True))
+        ports = [f"-{name}.port={port[name]}" for name in port] + [
+            f"-{name}.port.grpc={grpc_port[name]}" for name in port
+        ]
+        self._ports = {*port.values(), *grpc_port.values()}
+        self._master = f"127.0.0.1:{port['master']}.{grpc_port['master']}"
         (home / "names").mkdir()
         # One volume at a time: after the first, it lets a new master wait 15 s for other servers.
         (home / "master.toml").write_text("[master.volume_growth]\ncopy_1 = 1\ncopy_2 = 1\n")
@@ -42,42 +45,48 @@ class ObjectStore:
         parts = ["-volume=false", "-filer", "-s3", "-s3.config=users.json", "-s3.port.iceberg=0"]
         limits = [f"-master.defaultReplication={copies}", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"]
         self.url = f"http://127.0.0.1:{port['s3']}"
-        self._names = self._start("server", "-dir=names", *parts, *limits, *ports, port=port["s3"])
+        self._metadata_server = self._start("server", "-dir=names", *parts, *limits, *ports, port=port["s3"])
         self.volumes: list[Server] = []
 
-    def _start(self, *words: str, port: int) -> Server:
-        command = [self._program, "-logtostderr=true", words[0], *LOCAL, *words[1:]]  # else it writes its log into /tmp
+    def _start(self, *arguments: str, port: int) -> Server:
+        command = [
+            self._program,
+            "-logtostderr=true",
+            arguments[0],
+            *LOCAL,
+            *arguments[1:],
+        ]  # else it writes its log into /tmp
         return Server(command, dict(os.environ), self._home, port)
 
-    def add(self, name: str) -> None:
-        """Another volume server, with an empty disk."""
+    def add_volume_server(self, name: str) -> None:
+        """Start another volume server with an empty disk."""
         (self._home / name).mkdir()
-        port, calls = free_ports(2)
-        self._ports |= {port, calls}
-        own = [f"-dir={name}", f"-port={port}", f"-port.grpc={calls}", f"-master={self._master}", "-max=20"]
-        self.volumes.append(self._start("volume", *own, port=port))
+        port, grpc_port = free_ports(2)
+        self._ports |= {port, grpc_port}
+        options = [f"-dir={name}", f"-port={port}", f"-port.grpc={grpc_port}", f"-master={self._master}", "-max=20"]
+        self.volumes.append(self._start("volume", *options, port=port))
 
-    def make(self, bucket: str) -> Any:
-        """Returns a client when the bucket takes objects. Needs the environment of `named`."""
+    def create_bucket(self, bucket: str) -> Any:
+        """Create the bucket, and return a client once it accepts objects. Requires `client_environment`."""
         client = boto3.Session().client("s3")  # the default session remembers credentials of other tests
-        said = ""
-        for _ in attempts(PATIENCE_S, 0.2):
-            self._names.check()
+        last_error = ""
+        for _ in attempts(TIMEOUT_S, 0.2):
+            self._metadata_server.check()
             try:
                 with suppress(client.exceptions.BucketAlreadyExists, client.exceptions.BucketAlreadyOwnedByYou):
                     client.create_bucket(Bucket=bucket)
-                for key in ("first", "second"):  # it takes one, and no more until it has run for 15 s
+                for key in ("first", "second"):  # it accepts only one object in its first 15 s
                     client.put_object(Bucket=bucket, Key=key, Body=b"1")
                     client.delete_object(Bucket=bucket, Key=key)
                 return client
             except (BotoCoreError, ClientError) as error:
-                said = str(error)
-        raise AssertionError(f"the bucket takes no object: {said}")
+                last_error = str(error)
+        raise AssertionError(f"the bucket takes no object: {last_error}")
 
     def kill(self) -> None:
-        for server in (*self.volumes, self._names):
+        for server in (*self.volumes, self._metadata_server):
             server.kill()
-        for port in self._ports:  # killed, it leaves them behind, always there
+        for port in self._ports:  # a killed SeaweedFS leaves its sockets in /tmp
             for socket in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
                 socket.unlink(missing_ok=True)
 
@@ -88,14 +97,14 @@ def started(copies: str = ONE_COPY, volumes: int = 1) -> Iterator[ObjectStore]:
         store = ObjectStore(home, copies)
         try:
             for number in range(volumes):
-                store.add(f"volumes-{number}")
+                store.add_volume_server(f"volumes-{number}")
             yield store
         finally:
             store.kill()
 
 
-def named(store: ObjectStore) -> dict[str, str]:
-    """The environment in which clients of S3 find it."""
+def client_environment(store: ObjectStore) -> dict[str, str]:
+    """Return the environment variables that point S3 clients at the store."""
     return {
         "AWS_ENDPOINT_URL": store.url,
         "AWS_ACCESS_KEY_ID": "test",

@@ -1,4 +1,4 @@
-"""The real Helm, of this machine or of conda-forge."""
+"""Runs the real Helm, from PATH or from conda-forge."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The shipped read-only role is what the code reads, and no more."""
+"""The shipped read-only role grants what the code reads, and no more."""
 
 from __future__ import annotations
 
@@ -7,23 +7,23 @@ from pathlib import Path
 import yaml
 
 from evenkeel.kube.kinds import ALL
-from evenkeel.snapshot.role import NAME, text
+from evenkeel.snapshot.role import NAME, render
 
 FILE = Path(__file__).parents[2] / "deploy" / "rbac" / "auditor.yaml"
 
 
-def test_the_shipped_role_is_the_one_the_code_asks_for() -> None:
-    assert FILE.read_text() == text(), "run: evenkeel snapshot role > deploy/rbac/auditor.yaml"
+def test_shipped_role_matches_the_generated_one() -> None:
+    assert FILE.read_text() == render(), "run: evenkeel snapshot role > deploy/rbac/auditor.yaml"
 
 
 def test_every_kind_but_secrets_may_be_listed_and_none_changed() -> None:
-    rules = next(d["rules"] for d in yaml.safe_load_all(text()) if d["metadata"]["name"] == NAME and "rules" in d)
+    rules = next(d["rules"] for d in yaml.safe_load_all(render()) if d["metadata"]["name"] == NAME and "rules" in d)
     allowed = {(r["apiGroups"][0], plural) for r in rules for plural in r["resources"]}
     assert allowed == {(k.group, k.plural) for k in ALL} - {("", "secrets")}
     assert {verb for r in rules for verb in r["verbs"]} == {"get", "list"}
 
 
-def test_what_goes_beyond_reading_is_in_roles_of_its_own() -> None:
+def test_verbs_beyond_get_and_list_are_in_a_separate_role() -> None:
     roles = [d for d in yaml.safe_load_all(FILE.read_text()) if d["kind"] in ("ClusterRole", "Role")]
-    beyond = {d["metadata"]["name"] for d in roles for r in d["rules"] if set(r["verbs"]) - {"get", "list"}}
-    assert beyond == {"evenkeel-auditor-evidence"}
+    writing_roles = {d["metadata"]["name"] for d in roles for r in d["rules"] if set(r["verbs"]) - {"get", "list"}}
+    assert writing_roles == {"evenkeel-auditor-evidence"}

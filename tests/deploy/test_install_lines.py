@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[2]
-FOLDERS = ("deploy", "docs", "evenkeel", "examples", "suites", "reports/templates")
+FOLDERS = (".github", "deploy", "docs", "evenkeel", "examples", "suites", "reports/templates")
 SUFFIXES = ("", ".md", ".py", ".yml", ".yaml", ".txt", ".j2", ".tpl", ".sh")
 
 
 def lines_with(pattern: str) -> list[str]:
-    files = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", ".pre-commit-hooks.yaml")]
+    files = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", ".pre-commit-hooks.yaml")]
     files += [path for folder in FOLDERS for path in (ROOT / folder).rglob("*") if path.suffix in SUFFIXES]
     texts = [path.read_text(errors="replace") for path in files if path.is_file()]
     return [line for text in texts for line in text.splitlines() if re.search(pattern, line)]

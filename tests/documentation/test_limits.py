@@ -1,4 +1,4 @@
-"""The page about one's own cluster names every limit, with the default that it has."""
+"""The reference page lists every input limit with its default."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from pathlib import Path
 
 from evenkeel.inputs import limits
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "guide" / "your-cluster.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "limits.md"
 
 
 def test_every_limit_is_in_the_table_with_its_default() -> None:
     rows = re.findall(r"^\| `(EVENKEEL_\w+)` \| (\d+) \|", PAGE.read_text(), re.MULTILINE)
-    known = [each for each in vars(limits).values() if isinstance(each, limits.Limit)]
-    assert {name: int(default) for name, default in rows} == {each.variable: each.default for each in known}
+    defined = [value for value in vars(limits).values() if isinstance(value, limits.Limit)]
+    assert {name: int(default) for name, default in rows} == {limit.variable: limit.default for limit in defined}

@@ -1,4 +1,4 @@
-"""A stand of three real members of etcd, where the lab's binaries have been built or fetched."""
+"""Fixtures for a local three-member etcd cluster, which needs the lab's etcd binaries."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.lab.artifacts.products import ETCD
-from tests.etcd.stand import NAMES, Stand
+from tests.etcd.local_etcd import NAMES, LocalEtcd
 
 
 @pytest.fixture(scope="session")
@@ -22,14 +22,14 @@ def programs() -> Path:
 
 
 @pytest.fixture
-def stand(programs: Path, tmp_path: Path) -> Iterator[Stand]:
+def local_etcd(programs: Path, tmp_path: Path) -> Iterator[LocalEtcd]:
     """Three members with a leader."""
-    with Stand(tmp_path, programs, _ports(2 * len(NAMES))) as running:
+    with LocalEtcd(tmp_path, programs, _ports(2 * len(NAMES))) as running:
         yield running
 
 
 def _ports(count: int) -> int:
-    """The first of so many free ports in a row."""
+    """Return the first of `count` consecutive free ports."""
     for first in range(24790, 32000, count):  # none that begins like etcd's own
         with socket.socket() as probe:
             try:

@@ -1,4 +1,4 @@
-"""Faults of etcd on real members: what they break is broken, their proof is right, and their way back leads back."""
+"""The etcd faults are injected, verified and rolled back on real etcd members."""
 
 from __future__ import annotations
 
@@ -10,28 +10,31 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import aside
+from evenkeel.chaos.faults import node_files
 from evenkeel.chaos.faults.etcd import member_replacement, members
-from evenkeel.chaos.faults.etcd.etcd_full import EtcdFull, make_room
+from evenkeel.chaos.faults.etcd.etcd_full import EtcdFull, free_space
 from evenkeel.chaos.faults.etcd.etcd_member_kill import EtcdMemberKill
 from evenkeel.chaos.faults.etcd.etcd_member_loss import EtcdMemberLoss
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import EtcdQuorumLoss, start_members
 from evenkeel.chaos.faults.etcd.etcd_restore import EtcdRestore, restore
-from evenkeel.chaos.faults.fault import Fault, Victim
-from evenkeel.chaos.faults.static_pods import ETCD
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.static_pods import ETCD_MANIFEST
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.base import Condition, Metadata
 from evenkeel.kube.objects.pod import Pod, PodSpec, PodStatus
 from evenkeel.safety.preflight import ClusterState
-from evenkeel.safety.undo import Undo, call
-from tests.etcd.stand import NAMES, Stand
+from evenkeel.safety.rollback import Rollback, apply_rollback
+from tests.etcd.local_etcd import NAMES, LocalEtcd
+
+pytestmark = pytest.mark.integration
 
 
-class Stage:
-    """As much of a scene as these faults look at."""
+class FakeContext:
+    """The part of `ExperimentContext` that etcd faults use."""
 
-    def __init__(self, stand: Stand) -> None:
-        self.cluster = stand
+    def __init__(self, local_etcd: LocalEtcd) -> None:
+        self.cluster = local_etcd
 
     def cluster_state(self) -> ClusterState:
         pods = [
@@ -45,30 +48,30 @@ class Stage:
         return ClusterState(nodes=[], control_plane=pods)
 
 
-def scene_of(stand: Stand) -> ExperimentContext:
-    return cast(ExperimentContext, Stage(stand))
+def context_for(local_etcd: LocalEtcd) -> ExperimentContext:
+    return cast(ExperimentContext, FakeContext(local_etcd))
 
 
-class Broken(msgspec.Struct):
+class Injection(msgspec.Struct):
     """A fault that was injected and proven."""
 
     victim: Victim
-    undo: Undo | None
+    undo: Rollback | None
     before: dict[str, Any]
 
 
-def broken(stand: Stand, fault: Fault, target: str = "") -> Broken:
+def inject(local_etcd: LocalEtcd, fault: Fault, target: str = "") -> Injection:
     """Inject, as the runner does, and wait for the proof."""
-    context = scene_of(stand)
-    victim = fault.choose(context, target or next(iter(fault.targets)))
+    context = context_for(local_etcd)
+    victim = fault.select(context, target or next(iter(fault.targets)))
     undo = fault.rollback(context, victim)
     before = dict(fault.evidence(context, victim))
     fault.inject(context, victim)
-    eventually(lambda: fault.proven(victim, before, dict(fault.evidence(context, victim))), f"{fault.id} is proven")
-    return Broken(victim=victim, undo=undo, before=before)
+    eventually(lambda: fault.verify(victim, before, dict(fault.evidence(context, victim))), f"{fault.id} is proven")
+    return Injection(victim=victim, undo=undo, before=before)
 
 
-def eventually(what: Callable[[], bool], said: str, within_s: float = 30.0) -> None:
+def eventually(what: Callable[[], bool], text: str, within_s: float = 30.0) -> None:
     deadline = time.monotonic() + within_s
     while time.monotonic() < deadline:
         try:
@@ -77,52 +80,52 @@ def eventually(what: Callable[[], bool], said: str, within_s: float = 30.0) -> N
         except ClusterError:
             pass
         time.sleep(0.1)
-    raise AssertionError(f"not within {within_s:.0f} s: {said}")
+    raise AssertionError(f"not within {within_s:.0f} s: {text}")
 
 
-def undo(stand: Stand, rollback: Undo | None) -> None:
-    """As another process does: by the journal's line, and twice, because it may have to."""
+def undo(local_etcd: LocalEtcd, rollback: Rollback | None) -> None:
+    """Apply the rollback from its serialized form, twice, because rollbacks must be idempotent."""
     assert rollback is not None
-    read = msgspec.json.decode(msgspec.json.encode(rollback), type=Undo)
-    call(read, lambda reference: stand)
-    call(read, lambda reference: stand)
+    read = msgspec.json.decode(msgspec.json.encode(rollback), type=Rollback)
+    apply_rollback(read, lambda reference: local_etcd)
+    apply_rollback(read, lambda reference: local_etcd)
 
 
-def test_another_member_leads_when_the_leaders_process_is_killed(stand: Stand) -> None:
-    made = broken(stand, EtcdMemberKill(), "leader")
-    assert made.victim.leads == ("etcd",)
-    assert stand.put("after", node=next(n for n in NAMES if n != made.victim.node))
-    stand.wait_for_leader()  # the one that was killed takes part again
+def test_another_member_leads_when_the_leaders_process_is_killed(local_etcd: LocalEtcd) -> None:
+    injection = inject(local_etcd, EtcdMemberKill(), "leader")
+    assert injection.victim.leader_of == ("etcd",)
+    assert local_etcd.put("after", node=next(n for n in NAMES if n != injection.victim.node))
+    local_etcd.wait_for_leader()  # the one that was killed takes part again
 
 
-def test_without_a_quorum_no_write_is_acknowledged_and_with_it_all_are_there(stand: Stand) -> None:
-    assert stand.put("before")
-    made = broken(stand, EtcdQuorumLoss(), "leader")
-    survivor = next(n for n in NAMES if n not in made.victim.node.split(","))
-    assert not stand.put("during", node=survivor)
-    undo(stand, made.undo)
-    stand.wait_for_leader()
-    assert stand.put("after")
-    assert {"before", "after"} <= stand.keys("")
+def test_quorum_loss_blocks_writes_and_loses_no_data(local_etcd: LocalEtcd) -> None:
+    assert local_etcd.put("before")
+    injection = inject(local_etcd, EtcdQuorumLoss(), "leader")
+    survivor = next(n for n in NAMES if n not in injection.victim.node.split(","))
+    assert not local_etcd.put("during", node=survivor)
+    undo(local_etcd, injection.undo)
+    local_etcd.wait_for_leader()
+    assert local_etcd.put("after")
+    assert {"before", "after"} <= local_etcd.keys("")
 
 
-def test_a_lost_member_is_replaced_by_a_new_one_that_votes(stand: Stand) -> None:
-    made = broken(stand, EtcdMemberLoss(), "follower")
-    others = [n for n in NAMES if n != made.victim.node]
-    assert stand.put("without", node=others[0])
-    undo(stand, made.undo)
-    assert replaced(stand, made.victim)
-    assert "without" in stand.keys("", node=made.victim.node)
+def test_lost_member_is_replaced_by_a_new_voting_member(local_etcd: LocalEtcd) -> None:
+    injection = inject(local_etcd, EtcdMemberLoss(), "follower")
+    others = [n for n in NAMES if n != injection.victim.node]
+    assert local_etcd.put("without", node=others[0])
+    undo(local_etcd, injection.undo)
+    assert replaced(local_etcd, injection.victim)
+    assert "without" in local_etcd.keys("", node=injection.victim.node)
 
 
-def replaced(stand: Stand, victim: Victim) -> bool:
-    """Three voting members, one of them new, and nothing left aside."""
-    stand.wait_for_leader()
-    new = next(m for m in members.listed(stand, NAMES[0]) if m.name == victim.node)
-    assert len(members.listed(stand, NAMES[0])) == 3
-    assert not list(stand.path(victim.node, "/var/lib/etcd").glob("*evenkeel*"))
-    assert not aside.is_replaced(stand, victim.node, ETCD)
-    return new.hex != victim.uid
+def replaced(local_etcd: LocalEtcd, victim: Victim) -> bool:
+    """Assert three voting members and no leftover files, and return whether the victim's member is new."""
+    local_etcd.wait_for_leader()
+    new = next(m for m in members.member_list(local_etcd, NAMES[0]) if m.name == victim.node)
+    assert len(members.member_list(local_etcd, NAMES[0])) == 3
+    assert not list(local_etcd.path(victim.node, "/var/lib/etcd").glob("*evenkeel*"))
+    assert not node_files.has_backup(local_etcd, victim.node, ETCD_MANIFEST)
+    return new.hex_id != victim.uid
 
 
 @pytest.mark.parametrize(
@@ -133,72 +136,72 @@ def replaced(stand: Stand, victim: Victim) -> bool:
         "member remove",  # its data gone, the others know it still
     ],
 )
-def test_a_loss_cut_off_anywhere_is_mended(stand: Stand, before: str) -> None:
-    context, fault = scene_of(stand), EtcdMemberLoss()
-    victim = fault.choose(context, "follower")
+def test_interrupted_member_loss_is_rolled_back(local_etcd: LocalEtcd, before: str) -> None:
+    context, fault = context_for(local_etcd), EtcdMemberLoss()
+    victim = fault.select(context, "follower")
     rollback = fault.rollback(context, victim)
-    data = stand.path(victim.node, "/var/lib/etcd/data")
-    stand.interrupt_before = before.format(data=data)
+    data = local_etcd.path(victim.node, "/var/lib/etcd/data")
+    local_etcd.interrupt_before = before.format(data=data)
     with pytest.raises(InterruptedError):
         fault.inject(context, victim)
-    stand.interrupt_before = ""
-    undo(stand, rollback)
+    local_etcd.interrupt_before = ""
+    undo(local_etcd, rollback)
     lost = before == "member remove"
-    assert replaced(stand, victim) is lost
+    assert replaced(local_etcd, victim) is lost
 
 
 @pytest.mark.parametrize(
     "before", ["member add", "initial-cluster-state=existing", "start kubelet", "member promote", "rm -rf"]
 )
-def test_a_replacement_cut_off_anywhere_is_gone_on_with(stand: Stand, before: str) -> None:
-    made = broken(stand, EtcdMemberLoss(), "follower")
-    assert made.undo is not None
-    stand.interrupt_before = before
+def test_interrupted_member_replacement_is_resumed(local_etcd: LocalEtcd, before: str) -> None:
+    injection = inject(local_etcd, EtcdMemberLoss(), "follower")
+    assert injection.undo is not None
+    local_etcd.interrupt_before = before
     with pytest.raises(InterruptedError):
-        call(made.undo, lambda reference: stand)
-    stand.interrupt_before = ""
-    undo(stand, made.undo)
-    assert replaced(stand, made.victim)
+        apply_rollback(injection.undo, lambda reference: local_etcd)
+    local_etcd.interrupt_before = ""
+    undo(local_etcd, injection.undo)
+    assert replaced(local_etcd, injection.victim)
 
 
-def test_a_full_member_stops_every_write_and_gets_its_room_back(stand: Stand) -> None:
-    made = broken(stand, EtcdFull(), "follower")
-    other = next(n for n in NAMES if n != made.victim.node)
-    assert not stand.put("during", node=other)
-    assert stand.keys("", node=other)  # reads go on
-    undo(stand, made.undo)
-    stand.wait_for_leader()
-    assert stand.put("after", node=other)
-    assert not [key for key in stand.keys("") if "filler" in key]
-    assert "quota" not in aside.original(stand, made.victim.node, ETCD)
+def test_full_member_blocks_writes_until_rollback_frees_space(local_etcd: LocalEtcd) -> None:
+    injection = inject(local_etcd, EtcdFull(), "follower")
+    other = next(n for n in NAMES if n != injection.victim.node)
+    assert not local_etcd.put("during", node=other)
+    assert local_etcd.keys("", node=other)  # reads go on
+    undo(local_etcd, injection.undo)
+    local_etcd.wait_for_leader()
+    assert local_etcd.put("after", node=other)
+    assert not [key for key in local_etcd.keys("") if "filler" in key]
+    assert "quota" not in node_files.read_original(local_etcd, injection.victim.node, ETCD_MANIFEST)
 
 
-def test_a_restart_with_a_quota_and_nothing_filled_in_is_taken_back(stand: Stand) -> None:
-    context, fault = scene_of(stand), EtcdFull()
-    victim = fault.choose(context, "follower")
-    stand.interrupt_before = " put "
+def test_quota_is_rolled_back_when_injection_stops_before_filling(local_etcd: LocalEtcd) -> None:
+    context, fault = context_for(local_etcd), EtcdFull()
+    victim = fault.select(context, "follower")
+    local_etcd.interrupt_before = " put "
     with pytest.raises(InterruptedError):
         fault.inject(context, victim)
-    stand.interrupt_before = ""
-    make_room(stand, victim.node)
-    assert "quota" not in aside.original(stand, victim.node, ETCD)
-    assert stand.put("after")
+    local_etcd.interrupt_before = ""
+    free_space(local_etcd, victim.node)
+    assert "quota" not in node_files.read_original(local_etcd, victim.node, ETCD_MANIFEST)
+    assert local_etcd.put("after")
 
 
 def test_a_restore_has_what_was_written_before_the_snapshot_and_higher_revisions(
-    stand: Stand, monkeypatch: pytest.MonkeyPatch
+    local_etcd: LocalEtcd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.GAP_S", 0.1)
-    assert stand.put("before")
-    revision = members.view(stand, NAMES[0]).header.revision
-    made = broken(stand, EtcdRestore())
-    undo(stand, made.undo)
-    stand.wait_for_leader()
-    assert "before" in stand.keys("")
-    seen = members.view(stand, NAMES[0]).header
+    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.DATA_LOSS_WINDOW_S", 0.1)
+    assert local_etcd.put("before")
+    revision = members.member_status(local_etcd, NAMES[0]).header.revision
+    injection = inject(local_etcd, EtcdRestore())
+    undo(local_etcd, injection.undo)
+    local_etcd.wait_for_leader()
+    assert "before" in local_etcd.keys("")
+    seen = members.member_status(local_etcd, NAMES[0]).header
     assert seen.revision > revision + 1000
-    assert f"{seen.cluster_id:x}" != made.victim.uid
-    assert not list(stand.path(NAMES[1], "/var/lib/etcd").glob("*evenkeel*"))
+    assert f"{seen.cluster_id:x}" != injection.victim.uid
+    assert not list(local_etcd.path(NAMES[1], "/var/lib/etcd").glob("*evenkeel*"))
 
 
 @pytest.mark.parametrize(
@@ -206,40 +209,40 @@ def test_a_restore_has_what_was_written_before_the_snapshot_and_higher_revisions
     [("snapshot save", False), ("mv {data}/member", False)],
     ids=["before the snapshot", "after one member's data"],
 )
-def test_a_loss_of_everything_cut_off_is_taken_back_without_a_restore(
-    stand: Stand, monkeypatch: pytest.MonkeyPatch, before: str, restored: bool
+def test_interrupted_data_loss_is_rolled_back_without_a_restore(
+    local_etcd: LocalEtcd, monkeypatch: pytest.MonkeyPatch, before: str, restored: bool
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.GAP_S", 0.1)
-    context, fault = scene_of(stand), EtcdRestore()
-    victim = fault.choose(context, "all")
+    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.DATA_LOSS_WINDOW_S", 0.1)
+    context, fault = context_for(local_etcd), EtcdRestore()
+    victim = fault.select(context, "all")
     rollback = fault.rollback(context, victim)
-    stand.interrupt_before = before.format(data=stand.path(NAMES[1], "/var/lib/etcd/data"))
+    local_etcd.interrupt_before = before.format(data=local_etcd.path(NAMES[1], "/var/lib/etcd/data"))
     with pytest.raises(InterruptedError):
         fault.inject(context, victim)
-    stand.interrupt_before = ""
-    undo(stand, rollback)
-    stand.wait_for_leader()
-    assert (f"{members.view(stand, NAMES[0]).header.cluster_id:x}" != victim.uid) is restored
+    local_etcd.interrupt_before = ""
+    undo(local_etcd, rollback)
+    local_etcd.wait_for_leader()
+    assert (f"{members.member_status(local_etcd, NAMES[0]).header.cluster_id:x}" != victim.uid) is restored
 
 
 @pytest.mark.parametrize("before", ["base64 -d", "etcdutl snapshot restore", "start containerd"])
-def test_a_restore_cut_off_anywhere_is_gone_on_with(stand: Stand, monkeypatch: pytest.MonkeyPatch, before: str) -> None:
-    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.GAP_S", 0.1)
-    assert stand.put("before")
-    made = broken(stand, EtcdRestore())
-    assert made.undo is not None
-    stand.interrupt_before = before
+def test_interrupted_restore_is_resumed(local_etcd: LocalEtcd, monkeypatch: pytest.MonkeyPatch, before: str) -> None:
+    monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd_restore.DATA_LOSS_WINDOW_S", 0.1)
+    assert local_etcd.put("before")
+    injection = inject(local_etcd, EtcdRestore())
+    assert injection.undo is not None
+    local_etcd.interrupt_before = before
     with pytest.raises(InterruptedError):
-        restore(stand, **made.undo.args)
-    stand.interrupt_before = ""
-    undo(stand, made.undo)
-    stand.wait_for_leader()
-    assert "before" in stand.keys("")
-    assert f"{members.view(stand, NAMES[0]).header.cluster_id:x}" != made.victim.uid
+        restore(local_etcd, **injection.undo.args)
+    local_etcd.interrupt_before = ""
+    undo(local_etcd, injection.undo)
+    local_etcd.wait_for_leader()
+    assert "before" in local_etcd.keys("")
+    assert f"{members.member_status(local_etcd, NAMES[0]).header.cluster_id:x}" != injection.victim.uid
 
 
-def test_starting_members_that_run_changes_nothing(stand: Stand) -> None:
-    pids = [members.process(stand, name) for name in NAMES]
-    start_members(stand, NAMES)
-    member_replacement.await_voting(stand, NAMES[0])
-    assert [members.process(stand, name) for name in NAMES] == pids
+def test_starting_running_members_changes_nothing(local_etcd: LocalEtcd) -> None:
+    pids = [members.pid(local_etcd, name) for name in NAMES]
+    start_members(local_etcd, NAMES)
+    member_replacement.wait_until_voting(local_etcd, NAMES[0])
+    assert [members.pid(local_etcd, name) for name in NAMES] == pids

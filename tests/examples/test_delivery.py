@@ -1,10 +1,10 @@
-"""examples/delivery: what controls say of it. tests/lab/test_delivery_on_the_lab.py runs it."""
+"""Control results for examples/delivery. A lab test deploys the example."""
 
 from __future__ import annotations
 
 from evenkeel.audit import catalogue
-from tests.examples.judging import judged
+from tests.examples.evaluation import evaluate
 
 
-def test_a_fixed_release_is_delivered_and_repaired_by_itself() -> None:
-    assert judged("delivery", catalogue.controls()["LCM-01"]).verdict == "pass"
+def test_a_pinned_self_healing_release_passes_the_gitops_control() -> None:
+    assert evaluate("delivery", catalogue.all_controls()["LCM-01"]).verdict == "pass"

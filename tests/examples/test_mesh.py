@@ -1,4 +1,4 @@
-"""examples/mesh: what controls of the mesh say of it. tests/lab/test_mesh_on_the_lab.py runs it."""
+"""Results of the service mesh controls for examples/mesh. A lab test deploys the example."""
 
 from __future__ import annotations
 
@@ -6,14 +6,16 @@ import pytest
 
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.control import Control
-from tests.examples.judging import judged
+from tests.examples.evaluation import evaluate
 
-OF_MESHES = [each for each in catalogue.controls().values() if "ACC-20" <= each.id <= "ACC-32" and not each.live]
-NOT_HERE = {"ACC-20": "`evenkeel lab add istio` brings the control plane"}
+MESH_CONTROLS = [
+    control for control in catalogue.all_controls().values() if "ACC-20" <= control.id <= "ACC-32" and not control.live
+]
+EXPECTED_NOT_APPLICABLE = {"ACC-20": "`evenkeel lab add istio` brings the control plane"}
 
 
-@pytest.mark.parametrize("control", OF_MESHES, ids=lambda control: control.id)
-def test_no_control_of_the_mesh_finds_anything(control: Control) -> None:
-    outcome = judged("mesh", control)
-    assert outcome.verdict != "fail", verdict.summary(outcome)
-    assert (outcome.verdict == "not-applicable") == (control.id in NOT_HERE), outcome.reason
+@pytest.mark.parametrize("control", MESH_CONTROLS, ids=lambda control: control.id)
+def test_no_service_mesh_control_fails(control: Control) -> None:
+    outcome = evaluate("mesh", control)
+    assert outcome.verdict != "fail", verdict.format_findings(outcome)
+    assert (outcome.verdict == "not-applicable") == (control.id in EXPECTED_NOT_APPLICABLE), outcome.reason

@@ -1,4 +1,4 @@
-"""What Prometheus reads of the latest runs."""
+"""The Prometheus metrics that are exported for the latest runs."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from evenkeel.report.exchange import openmetrics
 from tests.reports.example_run import example
 
 
-def latest(folder: Path) -> None:
+def write_latest_run(folder: Path) -> None:
     directory = runs.new_run_directory(folder)
     runs.write_run(example(), directory)
-    runs.point_latest(directory)
+    runs.update_latest_link(directory)
 
 
-def test_clusters_of_one_name_have_metrics_of_their_own_and_each_family_is_there_once(tmp_path: Path) -> None:
+def test_each_fleet_member_has_its_own_series_and_each_metric_family_appears_once(tmp_path: Path) -> None:
     for name in ("eu-1", "eu-2"):
-        latest(Member(name).folder(tmp_path))
+        write_latest_run(Member(name).folder(tmp_path))
     (tmp_path / "fleet" / "away").mkdir()
-    lines = openmetrics.render(*metrics.latest(tmp_path)).splitlines()
+    lines = openmetrics.render(*metrics.latest_runs(tmp_path)).splitlines()
     assert len([line for line in lines if line.startswith("# TYPE evenkeel_run_state ")]) == 1
     states = [line.partition("}")[0] for line in lines if line.startswith("evenkeel_run_state{")]
     assert states == ['evenkeel_run_state{cluster="eu-1"', 'evenkeel_run_state{cluster="eu-2"']
@@ -32,15 +32,15 @@ def test_clusters_of_one_name_have_metrics_of_their_own_and_each_family_is_there
 
 
 def test_the_latest_run_is_served(tmp_path: Path) -> None:
-    latest(tmp_path)
+    write_latest_run(tmp_path)
     command = [sys.executable, "-u", "-m", "evenkeel", "metrics", "--port=0", f"--runs={tmp_path}"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
         try:
             assert server.stdout is not None
             address = server.stdout.readline().split()[-1]
-            with urllib.request.urlopen(address, timeout=300) as answer:
-                said = answer.read().decode()
+            with urllib.request.urlopen(address, timeout=300) as response:
+                body = response.read().decode()
         finally:
             server.kill()
-    assert said == openmetrics.render(*metrics.latest(tmp_path))
-    assert "evenkeel_run_timestamp_seconds{" in said
+    assert body == openmetrics.render(*metrics.latest_runs(tmp_path))
+    assert "evenkeel_run_timestamp_seconds{" in body

@@ -1,4 +1,4 @@
-"""Runs in a bucket, in a real object store."""
+"""Reading runs from a bucket in a real object store."""
 
 from __future__ import annotations
 
@@ -13,7 +13,9 @@ from evenkeel.history.stores import StoreError
 from evenkeel.result.model import Verdict, encode
 from tests.data import object_store
 from tests.data.object_store import ObjectStore
-from tests.history.made_up import night, replicas
+from tests.history.synthetic_runs import nightly_run, replica_control
+
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture(scope="module")
@@ -25,23 +27,26 @@ def store() -> Iterator[ObjectStore]:
 @pytest.fixture
 def bucket(store: ObjectStore, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Any:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    for name, value in object_store.named(store).items():
+    for name, value in object_store.client_environment(store).items():
         monkeypatch.setenv(name, value)
-    return store.make("reports")
+    return store.create_bucket("reports")
 
 
 def test_the_runs_of_a_bucket_are_read_once(bucket: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    nights = [night(n, controls=[replicas(Verdict.PASS)]) for n in range(3)]
-    for run in nights:
+    nightly_runs = [nightly_run(n, controls=[replica_control(Verdict.PASS)]) for n in range(3)]
+    for run in nightly_runs:
         bucket.put_object(Bucket="reports", Key=f"prod/{run.id}/run.json", Body=encode(run))
     bucket.put_object(Bucket="reports", Key="other/run.json", Body=b"{}")
     for _ in range(2):
-        with index.opened(stores.store("s3://reports/prod")) as found:
-            assert [entry.run for entry in found.runs()] == [run.id for run in nights]
-            assert not found.problems()
-        monkeypatch.setattr(stores.Bucket, "read", None)  # the second time it must not be needed
+        with index.open_index(stores.open_store("s3://reports/prod")) as run_index:
+            assert [entry.run for entry in run_index.runs()] == [run.id for run in nightly_runs]
+            assert not run_index.problems()
+        monkeypatch.setattr(stores.Bucket, "read", None)  # the second pass must use the index
 
 
-def test_a_bucket_that_is_not_there_is_one_clear_line(bucket: Any) -> None:
-    with pytest.raises(StoreError, match=r"s3://nowhere: .*NoSuchBucket"), index.opened(stores.store("s3://nowhere")):
+def test_a_missing_bucket_raises_a_store_error_that_names_it(bucket: Any) -> None:
+    with (
+        pytest.raises(StoreError, match=r"s3://nowhere: .*NoSuchBucket"),
+        index.open_index(stores.open_store("s3://nowhere")),
+    ):
         pass

@@ -1,4 +1,4 @@
-"""`evenkeel history`, and `evenkeel report compare` with the run before."""
+"""`evenkeel history`, and `evenkeel report compare` against the previous run."""
 
 from __future__ import annotations
 
@@ -11,29 +11,30 @@ from typer.testing import CliRunner
 from evenkeel.cli.history import app
 from evenkeel.cli.report import app as report
 from evenkeel.result.model import Verdict
-from tests.history.made_up import keep, night, replicas
+from tests.history.synthetic_runs import nightly_run, replica_control, write_runs
 from tests.reports.conftest import HOSTILE
 
 RUNNER = CliRunner()
-BAD, GOOD = replicas(Verdict.FAIL, "Deployment shop/cart"), replicas(Verdict.PASS)
+FAILING = replica_control(Verdict.FAIL, "Deployment shop/cart")
+PASSING = replica_control(Verdict.PASS)
 
 
-def test_the_gate_ends_with_1_and_says_why(tmp_path: Path) -> None:
-    keep(tmp_path, [night(0, controls=[GOOD]), night(1, controls=[BAD])])
+def test_fail_on_new_exits_with_1_and_lists_the_new_finding(tmp_path: Path) -> None:
+    write_runs(tmp_path, [nightly_run(0, controls=[PASSING]), nightly_run(1, controls=[FAILING])])
     result = RUNNER.invoke(app, [str(tmp_path), "--fail-on", "new"])
     assert result.exit_code == 1
-    assert "Since the run before: 1 new" in result.stdout
+    assert "Since the previous run: 1 new" in result.stdout
     assert "APP-01 Deployment shop/cart spec.replicas" in result.stderr
 
 
-def test_the_gate_lets_pass_what_was_there_before(tmp_path: Path) -> None:
-    keep(tmp_path, [night(0, controls=[BAD]), night(1, controls=[BAD])])
+def test_fail_on_new_ignores_existing_findings(tmp_path: Path) -> None:
+    write_runs(tmp_path, [nightly_run(0, controls=[FAILING]), nightly_run(1, controls=[FAILING])])
     assert RUNNER.invoke(app, [str(tmp_path), "--fail-on", "new"]).exit_code == 0
     assert RUNNER.invoke(app, [str(tmp_path), "--fail-on", "any"]).exit_code == 1
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["--fail-on", "slow"], "choose regression, new or any"),
         (["--since", "monday"], "give a date"),
@@ -41,17 +42,20 @@ def test_the_gate_lets_pass_what_was_there_before(tmp_path: Path) -> None:
         (["--html", "/proc/version/x"], "--html /proc/version/x"),
     ],
 )
-def test_a_mistake_is_one_line_and_exit_code_4(tmp_path: Path, arguments: list[str], said: str) -> None:
-    result = RUNNER.invoke(app, [str(keep(tmp_path, [night(0, controls=[GOOD])])), *arguments])
+def test_a_usage_error_prints_one_line_and_exits_with_4(tmp_path: Path, arguments: list[str], message: str) -> None:
+    result = RUNNER.invoke(app, [str(write_runs(tmp_path, [nightly_run(0, controls=[PASSING])])), *arguments])
     assert result.exit_code == 4
-    assert said in result.stderr
+    assert message in result.stderr
     assert len(result.stderr.splitlines()) == 1
 
 
-def test_the_page_has_its_own_style_and_no_name_becomes_markup(tmp_path: Path) -> None:
-    hostile = replicas(Verdict.FAIL, f"Deployment shop/{HOSTILE}")
-    times = [[3.0 + night / 10] for night in range(9)]
-    keep(tmp_path, [night(n, controls=[hostile], takeovers=t, out=True, cluster=HOSTILE) for n, t in enumerate(times)])
+def test_the_history_page_is_self_contained_and_escapes_names(tmp_path: Path) -> None:
+    hostile = replica_control(Verdict.FAIL, f"Deployment shop/{HOSTILE}")
+    times = [[3.0 + day / 10] for day in range(9)]
+    write_runs(
+        tmp_path,
+        [nightly_run(n, controls=[hostile], takeovers=t, out=True, cluster=HOSTILE) for n, t in enumerate(times)],
+    )
     result = RUNNER.invoke(app, [str(tmp_path), "--html", str(tmp_path / "page.html")])
     assert result.exit_code == 0, result.output
     page = (tmp_path / "page.html").read_text()
@@ -63,12 +67,16 @@ def test_the_page_has_its_own_style_and_no_name_becomes_markup(tmp_path: Path) -
     assert set(re.findall(r"var\((--[\w-]+)", style)) <= set(re.findall(r"(--[\w-]+):", style))
 
 
-def test_a_run_is_compared_with_the_one_before_it_of_the_same_cluster(tmp_path: Path) -> None:
-    nights = [night(0, controls=[GOOD]), night(1, controls=[BAD], cluster="staging"), night(2, controls=[BAD])]
-    keep(tmp_path, nights)
-    result = RUNNER.invoke(report, ["compare", str(tmp_path / nights[2].id)])
+def test_compare_defaults_to_the_previous_run_of_the_same_cluster(tmp_path: Path) -> None:
+    nightly_runs = [
+        nightly_run(0, controls=[PASSING]),
+        nightly_run(1, controls=[FAILING], cluster="staging"),
+        nightly_run(2, controls=[FAILING]),
+    ]
+    write_runs(tmp_path, nightly_runs)
+    result = RUNNER.invoke(report, ["compare", str(tmp_path / nightly_runs[2].id)])
     assert result.exit_code == 0, result.output
-    assert f"{nights[0].id}: run {nights[0].id}" in result.stdout
+    assert f"{nightly_runs[0].id}: run {nightly_runs[0].id}" in result.stdout
     assert "findings 1 new" in result.stdout
-    result = RUNNER.invoke(report, ["compare", str(tmp_path / nights[0].id)])
+    result = RUNNER.invoke(report, ["compare", str(tmp_path / nightly_runs[0].id)])
     assert (result.exit_code, "name two runs" in result.stderr) == (4, True)

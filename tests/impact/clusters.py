@@ -1,4 +1,4 @@
-"""Small clusters, and manifests, for claims about what a loss costs."""
+"""Builders of small clusters and manifests, for tests of the failure matrix."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from evenkeel.snapshot.snapshot import Snapshot
 
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
 PROBE = {"httpGet": {"port": 80}}
-Made = dict[str, Any]
+Manifest = dict[str, Any]
 
 
-def named(kind: str, name: str, version: str = "v1", **rest: Any) -> Made:
+def shop_object(kind: str, name: str, version: str = "v1", **rest: Any) -> Manifest:
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": "shop"}, **rest}
 
 
-def node(name: str, zone: str = "", *, cpu: str = "4") -> Made:
+def node(name: str, zone: str = "", *, cpu: str = "4") -> Manifest:
     labels = {"kubernetes.io/hostname": name, **({"topology.kubernetes.io/zone": zone} if zone else {})}
     status = {
         "conditions": [{"type": "Ready", "status": "True"}],
@@ -29,51 +29,58 @@ def node(name: str, zone: str = "", *, cpu: str = "4") -> Made:
     return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}, "status": status}
 
 
-def container(*, probed: bool = True, cpu: str = "100m") -> Made:
-    made: Made = {"name": "web", "image": "registry.example/web:1", "resources": {"requests": {"cpu": cpu}}}
-    return made | ({"readinessProbe": PROBE} if probed else {})
+def container(*, probed: bool = True, cpu: str = "100m") -> Manifest:
+    fields: Manifest = {"name": "web", "image": "registry.example/web:1", "resources": {"requests": {"cpu": cpu}}}
+    return fields | ({"readinessProbe": PROBE} if probed else {})
 
 
-def web(replicas: int, kind: str = "Deployment", spec: Made | None = None, **rest: Any) -> list[Made]:
-    """A workload and its Service. `spec` is added to the pods', `rest` to the workload's."""
+def web(replicas: int, kind: str = "Deployment", spec: Manifest | None = None, **rest: Any) -> list[Manifest]:
+    """Return the workload shop/web and its Service. `spec` extends the pod spec, and `rest` the workload spec."""
     labels = {"app": "web"}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [container()], **(spec or {})}}
-    about = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template, **rest}
-    return [named(kind, "web", "apps/v1", spec=about), named("Service", "web", spec={"selector": labels})]
+    workload_spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template, **rest}
+    return [
+        shop_object(kind, "web", "apps/v1", spec=workload_spec),
+        shop_object("Service", "web", spec={"selector": labels}),
+    ]
 
 
-def pods(*nodes: str, kind: str = "Deployment", starts_s: float = 8, spec: Made | None = None) -> list[Made]:
-    """Ready pods of the workload, one on each of the nodes."""
-    owner, found = {"kind": kind, "name": "web", "controller": True}, []
-    began, ready = NOON - timedelta(hours=1), NOON - timedelta(hours=1) + timedelta(seconds=starts_s)
-    for number, where in enumerate(nodes):
-        pod = named("Pod", f"web-{number}")
+def pods(*nodes: str, kind: str = "Deployment", starts_s: float = 8, spec: Manifest | None = None) -> list[Manifest]:
+    """Return one Ready pod of shop/web on each of `nodes`. Each pod took `starts_s` seconds to become Ready."""
+    owner = {"kind": kind, "name": "web", "controller": True}
+    ready_pods = []
+    started = NOON - timedelta(hours=1)
+    ready = NOON - timedelta(hours=1) + timedelta(seconds=starts_s)
+    for number, node_name in enumerate(nodes):
+        pod = shop_object("Pod", f"web-{number}")
         pod["metadata"] |= {"labels": {"app": "web"}, "ownerReferences": [owner] if kind else []}
-        pod["spec"] = {"nodeName": where, "containers": [container()], **(spec or {})}
+        pod["spec"] = {"nodeName": node_name, "containers": [container()], **(spec or {})}
         condition = {"type": "Ready", "status": "True", "lastTransitionTime": ready.isoformat()}
-        pod["status"] = {"phase": "Running", "startTime": began.isoformat(), "conditions": [condition]}
-        found.append(pod)
-    return found
+        pod["status"] = {"phase": "Running", "startTime": started.isoformat(), "conditions": [condition]}
+        ready_pods.append(pod)
+    return ready_pods
 
 
-def budget(**spec: Any) -> Made:
-    return named("PodDisruptionBudget", "web", "policy/v1", spec={"selector": {"matchLabels": {"app": "web"}}, **spec})
+def pdb(**spec: Any) -> Manifest:
+    return shop_object(
+        "PodDisruptionBudget", "web", "policy/v1", spec={"selector": {"matchLabels": {"app": "web"}}, **spec}
+    )
 
 
-def snapshot(*objects: Made, live: bool = True) -> Snapshot:
+def snapshot(*objects: Manifest, live: bool = True) -> Snapshot:
     reader = manifests.Reader()
-    for number, each in enumerate(objects, 1):
-        reader.document(each, "objects.yaml", number)
-    read = manifests.snapshot(reader)
-    assert not read.problems, read.problems
-    return Snapshot(read.objects, source="saved", taken=NOON) if live else read
+    for number, document in enumerate(objects, 1):
+        reader.document(document, "objects.yaml", number)
+    parsed = manifests.snapshot(reader)
+    assert not parsed.problems, parsed.problems
+    return Snapshot(parsed.objects, source="saved", taken=NOON) if live else parsed
 
 
-def estimated(*objects: Made, live: bool = True) -> Matrix:
-    return matrix.of(snapshot(*objects, live=live), profile.load("kubeadm"))
+def estimate_matrix(*objects: Manifest, live: bool = True) -> Matrix:
+    return matrix.estimate_matrix(snapshot(*objects, live=live), profile.load("kubeadm"))
 
 
-def cell(loss: Scenario, *objects: Made, live: bool = True) -> Cell:
-    """What the loss costs shop/web."""
-    [row] = [row for row in estimated(*objects, live=live).rows if row.name == "shop/web"]
-    return next(found for found in row.cells if found.loss is loss)
+def cell(scenario: Scenario, *objects: Manifest, live: bool = True) -> Cell:
+    """Return the failure matrix cell of shop/web for `scenario`."""
+    [row] = [row for row in estimate_matrix(*objects, live=live).rows if row.name == "shop/web"]
+    return next(candidate for candidate in row.cells if candidate.loss is scenario)

@@ -1,4 +1,4 @@
-"""A system whose leader goes serves nobody until another member leads."""
+"""A leader-based system is unavailable from the failure of its leader until another member takes over."""
 
 from __future__ import annotations
 
@@ -12,19 +12,21 @@ REDIS = "down-after-milliseconds main 5000"
 PATRONI = "bootstrap: {dcs: {ttl: 20}}"
 
 
-def led(loss: Scenario, image: str, replicas: int = 3, configuration: str = "") -> Cell:
-    """A StatefulSet of this image, its pods on different nodes."""
+def statefulset_cell(scenario: Scenario, image: str, replicas: int = 3, configuration: str = "") -> Cell:
+    """Return the cell for `scenario` of a StatefulSet that runs `image`, with its pods on different nodes."""
     containers = [{"name": "db", "image": image, "command": ["sh", "-c", configuration], "readinessProbe": {}}]
-    made = web(replicas, "StatefulSet", {"containers": containers})
-    places = ["a", "b", "c"][:replicas]
-    return cell(loss, *NODES, *made, *pods(*places, kind="StatefulSet", starts_s=12, spec={"containers": containers}))
+    objects = web(replicas, "StatefulSet", {"containers": containers})
+    node_names = ["a", "b", "c"][:replicas]
+    return cell(
+        scenario, *NODES, *objects, *pods(*node_names, kind="StatefulSet", starts_s=12, spec={"containers": containers})
+    )
 
 
 @pytest.mark.parametrize(
-    ("image", "configuration", "killed_s", "silent_s"),
+    ("image", "configuration", "killed_s", "unreachable_s"),
     [
         ("redis:8", f"redis-sentinel; {REDIS}", 5, 5),
-        ("redis:8", "redis-sentinel", 13, 30),  # the killed pod is back before Sentinel gives it up
+        ("redis:8", "redis-sentinel", 13, 30),  # the killed pod is back before Sentinel marks it down
         ("ghcr.io/zalando/spilo-17:4.0", PATRONI, 13, 20),
         ("shop/postgres-patroni:1", "", 13, 30),
         ("rabbitmq:4", "", None, 10),
@@ -32,28 +34,31 @@ def led(loss: Scenario, image: str, replicas: int = 3, configuration: str = "") 
         ("apache/kafka:4.1.0", "", 9, 9),
     ],
 )
-def test_it_is_out_for_as_long_as_its_members_wait(
-    image: str, configuration: str, killed_s: float | None, silent_s: float
+def test_the_outage_lasts_as_long_as_the_failover_timeout(
+    image: str, configuration: str, killed_s: float | None, unreachable_s: float
 ) -> None:
-    killed, silent = (led(loss, image, configuration=configuration) for loss in (Scenario.POD, Scenario.NODE))
+    killed, unreachable = (
+        statefulset_cell(scenario, image, configuration=configuration) for scenario in (Scenario.POD, Scenario.NODE)
+    )
     assert killed.seconds == killed_s
-    assert (silent.effect, silent.seconds, silent.possible) == (Effect.OUT, silent_s, True)
+    assert (unreachable.effect, unreachable.seconds, unreachable.possible) == (Effect.OUT, unreachable_s, True)
 
 
-def test_nobody_takes_over_where_no_failover_is_configured() -> None:
-    """Several Redis without Sentinel are no system: each answers for itself."""
-    assert led(Scenario.POD, "redis:8").effect is Effect.OK
-    assert led(Scenario.NODE, "redis:8").effect is Effect.PART
+def test_redis_without_sentinel_is_treated_as_independent_replicas() -> None:
+    """Without Sentinel there is no leader election, and each Redis pod serves requests on its own."""
+    assert statefulset_cell(Scenario.POD, "redis:8").effect is Effect.OK
+    assert statefulset_cell(Scenario.NODE, "redis:8").effect is Effect.PART
 
 
-def test_two_members_have_no_majority_without_each_other() -> None:
-    killed, silent = led(Scenario.POD, "rabbitmq:4", 2), led(Scenario.NODE, "rabbitmq:4", 2)
+def test_two_members_lose_quorum_when_one_fails() -> None:
+    killed = statefulset_cell(Scenario.POD, "rabbitmq:4", 2)
+    unreachable = statefulset_cell(Scenario.NODE, "rabbitmq:4", 2)
     assert (killed.effect, killed.seconds, killed.possible) == (Effect.OUT, 13, False)
-    assert silent.effect is Effect.STUCK
-    assert "most of them must agree" in silent.causes[0].what
+    assert unreachable.effect is Effect.STUCK
+    assert "it loses quorum" in unreachable.causes[0].what
 
 
-def test_manifests_say_the_same() -> None:
+def test_failover_is_also_estimated_from_manifests() -> None:
     rule = {
         "topologyKey": "kubernetes.io/hostname",
         "maxSkew": 1,
@@ -61,6 +66,6 @@ def test_manifests_say_the_same() -> None:
         "labelSelector": {"matchLabels": {"app": "web"}},
     }
     containers = [{"name": "db", "image": "shop/postgres-patroni:1", "readinessProbe": {}}]
-    made = web(3, "StatefulSet", {"containers": containers, "topologySpreadConstraints": [rule]})
-    found = cell(Scenario.NODE, *made, live=False)
-    assert (found.effect, found.seconds, found.possible) == (Effect.OUT, 30, True)
+    objects = web(3, "StatefulSet", {"containers": containers, "topologySpreadConstraints": [rule]})
+    estimate = cell(Scenario.NODE, *objects, live=False)
+    assert (estimate.effect, estimate.seconds, estimate.possible) == (Effect.OUT, 30, True)

@@ -1,11 +1,11 @@
-"""On manifests nobody knows yet where pods will run: the cell says what the scheduler may do."""
+"""Manifests do not say where pods will run, so a cell shows the worst placement that the scheduler may choose."""
 
 from __future__ import annotations
 
 from evenkeel.result.matrix import Effect, Scenario
-from tests.impact.clusters import cell, estimated, named, web
+from tests.impact.clusters import cell, estimate_matrix, shop_object, web
 
-APART = {
+SPREAD_OVER_NODES = {
     "topologySpreadConstraints": [
         {
             "maxSkew": 1,
@@ -17,45 +17,53 @@ APART = {
 }
 
 
-def test_pods_that_nothing_keeps_apart_may_all_be_on_the_node_that_dies() -> None:
-    found = cell(Scenario.NODE, *web(2), live=False)
-    assert (found.effect, found.possible) == (Effect.OUT, True)
+def test_pods_without_spreading_may_all_be_on_the_failed_node() -> None:
+    estimate = cell(Scenario.NODE, *web(2), live=False)
+    assert (estimate.effect, estimate.possible) == (Effect.OUT, True)
 
 
-def test_a_rule_that_spreads_pods_over_nodes_rules_that_out() -> None:
-    found = cell(Scenario.NODE, *web(2, spec=APART), live=False)
-    assert (found.effect, found.share, found.possible) == (Effect.PART, 0.5, False)
-    assert not found.over, "no manifest can mend it"
-    assert cell(Scenario.ZONE, *web(2, spec=APART), live=False).possible
+def test_a_topology_spread_constraint_prevents_a_total_outage_on_node_failure() -> None:
+    estimate = cell(Scenario.NODE, *web(2, spec=SPREAD_OVER_NODES), live=False)
+    assert (estimate.effect, estimate.share, estimate.possible) == (Effect.PART, 0.5, False)
+    assert not estimate.over, "no change to the manifests can fix it"
+    assert cell(Scenario.ZONE, *web(2, spec=SPREAD_OVER_NODES), live=False).possible
 
 
-def test_one_pod_is_surely_out() -> None:
-    found = cell(Scenario.NODE, *web(1), live=False)
-    assert (found.effect, found.possible) == (Effect.OUT, False)
+def test_a_single_replica_is_certainly_out_on_node_failure() -> None:
+    estimate = cell(Scenario.NODE, *web(1), live=False)
+    assert (estimate.effect, estimate.possible) == (Effect.OUT, False)
 
 
-def test_services_that_lead_to_the_same_pods_are_one_row() -> None:
-    headless = named("Service", "a-web", spec={"selector": {"app": "web"}, "clusterIP": "None"})
-    assert [row.name for row in estimated(*web(2), headless, live=False).rows] == ["shop/web"]
+def test_services_that_select_the_same_pods_share_one_row() -> None:
+    headless = shop_object("Service", "a-web", spec={"selector": {"app": "web"}, "clusterIP": "None"})
+    assert [row.name for row in estimate_matrix(*web(2), headless, live=False).rows] == ["shop/web"]
 
 
-def test_figures_that_no_manifest_shows_are_said_to_be_assumed() -> None:
-    assert "--node-monitor-grace-period of kube-controller-manager: 50 s" in estimated(*web(1), live=False).assumed
+def test_control_plane_settings_missing_from_manifests_are_listed_as_assumed() -> None:
+    assert (
+        "--node-monitor-grace-period of kube-controller-manager: 50 s" in estimate_matrix(*web(1), live=False).assumed
+    )
 
 
-def test_nobody_is_told_to_double_what_another_pod_would_harm() -> None:
+def test_a_second_replica_is_not_recommended_for_a_single_instance_database() -> None:
     redis = {"containers": [{"name": "redis", "image": "redis:8"}]}
     [cause, *_] = cell(Scenario.POD, *web(1, spec=redis), live=False).causes
     assert cause.remedy.startswith("Don't just add a pod")
     assert "set spec.replicas to 2" in cell(Scenario.POD, *web(1), live=False).causes[0].remedy
 
 
-def test_who_offers_only_metrics_works_and_is_not_asked() -> None:
+def test_a_service_that_exposes_only_metrics_is_not_probed() -> None:
     workload, service = web(1)
     service["spec"]["ports"] = [{"name": "http-metrics", "port": 9100}]
-    [row] = estimated(workload, service, live=False).rows
-    assert (row.about, row.probed_as) == ("1 pod, asked only for metrics", "")
-    beside = named("Service", "api", spec={"selector": {"app": "web"}, "ports": [{"name": "http", "port": 80}]})
-    assert [row.name for row in estimated(workload, service, beside, live=False).rows] == ["shop/api"]
-    ingress = named("Ingress", "web", "networking.k8s.io/v1", spec={"defaultBackend": {"service": {"name": "web"}}})
-    assert estimated(workload, service, ingress, live=False).rows[0].about == "1 pod", "somebody leads clients there"
+    [row] = estimate_matrix(workload, service, live=False).rows
+    assert (row.about, row.probed_as) == ("1 pod, serves only metrics", "")
+    api_service = shop_object(
+        "Service", "api", spec={"selector": {"app": "web"}, "ports": [{"name": "http", "port": 80}]}
+    )
+    assert [row.name for row in estimate_matrix(workload, service, api_service, live=False).rows] == ["shop/api"]
+    ingress = shop_object(
+        "Ingress", "web", "networking.k8s.io/v1", spec={"defaultBackend": {"service": {"name": "web"}}}
+    )
+    assert estimate_matrix(workload, service, ingress, live=False).rows[0].about == "1 pod", (
+        "an Ingress routes clients to it"
+    )

@@ -1,4 +1,4 @@
-"""A remedy can be applied as it stands: kubectl takes it, and afterwards the loss costs less."""
+"""The patch of a remedy works unmodified: kubectl accepts it, and it reduces the impact of the scenario."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ import pytest
 import yaml
 
 from evenkeel.impact import causes
-from evenkeel.impact.backend import Member
+from evenkeel.impact.backend import BackendPod
 from evenkeel.lab.artifacts.cache import cache_root
 from evenkeel.result.matrix import Cause, Effect, Patch, Scenario
 from evenkeel.snapshot.views.workloads import all_workloads
-from tests.impact.clusters import Made, budget, cell, container, named, snapshot, web
+from tests.impact.clusters import Manifest, cell, container, pdb, shop_object, snapshot, web
 
-BARE = {"containers": [container(probed=False) | {"ports": [{"containerPort": 80}]}]}
-SCALER = named(
+NO_READINESS_PROBE = {"containers": [container(probed=False) | {"ports": [{"containerPort": 80}]}]}
+HPA = shop_object(
     "HorizontalPodAutoscaler",
     "web",
     "autoscaling/v2",
@@ -29,25 +29,28 @@ SCALER = named(
 
 def kubectl() -> str:
     built = (cache_root() / "binaries").glob("**/kubectl")
-    found = shutil.which("kubectl") or next(map(str, built), None)
-    if found is None:
+    path = shutil.which("kubectl") or next(map(str, built), None)
+    if path is None:
         pytest.skip("kubectl is not on PATH and was not built yet: run `make setup`")
-    return found
+    return path
 
 
-def applied(patch: Patch, objects: list[Made], folder: Path) -> list[Made]:
-    """The objects after `kubectl patch`, or `kubectl apply` of a new one."""
+def apply_patch(patch: Patch, objects: list[Manifest], folder: Path) -> list[Manifest]:
+    """Return `objects` after `kubectl patch --local`, or with the manifest appended if the patch is a new object."""
     if patch.new:
         return [*objects, patch.manifest]
-    done = []
-    for each in objects:
-        if (each["kind"], each["metadata"]["name"]) != (patch.manifest["kind"], patch.manifest["metadata"]["name"]):
-            done.append(each)
+    patched = []
+    for manifest in objects:
+        if (manifest["kind"], manifest["metadata"]["name"]) != (
+            patch.manifest["kind"],
+            patch.manifest["metadata"]["name"],
+        ):
+            patched.append(manifest)
             continue
-        (folder / "object.yaml").write_text(yaml.safe_dump(each))
+        (folder / "object.yaml").write_text(yaml.safe_dump(manifest))
         (folder / "patch.yaml").write_text(yaml.safe_dump(patch.manifest))
         command = [kubectl(), "patch", "--local", "-f", "object.yaml", "--patch-file", "patch.yaml", "-o", "yaml"]
-        said = subprocess.run(
+        process = subprocess.run(
             command,
             cwd=folder,
             env={**os.environ, "KUBECONFIG": os.devnull},
@@ -55,68 +58,68 @@ def applied(patch: Patch, objects: list[Made], folder: Path) -> list[Made]:
             text=True,
             check=True,
         )
-        done.append(yaml.safe_load(said.stdout))
-    assert done != objects, "the patch changes nothing"
-    return done
+        patched.append(yaml.safe_load(process.stdout))
+    assert patched != objects, "the patch changes nothing"
+    return patched
 
 
 @pytest.mark.parametrize(
-    ("loss", "objects", "after"),
+    ("scenario", "objects", "after"),
     [
         pytest.param(Scenario.POD, web(1), Effect.OK, id="one pod"),
-        pytest.param(Scenario.POD, [*web(1), SCALER], Effect.OK, id="one pod, by an autoscaler"),
-        pytest.param(Scenario.POD, web(2, spec=BARE), Effect.OK, id="no readiness probe"),
+        pytest.param(Scenario.POD, [*web(1), HPA], Effect.OK, id="one pod, by an autoscaler"),
+        pytest.param(Scenario.POD, web(2, spec=NO_READINESS_PROBE), Effect.OK, id="no readiness probe"),
         pytest.param(Scenario.NODE, web(2), Effect.PART, id="not spread over nodes"),
         pytest.param(Scenario.NODE, web(3, "StatefulSet"), Effect.PART, id="members not spread over nodes"),
         pytest.param(Scenario.ZONE, web(2), Effect.PART, id="not spread over zones"),
-        pytest.param(Scenario.DRAIN, [*web(2), budget(minAvailable=2)], Effect.OK, id="a budget that lets no pod go"),
+        pytest.param(Scenario.DRAIN, [*web(2), pdb(minAvailable=2)], Effect.OK, id="a PDB that allows no eviction"),
         pytest.param(Scenario.ROLLOUT, web(2, strategy={"type": "Recreate"}), Effect.OK, id="all pods stopped at once"),
     ],
 )
-def test_the_remedy_mends_the_cell(loss: Scenario, objects: list[Made], after: Effect, tmp_path: Path) -> None:
-    before = cell(loss, *objects, live=False)
+def test_the_patch_fixes_the_cell(scenario: Scenario, objects: list[Manifest], after: Effect, tmp_path: Path) -> None:
+    before = cell(scenario, *objects, live=False)
     assert before.effect is not after
     assert before.causes[0].patch is not None
-    assert cell(loss, *applied(before.causes[0].patch, objects, tmp_path), live=False).effect is after
+    assert cell(scenario, *apply_patch(before.causes[0].patch, objects, tmp_path), live=False).effect is after
 
 
-def test_pods_that_tolerate_a_dead_node_briefly_are_replaced_sooner(tmp_path: Path) -> None:
+def test_a_shorter_toleration_replaces_the_pods_of_a_failed_node_sooner(tmp_path: Path) -> None:
     other: dict[str, Any] = {"key": "gpu", "operator": "Exists"}
     objects = web(2, spec={"tolerations": [other]})
     before = cell(Scenario.NODE, *objects, live=False)
     [patch] = [cause.patch for cause in before.causes if "APP-21" in cause.controls]
     assert patch is not None
-    patched = applied(patch, objects, tmp_path)
+    patched = apply_patch(patch, objects, tmp_path)
     after = cell(Scenario.NODE, *patched, live=False)
     assert (before.seconds, after.seconds) == (355, 57)
     assert other in patched[0]["spec"]["template"]["spec"]["tolerations"], "a patch replaces the whole list"
 
 
-def test_nobody_gets_a_patch_that_would_do_harm() -> None:
+def test_no_replica_patch_is_offered_for_a_single_instance_database() -> None:
     redis = {"containers": [{"name": "redis", "image": "redis:8"}]}
     assert cell(Scenario.POD, *web(1, spec=redis), live=False).causes[0].patch is None
 
 
-def _member(*objects: Made) -> Member:
+def _backend_pod(*objects: Manifest) -> BackendPod:
     [workload] = all_workloads(snapshot(*objects, live=False))
-    return Member(workload.name, workload.spec, workload)
+    return BackendPod(workload.name, workload.spec, workload)
 
 
-def test_a_new_budget_lets_a_drain_stop_one_pod_at_a_time(tmp_path: Path) -> None:
+def test_a_new_pdb_makes_a_drain_evict_one_pod_at_a_time(tmp_path: Path) -> None:
     objects = web(2)
-    patch = causes.unguarded(_member(*objects)).patch
+    patch = causes.no_disruption_budget(_backend_pod(*objects)).patch
     assert patch is not None
     assert patch.new
     assert cell(Scenario.DRAIN, *objects, live=False).effect is Effect.OUT
-    assert cell(Scenario.DRAIN, *applied(patch, objects, tmp_path), live=False).effect is Effect.OK
+    assert cell(Scenario.DRAIN, *apply_patch(patch, objects, tmp_path), live=False).effect is Effect.OK
 
 
 @pytest.mark.parametrize(
     ("labels", "owner"),
     [({"team": "payments"}, "payments"), ({"example.com/owner": "ann"}, "ann"), ({"app.kubernetes.io/name": "x"}, "")],
 )
-def test_a_label_says_who_answers_for_a_workload(labels: dict[str, str], owner: str) -> None:
+def test_the_owner_of_a_workload_is_read_from_its_labels(labels: dict[str, str], owner: str) -> None:
     objects = web(1)
     objects[0]["metadata"]["labels"] = labels
-    found: Cause = cell(Scenario.POD, *objects, live=False).causes[0]
-    assert found.owner == owner
+    cause: Cause = cell(Scenario.POD, *objects, live=False).causes[0]
+    assert cause.owner == owner

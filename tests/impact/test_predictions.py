@@ -1,4 +1,4 @@
-"""How benchmarks/predictions.py judges the failure matrix. Probes are made up here; on the lab they are real."""
+"""How benchmarks/predictions.py scores the failure matrix, tested with synthetic probe results."""
 
 from __future__ import annotations
 
@@ -11,105 +11,107 @@ from typing import Any
 
 import pytest
 
-from benchmarks.predicted import judging, losing, manifests, page
-from benchmarks.predicted.judging import Judged, Lost, Seen
+from benchmarks.predicted import evaluation, manifests, page, runner
+from benchmarks.predicted.evaluation import CellResult, MeasuredImpact, ScenarioRun
 from benchmarks.predicted.services import SERVICES, webhooks
-from evenkeel.chaos.observing.sight import NEVER
+from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.prober.config import Config, Target
 from evenkeel.prober.prober import Prober
 from evenkeel.prober.sample import Outcome, Sample
 from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario
-from tests.impact.clusters import estimated
+from tests.impact.clusters import estimate_matrix
 from tests.lab.waiting import wait
 from tests.prober.local_server import LocalServer
 
-EVERY_S = 0.2
-LOST = 10.0  # when, in seconds since the anchor
+INTERVAL_S = 0.2
+INJECTED_S = 10.0  # seconds since the start of the recording
 
 
 def probes(fails: Callable[[float, int], bool], until: float = 60.0) -> list[Sample]:
-    """One every 0.2 s. `fails` says which: by its second since the loss, and its number."""
-    made = []
-    for number in range(int(until / EVERY_S)):
-        at = number * EVERY_S
-        outcome = Outcome.REFUSED if at > LOST and fails(at - LOST, number) else Outcome.OK
-        made.append(Sample(number, at, at, at + 0.01, outcome))
-    return made
+    """Return one sample every 0.2 s. `fails(seconds since the injection, sample number)` selects the failed ones."""
+    samples = []
+    for number in range(int(until / INTERVAL_S)):
+        at = number * INTERVAL_S
+        outcome = Outcome.REFUSED if at > INJECTED_S and fails(at - INJECTED_S, number) else Outcome.OK
+        samples.append(Sample(number, at, at, at + 0.01, outcome))
+    return samples
 
 
-def seen(fails: Callable[[float, int], bool], **rest: Any) -> Seen:
-    return judging.seen(probes(fails), EVERY_S, since=LOST, until=60.0, **rest)
+def seen(fails: Callable[[float, int], bool], **rest: Any) -> MeasuredImpact:
+    return evaluation.measure_impact(probes(fails), INTERVAL_S, since=INJECTED_S, until=60.0, **rest)
 
 
-def test_an_outage_is_out_for_as_long_as_nobody_was_served() -> None:
-    found = seen(lambda s, _: 1 < s < 9)
-    assert (found.effect, found.seconds) == (Effect.OUT, pytest.approx(8, abs=0.4))
+def test_an_outage_lasts_as_long_as_all_requests_fail() -> None:
+    observed = seen(lambda s, _: 1 < s < 9)
+    assert (observed.effect, observed.seconds) == (Effect.OUT, pytest.approx(8, abs=0.4))
 
 
-def test_a_share_of_failed_requests_is_no_outage_however_they_fall() -> None:
-    found = seen(lambda s, number: s < 20 and number % 4 == 0)
-    assert (found.effect, found.share) == (Effect.PART, pytest.approx(0.25, abs=0.02))
-    assert found.seconds == pytest.approx(20, abs=1)
+def test_a_share_of_failed_requests_is_a_partial_failure() -> None:
+    observed = seen(lambda s, number: s < 20 and number % 4 == 0)
+    assert (observed.effect, observed.share) == (Effect.PART, pytest.approx(0.25, abs=0.02))
+    assert observed.seconds == pytest.approx(20, abs=1)
 
 
-def test_who_is_out_until_the_end_is_stuck() -> None:
+def test_an_outage_that_lasts_until_the_end_is_stuck() -> None:
     assert seen(lambda s, _: s > 2).effect is Effect.STUCK
 
 
-def test_a_moment_is_no_outage() -> None:
+def test_an_interruption_of_less_than_a_second_is_ok() -> None:
     assert seen(lambda s, _: s < 1).effect is Effect.OK
 
 
-def test_what_stops_a_drain_is_stuck_though_it_serves() -> None:
+def test_a_service_that_blocks_a_drain_is_stuck_even_if_it_serves() -> None:
     assert seen(lambda *_: False, held=True).effect is Effect.STUCK
 
 
-def test_a_time_without_probes_is_no_success() -> None:
+def test_a_gap_in_the_probes_gives_unknown() -> None:
     samples = [sample for sample in probes(lambda *_: False) if not 12 < sample.scheduled < 20]
-    found = judging.seen(samples, EVERY_S, since=LOST, until=60.0)
-    assert found.effect is Effect.UNKNOWN
-    assert "8." in found.trouble or "7." in found.trouble
+    observed = evaluation.measure_impact(samples, INTERVAL_S, since=INJECTED_S, until=60.0)
+    assert observed.effect is Effect.UNKNOWN
+    assert "8." in observed.trouble or "7." in observed.trouble
 
 
-def judged(cell: Cell, found: Seen) -> Judged:
-    return Judged(service="shop/web", cell=cell, seen=found, what="Node a")
+def judged(cell: Cell, observed: MeasuredImpact) -> CellResult:
+    return CellResult(service="shop/web", cell=cell, seen=observed, what="Node a")
 
 
-def test_seconds_are_near_within_a_factor_of_two() -> None:
+def test_durations_agree_within_a_factor_of_two() -> None:
     cell = Cell(loss=Scenario.NODE, effect=Effect.OUT, seconds=10)
-    assert judged(cell, Seen(effect=Effect.OUT, seconds=19)).near
-    assert judged(cell, Seen(effect=Effect.OUT, seconds=6)).near
-    assert not judged(cell, Seen(effect=Effect.OUT, seconds=22)).near
-    assert not judged(cell, Seen(effect=Effect.OUT, seconds=4)).near
+    assert judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=19)).near
+    assert judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=6)).near
+    assert not judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=22)).near
+    assert not judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=4)).near
 
 
-def test_what_was_not_measured_counts_and_is_not_right() -> None:
-    blind = judged(Cell(loss=Scenario.NODE, effect=Effect.OK), Seen(trouble="the prober ended"))
+def test_an_unmeasured_cell_is_counted_and_is_not_correct() -> None:
+    unmeasured = judged(Cell(loss=Scenario.NODE, effect=Effect.OK), MeasuredImpact(trouble="the prober ended"))
     record = page.Record(when="", command="", timings="", kubernetes="", machine="")
-    total = page.Run(records=[record], cells=[blind]).total
+    total = page.Run(records=[record], cells=[unmeasured]).total
     assert (total.cells, total.right, total.good) == (1, 0, False)
 
 
-def test_a_cell_is_tested_by_the_loss_of_what_it_names() -> None:
+def test_a_cell_is_tested_only_by_a_failure_of_its_worst_case_target() -> None:
     cells = [
         Cell(loss=Scenario.NODE, effect=Effect.OUT, worst="Node a"),
         Cell(loss=Scenario.ZONE, effect=Effect.OK),
     ]
     matrix = Matrix(rows=[Row(name="shop/web", cells=cells)])
-    for loss, what, tested in (
+    for scenario, failed_target, tested in (
         (Scenario.NODE, "Node a", [Scenario.NODE]),
         (Scenario.NODE, "Node b", []),
-        (Scenario.MASTER, "Node a", [Scenario.NODE]),
+        (Scenario.CONTROL_PLANE, "Node a", [Scenario.NODE]),
         (Scenario.ZONE, "Zone east", [Scenario.ZONE]),
     ):
-        lost = Lost(loss=loss, what=what, rows={"web": "shop/web"})
-        found = judging.judged(matrix, lost, {"shop/web": Seen(effect=Effect.OK)})
-        assert [one.cell.loss for one in found] == tested
+        lost = ScenarioRun(loss=scenario, what=failed_target, rows={"web": "shop/web"})
+        comparisons = evaluation.evaluate_cells(matrix, lost, {"shop/web": MeasuredImpact(effect=Effect.OK)})
+        assert [entry.cell.loss for entry in comparisons] == tested
 
 
 @pytest.mark.parametrize(("proven", "killed"), [(False, False), (True, True), (True, False)])
-def test_no_cell_is_right_where_nothing_was_lost_or_nobody_looked(tmp_path: Path, proven: bool, killed: bool) -> None:
-    """With the real prober, and a service that nothing happens to."""
+def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
+    tmp_path: Path, proven: bool, killed: bool
+) -> None:
+    """Uses the real prober against a service that stays healthy."""
     with LocalServer() as server:
         target = Target(name="web", url=server.url, interval_s=0.02)
         prober = Prober(Config(targets=[target], samples=str(tmp_path / "samples")))
@@ -121,22 +123,24 @@ def test_no_cell_is_right_where_nothing_was_lost_or_nobody_looked(tmp_path: Path
         if killed:
             os.kill(prober.pid, signal.SIGKILL)
         run: Any = SimpleNamespace(
-            probing=prober, clock=clock, injected=now, proven=now if proven else NEVER, troubles=[]
+            active_prober=prober, clock=clock, injected=now, proven=now if proven else NEVER, problems=[]
         )
         fault: Any = SimpleNamespace(held=set(), namespace="shop")
-        lost = losing.measured(run, fault, Lost(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"}))
-        found = judging.every(lost, tmp_path)["shop/web"]
-    assert found.effect is Effect.UNKNOWN
-    assert found.trouble
-    # the third: well, but for most of the time that was to be watched there are no probes
-    assert proven or "not proven" in found.trouble
+        lost = runner.finish_measurement(
+            run, fault, ScenarioRun(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"})
+        )
+        observed = evaluation.measure_impacts(lost, tmp_path)["shop/web"]
+    assert observed.effect is Effect.UNKNOWN
+    assert observed.trouble
+    # In the third case the prober is healthy, but its samples cover only a small part of the observation period.
+    assert proven or "not proven" in observed.trouble
 
 
 def test_each_service_is_a_row_of_the_matrix() -> None:
     certificates = dict.fromkeys(webhooks(SERVICES), (b"", b""))
-    made = list(manifests.objects(list(SERVICES), range(30081, 30121), "shop", 1 << 34, certificates))
-    for one in made:
-        one["metadata"]["namespace"] = "shop"
-    rows = {row.name for row in estimated(*made, live=False).rows}
+    objects = list(manifests.objects(list(SERVICES), range(30081, 30121), "shop", 1 << 34, certificates))
+    for manifest in objects:
+        manifest["metadata"]["namespace"] = "shop"
+    rows = {row.name for row in estimate_matrix(*objects, live=False).rows}
     assert len(SERVICES) >= 25
     assert {f"shop/{name}" for name in SERVICES} <= rows

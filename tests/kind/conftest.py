@@ -8,7 +8,7 @@ import pytest
 
 from evenkeel.clusters import provider
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.clusters.kind.kind import install, samples
+from evenkeel.clusters.kind.kind import install, sample_manifests
 from evenkeel.kube.rest import Rest
 
 
@@ -22,10 +22,10 @@ def kind(request: pytest.FixtureRequest) -> Iterator[Cluster]:
             print(f"\n[kind] {text}", end="", flush=True)  # noqa: T201  # minutes without a word look like a hang
 
     kinds = provider("kind")
-    assert kinds.during is not None
-    with kinds.during("default", False, say):
+    assert kinds.provision is not None
+    with kinds.provision("default", False, say):
         cluster = kinds.open(None, None)
-        namespaces = Rest.of(cluster).request("GET", "/api/v1/namespaces").decode()
+        namespaces = Rest.for_cluster(cluster).request("GET", "/api/v1/namespaces").decode()
         if '"name":"reference"' in namespaces:
             yield cluster
             return
@@ -34,4 +34,4 @@ def kind(request: pytest.FixtureRequest) -> Iterator[Cluster]:
             yield cluster
         finally:
             master = next(node.name for node in cluster.nodes() if node.role == "control-plane")
-            cluster.exec(master, ["kubectl", "delete", "-f", "-"], 120, stdin=samples())
+            cluster.exec(master, ["kubectl", "delete", "-f", "-"], 120, stdin=sample_manifests())

@@ -1,5 +1,4 @@
-"""Nodes and masters of a real kind cluster die and come back, with Kubernetes' own timings; benchmarks/faults.py has
-every fault."""
+"""Faults run on a real kind cluster with Kubernetes' default timings. benchmarks/faults.py covers every fault."""
 
 from __future__ import annotations
 
@@ -28,13 +27,13 @@ KILLED = [("master-power-cut", "leader"), ("kubelet-stop", "kubelet"), ("partiti
 HEALTHY_WITHIN_S = 60.0
 
 
-def test_every_fault_but_two_can_be_tried(kind: Cluster) -> None:
+def test_all_but_two_faults_are_supported(kind: Cluster) -> None:
     found = doctor.examine(kind, "kind", "kind").faults
     assert {fault.name.split()[0] for fault in found if not fault.possible} == IMPOSSIBLE.keys()
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_fault_is_proven_survived_and_undone(kind: Cluster, tmp_path: Path, fault: str) -> None:
+def test_fault_is_verified_survived_and_rolled_back(kind: Cluster, tmp_path: Path, fault: str) -> None:
     before = killing.steady(kind)
     name, _, target = fault.partition(":")
     command = ["chaos", "run", name, "--target", target, "--cluster=kind", f"--context={kind.context}"]
@@ -48,9 +47,7 @@ def test_a_fault_is_proven_survived_and_undone(kind: Cluster, tmp_path: Path, fa
 
 
 @pytest.mark.parametrize("plan", list(killing.plans(len(KILLED), 2, KILLED)), ids=lambda plan: plan.experiment)
-def test_a_run_killed_at_a_moment_of_chance_leaves_nothing_behind(
-    kind: Cluster, tmp_path: Path, plan: killing.Plan
-) -> None:
+def test_run_killed_at_a_random_time_leaves_nothing_behind(kind: Cluster, tmp_path: Path, plan: killing.Plan) -> None:
     before = killing.steady(kind)
     kill = killing.kill(kind, plan, tmp_path / "state", before)
     assert kill.good(HEALTHY_WITHIN_S), f"{plan}: {kill.left}"

@@ -1,7 +1,7 @@
-"""What a cluster looks like where faults leave marks: on its nodes, in its API, and in the lab's network.
+"""Captures the state that faults can change: on nodes, in the API and in the lab's network.
 
-Two conditions are compared; what differs was left behind. Whatever a reboot, a replaced pod or a
-replaced member of etcd may change is left out.
+A difference between two captures is a leftover. State that a reboot, a replaced pod or a replaced etcd member may
+change is excluded.
 """
 
 from __future__ import annotations
@@ -54,38 +54,39 @@ KINDS = (
     "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings",
     "/apis/autoscaling/v2/horizontalpodautoscalers",
 )
-FLEETING = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")  # taints that mend themselves
+TRANSIENT_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")  # taints that mend themselves
 
 
-def of(cluster: Cluster) -> Condition:
-    """Everything. Raises `RestError` and `ClusterError` while the cluster can't be asked."""
+def capture(cluster: Cluster) -> Condition:
+    """Return the state of the machines, network and API objects. Raises `RestError` or `ClusterError`."""
     between = network() if cluster.provider == "lab" else {}
-    return {**machines(cluster), **between, **objects(Rest.of(cluster))}
+    return {**machines(cluster), **between, **objects(Rest.for_cluster(cluster))}
 
 
 def machines(cluster: Cluster) -> Condition:
-    """What is in each node, and whether each balancer serves. Which of them has the balanced address may change: nobody
-    gives it back. Raises `ClusterError`."""
-    found: Condition = {}
+    """Return the state of each node and load balancer, except which one holds the virtual IP, since that never fails
+    back. Raises `ClusterError`.
+    """
+    state: Condition = {}
     for balancer in cluster.balancers() if Capability.LOAD_BALANCER in cluster.capabilities else ():
-        found[f"{balancer.name} power"] = balancer.power
-        found[f"{balancer.name} proxy"] = "runs" if balancer.serves else "dead"
+        state[f"{balancer.name} power"] = balancer.power
+        state[f"{balancer.name} proxy"] = "runs" if balancer.serves else "dead"
 
     def inside(node: Node) -> str:
         return cluster.exec(node.name, ["sh", "-c", NODE], timeout_s=10.0).stdout if node.power == "on" else ""
 
     nodes = cluster.nodes()
     with ThreadPoolExecutor(len(nodes)) as pool:
-        for node, said in zip(nodes, pool.map(inside, nodes), strict=True):
-            found[f"{node.name} power"] = node.power
-            for line in said.splitlines():
+        for node, output in zip(nodes, pool.map(inside, nodes), strict=True):
+            state[f"{node.name} power"] = node.power
+            for line in output.splitlines():
                 key, _, value = line.partition(" ")
-                found[f"{node.name} {key}"] = value.strip()
-    return found
+                state[f"{node.name} {key}"] = value.strip()
+    return state
 
 
 def network() -> Condition:
-    """The bridge's ends of the lab's cables, and rules between them. Names of ports change with every boot."""
+    """Return the qdisc kinds and nftables tables of the lab's bridge. Port names change on every boot."""
     enter = ["nsenter", f"--net={fabric.path()}"]
     shown = subprocess.run([*enter, "tc", "qdisc", "show"], capture_output=True, text=True, check=False).stdout
     kinds = sorted({line.split()[1] for line in shown.splitlines() if line})
@@ -94,44 +95,49 @@ def network() -> Condition:
 
 
 def objects(rest: Rest) -> Condition:
-    """Nodes as they are scheduled to, and every object that a fault may make or change. Raises `RestError`."""
-    found: Condition = {}
+    """Return the nodes' taints and cordons, and a digest of every object a fault may change. Raises `RestError`."""
+    state: Condition = {}
     for node in _items(rest, f"{CORE}/nodes"):
-        taints = [f"{t['key']}:{t['effect']}" for t in node["spec"].get("taints", ()) if t["key"] not in FLEETING]
+        taints = [
+            f"{t['key']}:{t['effect']}" for t in node["spec"].get("taints", ()) if t["key"] not in TRANSIENT_TAINTS
+        ]
         closed = " cordoned" if node["spec"].get("unschedulable") else ""
-        found[f"node {node['metadata']['name']}"] = " ".join(sorted(taints)) + closed
+        state[f"node {node['metadata']['name']}"] = " ".join(sorted(taints)) + closed
     for path in KINDS:
         for item in _items(rest, path):
             metadata = item["metadata"]
             key = f"{path.rsplit('/', 1)[-1]} {metadata.get('namespace', '')}/{metadata['name']}"
-            found[key] = _digest({k: v for k, v in item.items() if k not in ("metadata", "status")})
-    return found
+            state[key] = _digest({k: v for k, v in item.items() if k not in ("metadata", "status")})
+    return state
 
 
-def leaving(rest: Rest) -> list[str]:
-    """Namespaces that are being deleted: what is in them goes meanwhile. It takes the cluster five seconds, which its
-    controller waits before it begins (`namespaceDeletionGracePeriod`), and longer while an aggregated API is not back.
-    Raises `RestError`."""
-    found = _items(rest, f"{CORE}/namespaces")
-    return [one["metadata"]["name"] for one in found if "deletionTimestamp" in one["metadata"]]
+def terminating_namespaces(rest: Rest) -> list[str]:
+    """Return the namespaces that are being deleted. Raises `RestError`.
+
+    Deletion takes at least five seconds (`namespaceDeletionGracePeriod`), and longer while an aggregated API is down.
+    """
+    namespaces = _items(rest, f"{CORE}/namespaces")
+    return [namespace["metadata"]["name"] for namespace in namespaces if "deletionTimestamp" in namespace["metadata"]]
 
 
 def survivors(state: Path) -> list[str]:
-    """Processes that a run with this state directory has left: its probers and watchdogs. What a watchdog started again
-    for the lab, as Prometheus, has the run's environment too, and stays."""
-    found = []
+    """Return the probers and watchdogs left by the run with this state directory.
+
+    Only Python processes count: a lab service that a watchdog restarted, such as Prometheus, has the same environment.
+    """
+    commands = []
     for process in psutil.process_iter():
         try:
             ours = process.environ().get("EVENKEEL_STATE") == str(state)
             if ours and Path(process.exe()).name.startswith("python"):
-                found.append(" ".join(process.cmdline()[:4]))
+                commands.append(" ".join(process.cmdline()[:4]))
         except psutil.Error:
             continue
-    return found
+    return commands
 
 
 def differences(before: Condition, after: Condition) -> list[str]:
-    """What is otherwise now, in words."""
+    """Return one line for each key whose value differs."""
     return [
         f"{key}: was {before.get(key, 'not there')!r}, is {after.get(key, 'gone')!r}"
         for key in sorted({**before, **after})
@@ -140,12 +146,14 @@ def differences(before: Condition, after: Condition) -> list[str]:
 
 
 def left(cluster: Cluster, before: Condition, stays: Collection[str] = ()) -> list[str]:
-    """What differs now, or why that can't be seen; namespaces that are being deleted count as gone, with what is in
-    them: see `leaving`. What is in the namespaces `stays` is not compared. Never raises."""
+    """Return the differences from `before`, or the error that prevented reading the cluster.
+
+    Terminating namespaces and their objects count as gone. The namespaces in `stays` are not compared.
+    """
     try:
-        now, going = of(cluster), [*leaving(Rest.of(cluster)), *stays]
+        now, going = capture(cluster), [*terminating_namespaces(Rest.for_cluster(cluster)), *stays]
     except (RestError, ClusterError, OSError) as error:
-        return [f"can't be asked: {error}"]
+        return [f"could not be read: {error}"]
     was = {key: value for key, value in before.items() if not _within(key, stays)}
     return differences(was, {key: value for key, value in now.items() if not _within(key, going)})
 

@@ -1,4 +1,4 @@
-"""A lab for the tests that need one: the one that is up, or one of their own for as long as they run."""
+"""The `lab` fixture, which uses the running lab or starts one for the test session."""
 
 from __future__ import annotations
 
@@ -28,6 +28,6 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
             print(f"\n[lab] {text}", end="", flush=True)  # noqa: T201  # minutes without a word look like a hang
 
     start.up(state.home(), Topology(), prepare(say), say)
-    start.settle(state.home(), say)
+    start.prepare_for_audit(state.home(), say)
     yield Lab.open()
     stop.down(state.home())

@@ -1,4 +1,4 @@
-"""An example that runs on the lab, and what its clients see."""
+"""Helpers that deploy an example on the lab and send requests to it."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from contextlib import contextmanager
 from pathlib import Path
 from threading import Event, Thread
 
+from evenkeel.clusters.systems import SystemAccess
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
-from evenkeel.lab.systems.system import Place
-from tests.lab.added import added
+from tests.lab.reference_systems import installed_system
 
 READY_S = 120.0
 
 
 def kubectl(lab: Lab, *words: str, manifest: str = "") -> str:
-    """What kubectl says on a node; it is given the manifest, if there is one."""
+    """Run kubectl on a control-plane node, with `manifest` on stdin if given, and return its output."""
     given = ["-f", "-"] if manifest else []
     done = lab.exec("master-1", ["kubectl", *words, *given], 180, stdin=manifest or None)
     assert done.returncode == 0, done.stderr
@@ -27,19 +27,21 @@ def kubectl(lab: Lab, *words: str, manifest: str = "") -> str:
 
 
 @contextmanager
-def running(lab: Lab, system: str, example: Path, missing: Callable[[Place], list[str]]) -> Iterator[Place]:
-    """An example, with the system that it needs, for as long as the block lasts. It begins when nothing is missing."""
-    with added(lab, system) as place:
+def running(
+    lab: Lab, system: str, example: Path, missing: Callable[[SystemAccess], list[str]]
+) -> Iterator[SystemAccess]:
+    """Deploy an example and the system it needs, and enter the block once `missing` returns nothing."""
+    with installed_system(lab, system) as access:
         kubectl(lab, "apply", manifest=example.read_text())
         try:
-            readiness.wait_for(str(example), lambda: missing(place), READY_S)
-            yield place
+            readiness.wait_for(str(example), lambda: missing(access), READY_S)
+            yield access
         finally:
             kubectl(lab, "delete", manifest=example.read_text())
 
 
 def status(url: str, method: str = "GET") -> int:
-    """0: no answer."""
+    """Return the HTTP status of a request, or 0 if there is no response."""
     try:
         with urllib.request.urlopen(urllib.request.Request(url, method=method), timeout=3) as answer:
             return int(answer.status)
@@ -50,18 +52,18 @@ def status(url: str, method: str = "GET") -> int:
 
 
 @contextmanager
-def asked(url: str) -> Iterator[Counter[int]]:
-    """Twenty requests a second for as long as the block lasts: how often each status was the answer."""
-    answers, enough = Counter[int](), Event()
+def continuous_requests(url: str) -> Iterator[Counter[int]]:
+    """Send up to 20 requests per second during the block, and yield a count of the response statuses."""
+    responses, stop_event = Counter[int](), Event()
 
     def ask() -> None:
-        while not enough.wait(0.05):
-            answers[status(url)] += 1
+        while not stop_event.wait(0.05):
+            responses[status(url)] += 1
 
     asking = Thread(target=ask)
     asking.start()
     try:
-        yield answers
+        yield responses
     finally:
-        enough.set()
+        stop_event.set()
         asking.join()

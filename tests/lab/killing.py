@@ -1,4 +1,4 @@
-"""Kills or pauses `evenkeel chaos run` at a chosen moment and measures how long a cluster takes to be as it was."""
+"""Kills or pauses `evenkeel chaos run` at a chosen time, and measures how long the cluster takes to be restored."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety import ground, guard
+from evenkeel.safety import guard, run_namespace
 from evenkeel.safety.journal import Journal
 from evenkeel.timing.waiting import attempts
 from tests.lab import condition
@@ -28,8 +28,8 @@ LONGEST_S = 120.0  # after which nothing more is waited for
 EARLY = 0.2  # of the kills, before the fault itself is in the journal
 EARLY_WITHIN_S = 8.0
 LATE_WITHIN_S = 12.0
-SILENCE_S = 6.0  # after which a paused run's watchdog undoes its fault here; 30 s otherwise
-PAUSED_WITHIN_S = 2 * SILENCE_S  # half of the paused runs find their fault undone
+HEARTBEAT_TIMEOUT_S = 6.0  # after which a paused run's watchdog undoes its fault here; 30 s otherwise
+PAUSED_WITHIN_S = 2 * HEARTBEAT_TIMEOUT_S  # half of the paused runs find their fault undone
 AWAKE_WITHIN_S = 4.0  # after a pause, before Ctrl-C
 IN_ORDER = 0.5  # of the paused runs
 ENDS_WITHIN_S = 300.0  # in order, after Ctrl-C
@@ -37,8 +37,11 @@ ENDS_WITHIN_S = 300.0  # in order, after Ctrl-C
 
 @dataclass(frozen=True)
 class Plan:
-    """Which experiment is killed or paused, and when. `in_place`: seconds are counted from the fault's entry in the
-    journal. A run that was paused goes on for a moment. Then it is ended with Ctrl-C, or killed as well."""
+    """Which experiment is killed or paused, and when.
+
+    With `in_place`, `after_s` counts from the fault's journal entry. A paused run resumes for `awake_s` and is then
+    interrupted with Ctrl-C or killed.
+    """
 
     experiment: str
     target: str
@@ -59,7 +62,7 @@ class Plan:
 
 @dataclass
 class Kill:
-    """What came of one. Seconds are counted from the kill."""
+    """The outcome of one plan. Times are seconds since the kill."""
 
     plan: Plan
     healthy_s: float | None = None  # everything as it was: health, and every mark that faults leave in what stays
@@ -71,13 +74,12 @@ class Kill:
     ended: bool = False  # it had ended by itself before
 
     def good(self, within_s: float) -> bool:
-        """As it was in time, and nothing left in the end."""
+        """Return whether the cluster was healthy in time and nothing was left behind."""
         return self.healthy_s is not None and self.healthy_s <= within_s and self.gone_s is not None
 
 
 def plans(count: int, seed: int, experiments: Sequence[tuple[str, str]], paused: float = 0.0) -> Iterator[Plan]:
-    """The same for the same seed: every experiment in turn, in an order of chance, at moments of chance. A share of
-    `paused` is paused, the others are killed."""
+    """Yield reproducible random plans that cycle through the experiments. `paused` is the share of paused runs."""
     chance = random.Random(seed)
     order: list[tuple[str, str]] = []
     for _ in range(count):
@@ -110,7 +112,7 @@ class Runner:
                 *_named(cluster),
             ],
             cwd=ROOT,
-            env={**os.environ, "EVENKEEL_STATE": str(state), guard.SILENCE: str(SILENCE_S)},
+            env={**os.environ, "EVENKEEL_STATE": str(state), guard.TIMEOUT_VARIABLE: str(HEARTBEAT_TIMEOUT_S)},
             stdin=subprocess.DEVNULL,
             stdout=self.log,
             stderr=self.log,
@@ -123,11 +125,11 @@ class Runner:
 
     @property
     def broke(self) -> bool:
-        """Whether a fault is in the journal, so that it is about to be made or has been."""
+        """Whether the journal contains a fault, which is then injected or about to be."""
         return any(entry.fault for journal in self.journals for entry in journal.entries())
 
     def wait(self, plan: Plan) -> bool:
-        """Until the moment of the plan; False when it ended before."""
+        """Wait until the planned time. Return False if the run ended earlier."""
         deadline = time.monotonic() + STARTS_WITHIN_S
         while plan.in_place and not self.broke and self.process.poll() is None and time.monotonic() < deadline:
             time.sleep(0.02)
@@ -155,29 +157,28 @@ class Runner:
 
 
 def _named(cluster: Cluster) -> list[str]:
-    """The options that lead to it; the lab is where they lead without any."""
+    """Return the command-line options that select the cluster. The lab needs none."""
     if cluster.context is None:
         return []
     return [f"--cluster={cluster.provider}", f"--kubeconfig={cluster.kubeconfig}", f"--context={cluster.context}"]
 
 
 def steady(cluster: Cluster, within_s: float = 180.0) -> Condition:
-    """How the cluster looks when all is well and no earlier run's namespace is there. Raises `TimeoutError`, saying why
-    not."""
-    context = ExperimentContext(cluster, Rest.of(cluster), parse("reference/web"))
+    """Wait until the cluster is healthy and has no leftover namespaces, and return its state. Raises `TimeoutError`."""
+    context = ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"))
     troubles: list[str] = []
     for _ in attempts(within_s, every_s=0.2):
-        troubles = context.troubles()
-        if ground.made_by_a_run(context.rest):  # its watchdog is about to remove it
-            troubles.append(f"namespace {ground.NAMESPACE} of an earlier run is there")
+        troubles = context.health_problems()
+        if run_namespace.created_by_a_run(context.rest):  # its watchdog is about to remove it
+            troubles.append(f"namespace {run_namespace.NAMESPACE} of an earlier run is there")
         troubles += [f"namespace {name} is still being deleted" for name in _leaving(context.rest)]
         if not troubles:
-            return condition.of(cluster)
+            return condition.capture(cluster)
     raise TimeoutError(f"the cluster is not steady within {within_s:.0f} s: {'; '.join(troubles)}")
 
 
 def kill(cluster: Cluster, plan: Plan, state: Path, before: Condition, number: int = signal.SIGKILL) -> Kill:
-    """Start it, end it at the moment of the plan, and wait until nothing of it is left."""
+    """Start a run, kill it as planned, and wait until nothing of it is left."""
     runner = Runner(cluster, plan, state)
     try:
         result = Kill(plan, ended=not runner.wait(plan))
@@ -196,13 +197,13 @@ def kill(cluster: Cluster, plan: Plan, state: Path, before: Condition, number: i
 
 
 def watched(cluster: Cluster, runner: Runner, result: Kill, before: Condition) -> Kill:
-    """Wait from now on until the cluster is as it was; what is not after `LONGEST_S` is left."""
-    context = ExperimentContext(cluster, Rest.of(cluster), parse("reference/web"))
+    """Wait up to `LONGEST_S` for the cluster to be restored, and record the times and leftovers in `result`."""
+    context = ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"))
     began = time.monotonic()
     while time.monotonic() - began < LONGEST_S:
         if result.undone_s is None and not any(journal.pending() for journal in runner.journals):
             result.undone_s = time.monotonic() - began
-        result.left = context.troubles() or condition.left(cluster, before) or condition.survivors(runner.state)
+        result.left = context.health_problems() or condition.left(cluster, before) or condition.survivors(runner.state)
         if not result.left and result.undone_s is not None:
             result.healthy_s = result.healthy_s or time.monotonic() - began
             result.left = [f"namespace {name} is still being deleted" for name in _leaving(context.rest)]
@@ -213,7 +214,7 @@ def watched(cluster: Cluster, runner: Runner, result: Kill, before: Condition) -
             result.last = result.left or ["something in the undo journal"]
         time.sleep(0.1)
     result.undone = [
-        f"{entry.undo.text} (by the {journal.undone_by(entry.id)})"
+        f"{entry.rollback.text} (by the {journal.undone_by(entry.id)})"
         for journal in runner.journals
         for entry in journal.entries()
         if entry.fault and journal.undone_by(entry.id)
@@ -223,6 +224,6 @@ def watched(cluster: Cluster, runner: Runner, result: Kill, before: Condition) -
 
 def _leaving(rest: Rest) -> list[str]:
     try:
-        return condition.leaving(rest)
+        return condition.terminating_namespaces(rest)
     except RestError as error:
         return [f"unknown ({error})"]

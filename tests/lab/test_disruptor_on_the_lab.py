@@ -1,6 +1,6 @@
-"""With the shipped role, and nothing of an administrator's, faults run on any cluster and touch nothing but the named.
+"""Faults run with only the shipped roles and change nothing but their target.
 
-A canary stands beside: pods of the same labels as the application's, in a namespace that nobody named.
+A canary Deployment with the application's labels runs in another namespace and must stay untouched.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.role import NAME
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.safety.run_namespace import NAMESPACE
 from tests.lab import condition
 from tests.lab.waiting import wait
 
@@ -53,7 +53,7 @@ def kubectl(lab: Lab, *arguments: str, given: str = "") -> str:
 def account(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     """A kubeconfig with a token of the account that has the two shipped roles."""
     # a namespace that is being deleted takes what is applied to it along
-    wait("what earlier tests made is gone", lambda: not condition.leaving(Rest.of(lab)), 90)
+    wait("what earlier tests made is gone", lambda: not condition.terminating_namespaces(Rest.for_cluster(lab)), 90)
     wanted = "\n---\n".join([*((RBAC / name).read_text() for name in SHIPPED), yaml.safe_dump(BINDING)])
     kubectl(lab, "apply", "-f", "-", given=wanted)
     config = yaml.safe_load(lab.kubeconfig.read_text())
@@ -69,7 +69,7 @@ def canary(lab: Lab) -> Iterator[str]:
     """A Deployment of the application's own labels and image, with a Service and a ConfigMap, in another namespace."""
     app = json.loads(kubectl(lab, "get", "deployment", "web", "--namespace=reference", "--output=json"))
     spec = app["spec"]
-    made: list[dict[str, Any]] = [
+    manifests: list[dict[str, Any]] = [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": CANARY}},
         {
             "apiVersion": "v1",
@@ -95,23 +95,23 @@ def canary(lab: Lab) -> Iterator[str]:
             "spec": {"replicas": 2, "selector": spec["selector"], "template": spec["template"]},
         },
     ]
-    kubectl(lab, "apply", "-f", "-", given="\n---\n".join(map(yaml.safe_dump, made)))
+    kubectl(lab, "apply", "-f", "-", given="\n---\n".join(map(yaml.safe_dump, manifests)))
     kubectl(lab, "rollout", "status", "deployment/web", f"--namespace={CANARY}", "--timeout=60s")
     yield CANARY
     kubectl(lab, "delete", "namespace", CANARY, "--wait=false")
 
 
-def seen(lab: Lab, namespace: str) -> dict[str, Any]:
-    """What would differ if somebody had touched it. Statuses change a Deployment's version, so it is its generation."""
-    found: dict[str, Any] = {}
+def fingerprint(lab: Lab, namespace: str) -> dict[str, Any]:
+    """Return a fingerprint of the namespace's objects. Deployments use their generation, which status updates keep."""
+    fingerprints: dict[str, Any] = {}
     shown = kubectl(lab, "get", "configmaps,services,deployments,pods", f"--namespace={namespace}", "--output=json")
     for item in json.loads(shown)["items"]:
         metadata = item["metadata"]
-        told = metadata.get("generation") or metadata["resourceVersion"]
+        version = metadata.get("generation") or metadata["resourceVersion"]
         if item["kind"] == "Pod":
-            told = [c["restartCount"] for c in item["status"]["containerStatuses"]]
-        found[f"{item['kind']} {metadata['name']} {metadata['uid']}"] = told
-    return found
+            version = [c["restartCount"] for c in item["status"]["containerStatuses"]]
+        fingerprints[f"{item['kind']} {metadata['name']} {metadata['uid']}"] = version
+    return fingerprints
 
 
 def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.CompletedProcess[str]:
@@ -130,7 +130,7 @@ def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.C
                 "--output=json",
             ),
             *(f"--kubeconfig={kubeconfig}", f"--context={context}", "--profile=lab"),
-            f"--app-url={lab.entrances().app}/healthz",
+            f"--app-url={lab.external_urls().app}/healthz",
         ],
         cwd=ROOT,
         env={**os.environ, "EVENKEEL_STATE": str(state)},
@@ -141,12 +141,12 @@ def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.C
     )
 
 
-def test_faults_run_with_the_shipped_roles_and_touch_nothing_that_was_not_named(
+def test_faults_run_with_the_shipped_roles_and_change_only_their_target(
     lab: Lab, account: Path, canary: str, tmp_path: Path
 ) -> None:
-    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not context.troubles(), 60)
-    before = seen(lab, canary)
+    experiment_context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not experiment_context.health_problems(), 60)
+    before = fingerprint(lab, canary)
     done = chaos(lab, account, tmp_path, *FAULTS)
     assert done.stdout, done.stderr
     results = json.loads(done.stdout)
@@ -156,21 +156,21 @@ def test_faults_run_with_the_shipped_roles_and_touch_nothing_that_was_not_named(
         assert result["injected"] < result["healed"], result["reason"]
         assert not [c for c in result["checks"] if "forbidden" in c["message"]], result["checks"]
         assert "forbidden" not in result["reason"]
-    assert seen(lab, canary) == before
+    assert fingerprint(lab, canary) == before
     left = kubectl(lab, "get", "leases,configmaps", f"--namespace={NAMESPACE}", "--output=name")
     assert left in ("", "configmap/kube-root-ca.crt")
 
 
-def test_a_rule_that_is_missing_is_named_before_anything_is_changed(lab: Lab, account: Path, tmp_path: Path) -> None:
+def test_missing_rbac_rule_is_reported_before_any_change(lab: Lab, account: Path, tmp_path: Path) -> None:
     role = json.loads(kubectl(lab, "get", "role", NAME, "--namespace=reference", "--output=json"))
     for rule in role["rules"]:
         if "pods" in rule["resources"]:
             rule["verbs"].remove("delete")
-    before = seen(lab, "reference")
+    before = fingerprint(lab, "reference")
     kubectl(lab, "replace", "-f", "-", given=json.dumps(role))
     done = chaos(lab, account, tmp_path, "pod-kill")
     assert done.returncode == 5, done.stdout + done.stderr
     [result] = json.loads(done.stdout)
     assert "may not delete pods in namespace reference" in result["reason"]
     assert result["injected"] is None
-    assert seen(lab, "reference") == before
+    assert fingerprint(lab, "reference") == before

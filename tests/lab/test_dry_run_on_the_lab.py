@@ -1,4 +1,4 @@
-"""A dry run says what would be done to which object, and does nothing: for every experiment and each of its targets."""
+"""A dry run of every experiment and target names the affected objects and changes nothing."""
 
 from __future__ import annotations
 
@@ -19,31 +19,33 @@ from tests.lab.waiting import wait
 pytestmark = pytest.mark.lab
 
 
-def aims() -> list[tuple[str, str]]:
+def experiment_targets() -> list[tuple[str, str]]:
     """Every experiment with every target."""
-    return [(name, target) for name, one in experiment.every().items() for target in catalogue.fault(one.fault).targets]
+    return [
+        (name, target) for name, one in experiment.load_all().items() for target in catalogue.fault(one.fault).targets
+    ]
 
 
-def test_a_dry_run_of_everything_names_its_victims_and_changes_nothing(
+def test_dry_run_of_every_experiment_names_its_victims_and_changes_nothing(
     lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
-    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not context.troubles(), 90)
-    wait("what earlier tests made is gone", lambda: not condition.leaving(Rest.of(lab)), 90)
+    context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.health_problems(), 90)
+    wait("what earlier tests made is gone", lambda: not condition.terminating_namespaces(Rest.for_cluster(lab)), 90)
     settings = runner.settings_for(lab)
-    before = condition.of(lab)
+    before = condition.capture(lab)
     boots = {node.name: lab.boot_id(node.name) for node in lab.nodes()}
     pods = sorted((p.metadata.uid, p.restarts) for p in context.app_pods())
-    said = {aim: runner.plan(aim[0], settings, aim[1]) for aim in aims()}
-    assert condition.differences(before, condition.of(lab)) == []
+    plans = {aim: runner.plan(aim[0], settings, aim[1]) for aim in experiment_targets()}
+    assert condition.differences(before, condition.capture(lab)) == []
     assert {node.name: lab.boot_id(node.name) for node in lab.nodes()} == boots
     assert sorted((p.metadata.uid, p.restarts) for p in context.app_pods()) == pods
     assert not (state_directory() / "undo").exists()
-    mute = [aim for aim, plan in said.items() if not plan.would and not plan.refusals]
-    assert mute == []
+    empty_plans = [aim for aim, plan in plans.items() if not plan.would and not plan.refusals]
+    assert empty_plans == []
     # the Prometheus that watches from beside the cluster is on no node and in no namespace
-    known = {node.name for node in lab.nodes()} | {balancer.name for balancer in lab.balancers()}
-    known |= {"reference", "kube-system", "evenkeel", "Prometheus"}
-    vague = [aim for aim, plan in said.items() if plan.would and not any(name in plan.would for name in known)]
+    object_names = {node.name for node in lab.nodes()} | {balancer.name for balancer in lab.balancers()}
+    object_names |= {"reference", "kube-system", "evenkeel", "Prometheus"}
+    vague = [aim for aim, plan in plans.items() if plan.would and not any(name in plan.would for name in object_names)]
     assert vague == [], "a plan names a node, or an object with its namespace"

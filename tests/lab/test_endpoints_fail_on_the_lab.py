@@ -1,4 +1,4 @@
-"""A Ready pod fails its clients: the lab's balancers look where they send, a Service alone does not."""
+"""A Ready pod fails its requests: load balancers with health checks avoid it, but a plain Service does not."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
-from tests.lab.bad_subjects import Subject, deployed
-from tests.lab.recovering import judged
+from tests.lab.fragile_apps import FragileApp, deployed
+from tests.lab.recovery_controls import evaluate_recovery
 from tests.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]
@@ -19,22 +19,22 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
 def failing(lab: Lab, folder: Path, **app: str) -> tuple[Outcome, list[Result]]:
     """The control's verdict, and what was measured for each target."""
-    aimed = runner.settings_for(lab, allow_disruption=True, run_directory=str(folder), **app)
+    run_settings = runner.settings_for(lab, allow_disruption=True, run_directory=str(folder), **app)
     try:
-        return judged("REC-28", aimed)
+        return evaluate_recovery("REC-28", run_settings)
     finally:
-        runner.leave(aimed)
+        runner.clean_up(run_settings)
 
 
-def test_balancers_that_check_their_way_send_elsewhere(lab: Lab, tmp_path: Path) -> None:
+def test_load_balancers_with_health_checks_avoid_a_failing_endpoint(lab: Lab, tmp_path: Path) -> None:
     outcome, results = failing(lab, tmp_path)
     assert outcome.verdict == "pass", outcome.reason or reasons(outcome)
     assert len(results) == 3
 
 
 @seen_failing("REC-28")
-def test_a_service_goes_on_sending_to_an_endpoint_that_fails(lab: Lab, tmp_path: Path) -> None:
-    with deployed(lab, Subject()) as subject:
+def test_service_keeps_routing_to_a_failing_endpoint(lab: Lab, tmp_path: Path) -> None:
+    with deployed(lab, FragileApp()) as subject:
         outcome, _ = failing(lab, tmp_path, app=subject.app, app_url=subject.app_url)
     assert outcome.verdict == "fail", outcome.reason
     assert "after the endpoint began to fail" in reasons(outcome)

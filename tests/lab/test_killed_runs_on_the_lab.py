@@ -1,4 +1,4 @@
-"""A run that is killed at a moment of chance leaves the lab as it was; many more of these: benchmarks/kills.py."""
+"""A run that is killed at a random time leaves the lab unchanged. benchmarks/kills.py runs many more cases."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ HEALTHY_WITHIN_S = 60.0  # the figure is the benchmark's to judge; a test's mach
 @pytest.mark.parametrize(
     "plan", list(killing.plans(len(EXPERIMENTS), SEED, EXPERIMENTS)), ids=lambda plan: plan.experiment
 )
-def test_a_run_killed_at_a_moment_of_chance_leaves_nothing_behind(lab: Lab, tmp_path: Path, plan: Plan) -> None:
+def test_run_killed_at_a_random_time_leaves_nothing_behind(lab: Lab, tmp_path: Path, plan: Plan) -> None:
     before = killing.steady(lab)
     kill = killing.kill(lab, plan, tmp_path / "state", before)
     assert kill.good(HEALTHY_WITHIN_S), f"{plan}: {kill.left}"

@@ -1,4 +1,4 @@
-"""Load from inside a cluster as deploy/locust ships it: a master and two workers, an end, and nothing left to do."""
+"""The manifests in deploy/locust run a Locust master and two workers to completion in the cluster."""
 
 from __future__ import annotations
 
@@ -36,14 +36,14 @@ def run(lab: Lab, *argv: str, given: str = "") -> str:
 
 @pytest.fixture
 def namespace(lab: Lab) -> Iterator[str]:
-    wait("what earlier tests made is gone", lambda: not condition.leaving(Rest.of(lab)), 90)
+    wait("what earlier tests made is gone", lambda: not condition.terminating_namespaces(Rest.for_cluster(lab)), 90)
     run(lab, "kubectl", "create", "namespace", NAMESPACE)
     yield NAMESPACE
     run(lab, "kubectl", "delete", "namespace", NAMESPACE, "--timeout=90s")
 
 
-def test_a_master_and_two_workers_load_a_service_and_end(lab: Lab, namespace: str) -> None:
-    lab.provide([locust.REFERENCE])
+def test_locust_jobs_load_a_service_and_complete(lab: Lab, namespace: str) -> None:
+    lab.load_images([locust.REFERENCE])
     into = ("kubectl", "-n", namespace, "apply", "-f")
     run(lab, *into, "-", given=run(lab, str(DEPLOY / "configmap.sh")))
     run(lab, *into, str(DEPLOY / "plain.yaml"))
@@ -55,8 +55,8 @@ def test_a_master_and_two_workers_load_a_service_and_end(lab: Lab, namespace: st
         return len([c for c in conditions if c["type"] == "Complete"]) == len(jobs) == 2
 
     wait("both Jobs have ended well", ended, 150)
-    said = run(lab, "kubectl", "-n", namespace, "logs", "job/locust-master")
-    total = re.search(r"Aggregated\s+(\d+)\s+(\d+)\(", said)
-    assert total, said
+    log = run(lab, "kubectl", "-n", namespace, "logs", "job/locust-master")
+    total = re.search(r"Aggregated\s+(\d+)\s+(\d+)\(", log)
+    assert total, log
     assert int(total[1]) > AT_LEAST
     assert int(total[2]) == 0

@@ -1,4 +1,4 @@
-"""examples/mesh in a real Istio mesh does what its first lines say, and serves while the control plane is dead."""
+"""examples/mesh works as documented in a real Istio mesh, and keeps serving while istiod is down."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.istio import NAMESPACE as CONTROL_PLANE
-from evenkeel.lab.systems.system import Place
 from evenkeel.timing.waiting import attempts
-from tests.lab.example import asked, running, status
-from tests.lab.situations.deeds import rewritten
+from tests.lab.example import continuous_requests, running, status
+from tests.lab.situations.mutations import rewritten
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
@@ -30,19 +30,19 @@ READY_S = 120.0
 
 
 @pytest.fixture(scope="module")
-def shop(lab: Lab) -> Iterator[tuple[Place, str]]:
+def shop(lab: Lab) -> Iterator[tuple[SystemAccess, str]]:
     """The example in the mesh, and the URL of its gateway."""
-    with running(lab, "istio", EXAMPLE, missing) as place:
-        yield place, f"http://{place.address(NODE_PORT)}"
+    with running(lab, "istio", EXAMPLE, missing) as access:
+        yield access, f"http://{access.address(NODE_PORT)}"
 
 
-def missing(place: Place) -> list[str]:
+def missing(access: SystemAccess) -> list[str]:
     found = [
         each
         for name in ("shop-v1", "shop-v2", "gateway")
-        for each in readiness.workload_missing(place.rest, f"{SHOP}/{name}")
+        for each in readiness.workload_missing(access.rest, f"{SHOP}/{name}")
     ]
-    return found or ([] if status(f"http://{place.address(NODE_PORT)}/hostname") == 200 else ["the gateway's route"])
+    return found or ([] if status(f"http://{access.address(NODE_PORT)}/hostname") == 200 else ["the gateway's route"])
 
 
 def version(url: str, **headers: str) -> str:
@@ -52,28 +52,28 @@ def version(url: str, **headers: str) -> str:
         return str(answer.read().decode()).split("-")[1]
 
 
-def test_requests_are_split_by_weight_and_by_header(shop: tuple[Place, str]) -> None:
+def test_requests_are_split_by_weight_and_by_header(shop: tuple[SystemAccess, str]) -> None:
     _, url = shop
     seen = Counter(version(url) for _ in range(400))
     assert 40 <= seen["v2"] <= 120, "80 of 400 expected; outside of this by chance once in a million times"
     assert {version(url, **{"x-user": "tester"}) for _ in range(20)} == {"v2"}
 
 
-def test_only_what_is_allowed_passes(shop: tuple[Place, str]) -> None:
+def test_mesh_rejects_unauthorized_requests(shop: tuple[SystemAccess, str]) -> None:
     """The API server has no certificate of the mesh: it reaches the gateway's pods, and not the shop's."""
-    place, url = shop
+    access, url = shop
     assert status(f"{url}/hostname", "POST") == 403
-    pods = place.rest.items("/api/v1/namespaces/shop/pods", Pod, {"labelSelector": "app=shop"})
+    pods = access.rest.items("/api/v1/namespaces/shop/pods", Pod, {"labelSelector": "app=shop"})
     for pod in pods:
         with pytest.raises(RestError):
-            place.rest.request("GET", f"/api/v1/namespaces/shop/pods/{pod.name}:8080/proxy/hostname")
+            access.rest.request("GET", f"/api/v1/namespaces/shop/pods/{pod.name}:8080/proxy/hostname")
 
 
-def test_the_gateway_refuses_more_requests_than_it_takes(lab: Lab, shop: tuple[Place, str]) -> None:
+def test_gateway_enforces_its_rate_limit(lab: Lab, shop: tuple[SystemAccess, str]) -> None:
     """Five a second for each of its pods, so that a test can send more."""
-    place, url = shop
+    access, url = shop
     limit = "/apis/networking.istio.io/v1alpha3/namespaces/shop/envoyfilters/limit"
-    with rewritten(limit, ("1000", "5"))(lab, place.rest):
+    with rewritten(limit, ("1000", "5"))(lab, access.rest):
         for _ in attempts(READY_S, every_s=1.0):
             seen = Counter(status(f"{url}/hostname") for _ in range(50))
             if seen[429]:
@@ -81,7 +81,7 @@ def test_the_gateway_refuses_more_requests_than_it_takes(lab: Lab, shop: tuple[P
     assert seen.keys() == {200, 429}, seen
 
 
-def test_an_endpoint_that_fails_is_left_out_and_taken_back(lab: Lab, shop: tuple[Place, str], tmp_path: Path) -> None:
+def test_failing_endpoint_is_ejected_and_restored(lab: Lab, shop: tuple[SystemAccess, str], tmp_path: Path) -> None:
     _, url = shop
     settings = runner.settings_for(
         lab,
@@ -94,22 +94,22 @@ def test_an_endpoint_that_fails_is_left_out_and_taken_back(lab: Lab, shop: tuple
     try:
         result = runner.run("endpoint-failure", settings)
     finally:
-        runner.leave(settings)
+        runner.clean_up(settings)
     assert result.verdict == "pass", result.reason
     assert any(step.event == "endpoint-taken-back" for step in result.phases)
 
 
-def test_traffic_goes_on_without_a_control_plane(shop: tuple[Place, str]) -> None:
+def test_traffic_continues_while_istiod_is_down(shop: tuple[SystemAccess, str]) -> None:
     """Both istiods are killed at once; requests go on until both are Ready again."""
-    place, url = shop
-    with asked(f"{url}/hostname") as answers:
+    access, url = shop
+    with continuous_requests(f"{url}/hostname") as responses:
         path = f"/api/v1/namespaces/{CONTROL_PLANE}/pods"
-        killed = place.rest.items(path, Pod, {"labelSelector": "app=istiod"})
+        killed = access.rest.items(path, Pod, {"labelSelector": "app=istiod"})
         for pod in killed:
-            place.rest.delete(f"{path}/{pod.name}", body={"gracePeriodSeconds": 0})
+            access.rest.delete(f"{path}/{pod.name}", body={"gracePeriodSeconds": 0})
         time.sleep(1)
         istiod = f"/apis/apps/v1/namespaces/{CONTROL_PLANE}/deployments/istiod"
-        readiness.wait_for("istiod", lambda: readiness.workload_missing(place.rest, istiod), READY_S)
+        readiness.wait_for("istiod", lambda: readiness.workload_missing(access.rest, istiod), READY_S)
     assert len(killed) == 2
-    assert answers.keys() == {200}, answers
-    assert answers.total() > 50
+    assert responses.keys() == {200}, responses
+    assert responses.total() > 50

@@ -13,7 +13,7 @@ import yaml
 
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.pods.revisions import MARK
+from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from tests.lab.test_disruptor_on_the_lab import kubectl
@@ -27,8 +27,8 @@ HERE = "--namespace=reference"
 @pytest.fixture
 def command(lab: Lab, tmp_path: Path) -> Iterator[list[str]]:
     """`evenkeel chaos run` as the team. Only its context names the namespace."""
-    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not context.troubles(), 60)
+    context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.health_problems(), 60)
     kubectl(lab, HERE, "create", "serviceaccount", "team")
     kubectl(lab, HERE, "create", "rolebinding", "team", "--clusterrole=edit", "--serviceaccount=reference:team")
     config = yaml.safe_load(lab.kubeconfig.read_text())
@@ -40,7 +40,7 @@ def command(lab: Lab, tmp_path: Path) -> Iterator[list[str]]:
     options.append(f"--profile={tmp_path}/team.yaml")
     yield ["env", f"EVENKEEL_STATE={tmp_path}/state", sys.executable, "-m", "evenkeel", "chaos", "run", *options]
     kubectl(lab, HERE, "delete", "serviceaccount,rolebinding", "team")
-    wait("the cluster is steady", lambda: not context.troubles(), 90)
+    wait("the cluster is steady", lambda: not context.health_problems(), 90)
 
 
 def contents(lab: Lab) -> list[str]:
@@ -80,7 +80,7 @@ def test_the_watchdog_rolls_a_killed_run_back_with_the_teams_rights(lab: Lab, co
     before = contents(lab)
     with subprocess.Popen([*command, "rolling-update", "--target=bad"]) as run:
         try:
-            wait("the bad revision is applied", lambda: MARK in "".join(contents(lab)), 90)
+            wait("the bad revision is applied", lambda: TAG_ANNOTATION in "".join(contents(lab)), 90)
         finally:
             run.kill()
     wait("everything is rolled back", lambda: contents(lab) == before, 90)

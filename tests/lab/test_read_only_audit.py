@@ -1,4 +1,4 @@
-"""An auditor with the shipped read-only role, on a cluster whose control plane is not theirs."""
+"""An audit with the shipped read-only role and the profile for managed clusters."""
 
 from __future__ import annotations
 
@@ -52,16 +52,16 @@ def run(kubeconfig: Path) -> dict[str, Any]:
     return dict(json.loads(done.stdout))
 
 
-def test_every_control_comes_to_a_verdict_and_none_breaks(run: dict[str, Any]) -> None:
+def test_no_control_raises_an_error(run: dict[str, Any]) -> None:
     assert len(run["controls"]) > 50
     assert not [c["id"] for c in run["controls"] if "the control raised an error" in c["reason"]]
 
 
-def test_what_a_managed_cluster_hides_is_not_held_against_it(run: dict[str, Any]) -> None:
+def test_hidden_control_plane_of_a_managed_cluster_does_not_fail(run: dict[str, Any]) -> None:
     assert {c["verdict"] for c in run["controls"] if c["id"] in ("SYS-01", "SYS-09")} <= {"not-applicable", "unknown"}
 
 
-def test_the_auditor_may_change_nothing(lab: Lab, kubeconfig: Path) -> None:
+def test_auditor_cannot_modify_deployments(lab: Lab, kubeconfig: Path) -> None:
     who = "--as=system:serviceaccount:evenkeel-audit:evenkeel-auditor"
     for verb in ("create", "delete", "patch", "update"):
         done = lab.exec("master-1", ["kubectl", "auth", "can-i", verb, "deployments", "--all-namespaces", who])

@@ -1,4 +1,4 @@
-"""The systems of the reference architecture, for real: each serves, loses its leader, and serves again."""
+"""Each system of the reference architecture serves, loses its leader and recovers."""
 
 from __future__ import annotations
 
@@ -10,19 +10,20 @@ import pytest
 
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
-from evenkeel.chaos.procedure import ending
+from evenkeel.chaos.procedure import teardown
 from evenkeel.chaos.result import Result
-from evenkeel.data import judging
+from evenkeel.clusters.systems import LABEL
+from evenkeel.data import evaluation
 from evenkeel.kube import pod_stream
 from evenkeel.lab.lab import Lab
-from evenkeel.lab.systems.catalogue import find, led
-from evenkeel.lab.systems.system import LABEL, System
+from evenkeel.lab.systems.catalogue import find, leader_based_systems
+from evenkeel.lab.systems.system import System
 from evenkeel.lab.systems.volumes import FOLDER
-from evenkeel.result.kinds import Verdict
-from tests.data.checking import check, more
-from tests.lab.added import added
+from evenkeel.result.base_types import Verdict
+from tests.data.checking import check, wait_for_writes
 from tests.lab.example import kubectl
-from tests.lab.recovering import judged
+from tests.lab.recovery_controls import evaluate_recovery
+from tests.lab.reference_systems import installed_system
 from tests.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]
@@ -30,40 +31,40 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
 def broken(lab: Lab, name: str, folder: Path, control: str = "REC-27") -> tuple[Outcome, list[Result]]:
     """The control's verdict on a system that it breaks, and what was measured."""
-    aimed = runner.settings_for(lab, allow_disruption=True, accept_outage=True, run_directory=str(folder))
+    run_settings = runner.settings_for(lab, allow_disruption=True, accept_outage=True, run_directory=str(folder))
     there = SimpleNamespace(pod_labels={LABEL: name})
     try:
-        return judged(control, aimed, workloads=[there])
+        return evaluate_recovery(control, run_settings, workloads=[there])
     finally:
-        runner.leave(aimed)
+        runner.clean_up(run_settings)
 
 
-@pytest.mark.parametrize("name", led())
-def test_a_system_is_led_again_soon_when_its_leader_is_killed(lab: Lab, tmp_path: Path, name: str) -> None:
-    with added(lab, name):
+@pytest.mark.parametrize("name", leader_based_systems())
+def test_system_elects_a_new_leader_in_time_when_its_leader_is_killed(lab: Lab, tmp_path: Path, name: str) -> None:
+    with installed_system(lab, name):
         outcome, [result] = broken(lab, name, tmp_path)
     assert outcome.verdict == "pass", outcome.reason or reasons(outcome)
     assert result.proof.before != result.proof.after
-    probed = {name} if led()[name].probe else set()
+    probed = {name} if leader_based_systems()[name].probe else set()
     assert {*probed, "app", "api-write"} <= {target.name for target in result.targets if target.requests}
-    followed = [check for check in result.checks if check.name == ending.DATA]
-    assert bool(followed) == (led()[name].keeps is not None)
+    followed = [check for check in result.checks if check.name == teardown.DATA]
+    assert bool(followed) == (leader_based_systems()[name].write_check_suffix is not None)
 
 
 def test_redis_survives_lost_nodes_and_the_death_of_all_members(lab: Lab, tmp_path: Path) -> None:
     """`make reference` does the same to the other systems."""
-    with added(lab, "redis"):
+    with installed_system(lab, "redis"):
         outcome, results = broken(lab, "redis", tmp_path, "REC-47")
     assert outcome.verdict == "pass", outcome.reason or reasons(outcome)
     assert [result.fault for result in results] == ["F-46", "F-47", "F-48"]
 
 
-def test_a_deleted_database_comes_back_from_its_backup(lab: Lab) -> None:
+def test_deleted_database_is_restored_from_its_backup(lab: Lab) -> None:
     there = "--namespace=reference"
-    with added(lab, "postgresql") as place:
+    with installed_system(lab, "postgresql") as access:
 
         def sql(text: str) -> str:
-            leads = find("postgresql").leader(place)
+            leads = find("postgresql").leader(access)
             return kubectl(lab, "exec", "-i", leads, there, "--", "psql", "-h/tmp", "-Upostgres", "-At", manifest=text)
 
         sql("create database orders;\n\\c orders\ncreate table orders as select generate_series(1, 1000) as number;")
@@ -78,16 +79,16 @@ def test_a_deleted_database_comes_back_from_its_backup(lab: Lab) -> None:
 def test_no_acknowledged_object_is_lost_when_a_member_of_the_object_store_dies(lab: Lab, tmp_path: Path) -> None:
     store = find("seaweedfs")
     assert isinstance(store, System)
-    with added(lab, "etcd"), added(lab, store.name) as place:
+    with installed_system(lab, "etcd"), installed_system(lab, store.name) as access:
 
         def meanwhile(history: Path) -> None:
-            pod = place.pods(store.name)[1]
+            pod = access.pods(store.name)[1]
             path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}"
-            place.rest.delete(path, body={"gracePeriodSeconds": 0})
-            more(history, 50)
+            access.rest.delete(path, body={"gracePeriodSeconds": 0})
+            wait_for_writes(history, 50)
 
-        account, _ = check(store.address_for_clients(place), tmp_path, meanwhile, rate=10)
-    assert judging.verdict(account) is Verdict.PASS, judging.told(account)
+        account, _ = check(store.client_url(access), tmp_path, meanwhile, rate=10)
+    assert evaluation.verdict(account) is Verdict.PASS, evaluation.explain(account)
 
 
 @seen_failing("REC-27", "REC-47")
@@ -95,16 +96,16 @@ def test_no_acknowledged_object_is_lost_when_a_member_of_the_object_store_dies(l
     ("control", "found"),
     [("REC-27", r"leads redis after \d"), ("REC-47", r"redis: longest outage \d")],
 )
-def test_a_sentinel_that_is_too_patient_is_found(lab: Lab, tmp_path: Path, control: str, found: str) -> None:
+def test_slow_redis_sentinel_failover_is_detected(lab: Lab, tmp_path: Path, control: str, found: str) -> None:
     """It waits for 20 s until it takes a silent leader for dead; 12 s are allowed, and an outage of 15 s. Members take
     longer to start, or a killed one would be back before that and lead again."""
     patient = ["redis-cli", "-p", "26379", "sentinel", "set", "main", "down-after-milliseconds", "20000"]
-    with added(lab, "redis") as place:
-        scripts = f"/api/v1/namespaces/{place.namespace}/configmaps/redis"
-        start = place.rest.get(scripts, dict)["data"]["start-member"]
-        place.rest.merge(scripts, {"data": {"start-member": start.replace("set -eu", "sleep 30")}})
-        for pod in place.pods("redis"):
-            pod_stream.run(place.rest.client, pod.namespace, pod.name, "sentinel", patient, 5.0)
+    with installed_system(lab, "redis") as access:
+        scripts = f"/api/v1/namespaces/{access.namespace}/configmaps/redis"
+        start = access.rest.get(scripts, dict)["data"]["start-member"]
+        access.rest.merge(scripts, {"data": {"start-member": start.replace("set -eu", "sleep 30")}})
+        for pod in access.pods("redis"):
+            pod_stream.run(access.rest.client, pod.namespace, pod.name, "sentinel", patient, 5.0)
         outcome, _ = broken(lab, "redis", tmp_path, control)
     assert outcome.verdict == "fail"
     assert re.search(found, reasons(outcome))

@@ -1,4 +1,4 @@
-"""`evenkeel run` on the lab: the cluster is audited, broken, measured, mended and reported on."""
+"""`evenkeel run` end to end on the lab: audit, fault injection, measurement, rollback and report."""
 
 from __future__ import annotations
 
@@ -28,17 +28,17 @@ FIRST = (
 # Budgets are the report's to judge, on a machine that does nothing else. A test machine may be busy: beyond this much
 # more than the budget, an outage is no noise. Where every process waited for a processor nine tenths of the time, etcd
 # changed its leader, and the API took no writes for 5.9 s.
-BUSY_S = 10.0
+BUSY_HOST_MARGIN_S = 10.0
 
 
 def settled(lab: Lab) -> None:
-    """Wait until nothing that another test did is still going on: it would be judged as a part of the lab."""
+    """Wait until earlier tests have no more effect on the lab, because the audit would report it."""
     killing.steady(lab)
-    rest, masters = Rest.of(lab), sum(node.role == "control-plane" for node in lab.nodes())
+    rest, control_planes = Rest.for_cluster(lab), sum(node.role == "control-plane" for node in lab.nodes())
 
     def whole() -> bool:
         static = rest.items("/api/v1/pods", Pod, {"labelSelector": "tier=control-plane"})
-        return not condition.leaving(rest) and sum(pod.ready for pod in static) == 4 * masters
+        return not condition.terminating_namespaces(rest) and sum(pod.ready for pod in static) == 4 * control_planes
 
     wait("every control plane has its four pods Ready, and no namespace is being deleted", whole, 120)
 
@@ -62,7 +62,7 @@ def run(directory: Path) -> dict[str, Any]:
     return dict(json.loads((directory / "run.json").read_text()))
 
 
-def test_the_report_names_the_cluster_it_is_about(run: dict[str, Any]) -> None:
+def test_report_describes_the_cluster(run: dict[str, Any]) -> None:
     assert run["schema"] == "evenkeel.run/v1"
     assert run["state"] == "finished"
     assert len(run["cluster"]["nodes"]) == 6
@@ -70,9 +70,9 @@ def test_the_report_names_the_cluster_it_is_about(run: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize("control", FIRST)
-def test_the_lab_is_built_as_it_should_be(run: dict[str, Any], control: str) -> None:
-    found = next(c for c in run["controls"] if c["id"] == control)
-    assert found["verdict"] == "pass", found["findings"] or found["reason"]
+def test_lab_passes_the_basic_controls(run: dict[str, Any], control: str) -> None:
+    outcome = next(c for c in run["controls"] if c["id"] == control)
+    assert outcome["verdict"] == "pass", outcome["findings"] or outcome["reason"]
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -85,23 +85,31 @@ def test_the_fault_is_proven_healed_and_measured(run: dict[str, Any], fault: str
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_no_target_is_out_for_much_longer_than_its_budget(run: dict[str, Any], fault: str) -> None:
+def test_no_outage_greatly_exceeds_its_recovery_objective(run: dict[str, Any], fault: str) -> None:
     experiment = next(e for e in run["experiments"] if e["fault"] == fault)
     for target in experiment["targets"]:
         if target["budget_s"] is not None:
-            assert target["longest_outage_s"] - target["error_bar_s"] <= target["budget_s"] + BUSY_S, target["name"]
+            assert target["longest_outage_s"] - target["error_bar_s"] <= target["budget_s"] + BUSY_HOST_MARGIN_S, (
+                target["name"]
+            )
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_prometheus_saw_the_recovery_no_finer_than_it_scrapes(run: dict[str, Any], fault: str) -> None:
+def test_prometheus_corroborates_the_recovery_at_scrape_resolution(run: dict[str, Any], fault: str) -> None:
     experiment = next(e for e in run["experiments"] if e["fault"] == fault)
-    said = {s["name"]: s for s in experiment["corroboration"]["statements"]}
-    assert {"targets", "readiness", "errors of the application", "errors of the API", "etcd leader"} <= said.keys()
+    statements = {s["name"]: s for s in experiment["corroboration"]["statements"]}
+    assert {
+        "targets",
+        "readiness",
+        "errors of the application",
+        "errors of the API",
+        "etcd leader",
+    } <= statements.keys()
     for name in ("targets", "readiness", "etcd leader"):
-        assert said[name]["verdict"] == "pass", said[name]["message"]
-        assert said[name]["resolution_s"] >= 2.0
+        assert statements[name]["verdict"] == "pass", statements[name]["message"]
+        assert statements[name]["resolution_s"] >= 2.0
     if fault == "F-10":
-        assert said["targets"]["lost_s"] is not None
+        assert statements["targets"]["lost_s"] is not None
         assert {leader["component"] for leader in experiment["leaders"]} >= {"etcd", "kube-scheduler"}
 
 
@@ -111,7 +119,7 @@ def test_no_acknowledged_write_is_lost(run: dict[str, Any]) -> None:
     assert all(c["verdict"] == "pass" for c in kept), kept
 
 
-def test_every_format_is_there_and_can_be_read(directory: Path, run: dict[str, Any]) -> None:
+def test_every_report_format_is_written_and_readable(directory: Path, run: dict[str, Any]) -> None:
     suite = ElementTree.parse(directory / "junit.xml").getroot()  # written by the run just now
     assert len(list(suite.iter("testcase"))) == len(run["controls"]) + len(run["experiments"])
     page = (directory / "report.html").read_text()
@@ -120,5 +128,5 @@ def test_every_format_is_there_and_can_be_read(directory: Path, run: dict[str, A
     assert list((directory / "allure-results").glob("*-result.json"))
 
 
-def test_nothing_is_left_broken(lab: Lab, run: dict[str, Any]) -> None:
+def test_all_nodes_are_powered_on_after_the_run(lab: Lab, run: dict[str, Any]) -> None:
     assert all(n.power == "on" for n in lab.nodes())

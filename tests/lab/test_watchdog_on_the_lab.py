@@ -1,4 +1,4 @@
-"""A run whose runner is killed with SIGKILL in the middle of a master power cut is put right by the watchdog."""
+"""The watchdog rolls back a control-plane power cut after the runner is killed with SIGKILL."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.ground import NAMESPACE
 from evenkeel.safety.journal import Journal
 from evenkeel.safety.lease import NAME
+from evenkeel.safety.run_namespace import NAMESPACE
 from tests.lab.waiting import wait
 
 ROOT = Path(__file__).resolve().parents[2]
 
 pytestmark = pytest.mark.lab
 
-PUT_RIGHT_WITHIN_S = 15.0
+ROLLBACK_TIMEOUT_S = 15.0
 READY_WITHIN_S = 60.0
 
 
@@ -62,7 +62,7 @@ def off(lab: Lab) -> list[str]:
 
 
 def broken(lab: Lab, runner: subprocess.Popen[bytes], state: Path) -> list[str]:
-    """The masters that are off. A runner that has ended will break nothing: fails with what it said."""
+    """Return the nodes that are powered off. Fail with the runner's output if it exited before injecting."""
     found = off(lab)
     assert found or runner.poll() is None, (state / "said").read_text()
     return found
@@ -78,27 +78,27 @@ def leased(rest: Rest) -> bool:
     return True
 
 
-def test_a_runner_killed_in_the_middle_of_a_master_power_cut_is_put_right_by_the_watchdog(
+def test_watchdog_rolls_back_a_control_plane_power_cut_when_the_runner_is_killed(
     lab: Lab, state: Path, runner: subprocess.Popen[bytes], record_property: object
 ) -> None:
     assert off(lab) == []
-    context = ExperimentContext(lab, Rest.of(lab), parse("reference/web"))
-    wait("the cluster is steady", lambda: not context.troubles(), READY_WITHIN_S)
+    context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.health_problems(), READY_WITHIN_S)
     wait("the master is off", lambda: broken(lab, runner, state), 90)
     [victim] = off(lab)
     time.sleep(1.0)
 
     os.kill(runner.pid, signal.SIGKILL)
-    took = wait(f"{victim} is on again", lambda: off(lab) == [], PUT_RIGHT_WITHIN_S)
+    took = wait(f"{victim} is on again", lambda: off(lab) == [], ROLLBACK_TIMEOUT_S)
     [path] = (state / "undo").glob("*.jsonl")
     journal = Journal(path)
-    healed = wait("nothing is left to undo", lambda: not journal.pending(), PUT_RIGHT_WITHIN_S - took)
+    healed = wait("nothing is left to undo", lambda: not journal.pending(), ROLLBACK_TIMEOUT_S - took)
 
     log = path.with_suffix(".watchdog.log").read_text()
     assert re.search(r"the runner died, \d change\(s\) not undone yet: undoing", log)
     assert f"undone by watchdog: switch {victim} on again" in log
     assert {journal.undone_by(e.id) for e in journal.entries()} == {"watchdog"}
-    assert took + healed < PUT_RIGHT_WITHIN_S
+    assert took + healed < ROLLBACK_TIMEOUT_S
     # the namespace is left under a Lease of its own, which goes with it
     wait("no Lease is left", lambda: not leased(context.rest), READY_WITHIN_S)
-    wait("the cluster is as it was", lambda: not context.troubles(), READY_WITHIN_S)
+    wait("the cluster is as it was", lambda: not context.health_problems(), READY_WITHIN_S)

@@ -1,4 +1,4 @@
-"""Waiting for something that must come true."""
+"""Polls a condition with a timeout."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 
 def wait(what: str, condition: Callable[[], object], within_s: float) -> float:
-    """Seconds until the condition holds; fails the test when it takes too long."""
+    """Return the seconds until the condition holds. Fail the test after `within_s`."""
     began = time.monotonic()
     while not condition():
         assert time.monotonic() - began < within_s, f"{what}: not within {within_s:.0f} s"

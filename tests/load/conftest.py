@@ -1,4 +1,4 @@
-"""A simulated cluster with a service behind its door, and plays in a quick edition."""
+"""Fixtures for load tests: a simulated cluster, and a local server behind its NodePorts."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.runner import leave
+from evenkeel.chaos.runner import clean_up
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from tests.load.simulated import SimulatedCluster
@@ -16,10 +16,10 @@ from tests.prober.local_server import LocalServer
 
 @pytest.fixture
 def service(monkeypatch: pytest.MonkeyPatch) -> Iterator[LocalServer]:
-    """What every door of the simulated cluster leads to."""
+    """Yield the server that every NodePort URL of the simulated cluster points to."""
     with LocalServer() as server:
         url = server.url.rstrip("/")
-        monkeypatch.setattr(KubeconfigCluster, "door", lambda self, port: url)
+        monkeypatch.setattr(KubeconfigCluster, "node_port_url", lambda self, port: url)
         yield server
 
 
@@ -32,7 +32,7 @@ def simulated() -> Iterator[SimulatedCluster]:
 @pytest.fixture
 def settings(simulated: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Settings]:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
-    made = Settings(
+    run_settings = Settings(
         cluster="kubeconfig",
         kubeconfig=str(simulated.kubeconfig(tmp_path)),
         context="fake",
@@ -40,5 +40,5 @@ def settings(simulated: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.Mo
         allow_disruption=True,
         run_directory=str(tmp_path / "run"),
     )
-    yield made
-    leave(made)
+    yield run_settings
+    clean_up(run_settings)

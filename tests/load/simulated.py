@@ -1,6 +1,6 @@
-"""A stand-in for a cluster with Deployments that do at once what they are told.
+"""A simulated cluster whose Deployments reconcile immediately.
 
-It is simulated: it proves the plumbing around a load test (order, safety, measuring, verdict), never elasticity.
+It tests the steps around a load test (order, safety, measurement, verdict), not elasticity itself.
 """
 
 from __future__ import annotations
@@ -11,21 +11,21 @@ from typing import Any
 
 from tests.chaos.fake_api import FakeApi, pod
 
-SERVED = {
+API_RESOURCES = {
     "/api/v1": {"ConfigMap": "configmaps", "Service": "services", "ResourceQuota": "resourcequotas"},
     "/apis/apps/v1": {"Deployment": "deployments"},
 }
 
 
 class SimulatedCluster(FakeApi):
-    """Every Deployment of a play's namespace has as many Ready pods of its newest version as it asks for."""
+    """A fake API server in which each Deployment of a load scenario has all its replicas updated and Ready."""
 
-    def _answer(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
-        if path in SERVED:
-            kinds = [{"kind": kind, "name": name, "namespaced": True} for kind, name in SERVED[path].items()]
+    def _respond(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
+        if path in API_RESOURCES:
+            kinds = [{"kind": kind, "name": name, "namespaced": True} for kind, name in API_RESOURCES[path].items()]
             return 200, {"resources": kinds}
         if "/evenkeel-load-" not in path:
-            return super()._answer(method, path, query, body)
+            return super()._respond(method, path, query, body)
         if method == "PATCH":
             target = path.removesuffix("/scale")
             if target not in self.objects and "kind" not in body:
@@ -35,25 +35,26 @@ class SimulatedCluster(FakeApi):
                 self._reconcile(target)
             return 200, self.objects[target]
         if method == "DELETE":
-            for one in [p for p in self.objects if p == path or p.startswith(f"{path}/")]:
-                del self.objects[one]
+            for object_path in [p for p in self.objects if p == path or p.startswith(f"{path}/")]:
+                del self.objects[object_path]
             return 200, {}
         if method == "GET" and path.endswith(("/pods", "/endpointslices", "/replicasets")):
-            return 200, {"items": self.below(path) if path.endswith("/pods") else []}
-        return super()._answer(method, path, query, body)
+            return 200, {"items": self.list_objects(path) if path.endswith("/pods") else []}
+        return super()._respond(method, path, query, body)
 
     def _reconcile(self, path: str) -> None:
         deployment = self.objects[path]
-        spec, metadata = deployment["spec"], deployment["metadata"]
+        spec = deployment["spec"]
+        metadata = deployment["metadata"]
         namespace = path.split("/namespaces/")[1].split("/")[0]
         version = hashlib.sha256(json.dumps(spec["template"], sort_keys=True).encode()).hexdigest()[:6]
         pods = f"/api/v1/namespaces/{namespace}/pods/{metadata['name']}-"
-        for one in [p for p in self.objects if p.startswith(pods)]:
-            del self.objects[one]
+        for object_path in [p for p in self.objects if p.startswith(pods)]:
+            del self.objects[object_path]
         for number in range(spec["replicas"]):
-            made = pod(namespace, f"{metadata['name']}-{version}-{number}", "worker-1")
-            made["metadata"]["labels"] = {**spec["selector"]["matchLabels"], "pod-template-hash": version}
-            self.objects[f"{pods}{version}-{number}"] = made
+            new_pod = pod(namespace, f"{metadata['name']}-{version}-{number}", "worker-1")
+            new_pod["metadata"]["labels"] = {**spec["selector"]["matchLabels"], "pod-template-hash": version}
+            self.objects[f"{pods}{version}-{number}"] = new_pod
         metadata["generation"] = metadata.get("generation", 0) + 1
         deployment["status"] = {
             "observedGeneration": metadata["generation"],
@@ -64,7 +65,7 @@ class SimulatedCluster(FakeApi):
 
 
 def merge(into: dict[str, Any], patch: dict[str, Any]) -> None:
-    """A JSON merge patch."""
+    """Apply a JSON merge patch in place."""
     for key, value in patch.items():
         if isinstance(value, dict) and isinstance(into.get(key), dict):
             merge(into[key], value)

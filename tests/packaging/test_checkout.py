@@ -8,18 +8,23 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
+
+pytestmark = pytest.mark.integration
+
+
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def judged(folder: Path, *command: str) -> tuple[Any, dict[str, str]]:
-    """The failure matrix and the verdicts."""
+def evaluate(folder: Path, *command: str) -> tuple[Any, dict[str, str]]:
+    """Run the command, and return its failure matrix and its verdicts."""
     options = ["--manifests", "examples/classic-mistakes", "--controls", "APP", "--run-dir", str(folder)]
     subprocess.run([sys.executable, "-m", *command, *options], cwd=ROOT, capture_output=True, timeout=180)
     run = json.loads((folder / "run.json").read_text())
     return run["matrix"], {control["id"]: control["verdict"] for control in run["controls"]}
 
 
-def test_pytest_judges_the_suites_as_an_audit_does(tmp_path: Path) -> None:
-    matrix, verdicts = judged(tmp_path / "audit", "evenkeel", "audit")
+def test_pytest_and_audit_give_the_same_results(tmp_path: Path) -> None:
+    matrix, verdicts = evaluate(tmp_path / "audit", "evenkeel", "audit")
     assert matrix["rows"]
-    assert judged(tmp_path / "pytest", "pytest", "suites", "-pno:cacheprovider") == (matrix, verdicts)
+    assert evaluate(tmp_path / "pytest", "pytest", "suites", "-pno:cacheprovider") == (matrix, verdicts)

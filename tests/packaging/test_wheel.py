@@ -1,4 +1,4 @@
-"""The wheel, installed as a user installs it: no checkout, and neighbours whose names Evenkeel once took."""
+"""The wheel, installed without a checkout and next to packages that have the names of Evenkeel's content folders."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import subprocess
+import tarfile
 import zipfile
 from pathlib import Path
 
@@ -13,6 +14,10 @@ import pytest
 from uv import find_uv_bin
 
 from evenkeel.lab.artifacts import products
+from evenkeel.prober import inside
+
+pytestmark = pytest.mark.integration
+
 
 ROOT = Path(__file__).parents[2]
 SOURCES = ("evenkeel", "suites", "experiments", "loadtests", "fixtures", "reports/templates")
@@ -29,26 +34,28 @@ spec:
 """
 
 
-def run(*words: str | Path, cwd: Path, **environment: str) -> subprocess.CompletedProcess[str]:
-    kept = {k: v for k, v in os.environ.items() if not k.startswith(("EVENKEEL_", "PYTEST_", "PYTHON", "VIRTUAL_ENV"))}
-    return subprocess.run(words, cwd=cwd, env=kept | environment, capture_output=True, text=True, check=False)
+def run(*arguments: str | Path, cwd: Path, **environment: str) -> subprocess.CompletedProcess[str]:
+    inherited = {
+        k: v for k, v in os.environ.items() if not k.startswith(("EVENKEEL_", "PYTEST_", "PYTHON", "VIRTUAL_ENV"))
+    }
+    return subprocess.run(arguments, cwd=cwd, env=inherited | environment, capture_output=True, text=True, check=False)
 
 
-def did(*words: str | Path, cwd: Path) -> str:
-    done = run(*words, cwd=cwd)
-    assert done.returncode == 0, f"{' '.join(map(str, words))}\n{done.stdout}{done.stderr}"
-    return done.stdout
+def check_output(*arguments: str | Path, cwd: Path) -> str:
+    result = run(*arguments, cwd=cwd)
+    assert result.returncode == 0, f"{' '.join(map(str, arguments))}\n{result.stdout}{result.stderr}"
+    return result.stdout
 
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Built from a source distribution, as on PyPI, and that from a copy: nothing is left in the checkout."""
+    """Build the wheel from a source distribution of a copy, so that nothing is left in the checkout."""
     source = tmp_path_factory.mktemp("source")
     for name in SOURCES:
         shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("__pycache__"))
     for name in ("pyproject.toml", "setup.py", "MANIFEST.in", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, source)
-    did(find_uv_bin(), "build", "--quiet", "--out-dir", source / "dist", source, cwd=source)
+    check_output(find_uv_bin(), "build", "--quiet", "--out-dir", source / "dist", source, cwd=source)
     (built,) = (source / "dist").glob("*.whl")
     return built
 
@@ -57,10 +64,10 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def program(wheel: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The installed command, in an environment with PyPI's `fixtures`."""
     home = tmp_path_factory.mktemp("installed")
-    did(find_uv_bin(), "venv", "--quiet", home / "venv", cwd=home)
+    check_output(find_uv_bin(), "venv", "--quiet", home / "venv", cwd=home)
     python = home / "venv" / "bin" / "python"
     locked = ("--constraints", ROOT / "requirements.lock")
-    did(find_uv_bin(), "pip", "install", "--quiet", "--python", python, *locked, wheel, "fixtures", cwd=home)
+    check_output(find_uv_bin(), "pip", "install", "--quiet", "--python", python, *locked, wheel, "fixtures", cwd=home)
     return python.with_name("evenkeel")
 
 
@@ -74,23 +81,40 @@ def project(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_it_brings_one_package(wheel: Path) -> None:
+def test_wheel_has_one_top_level_package(wheel: Path) -> None:
     with zipfile.ZipFile(wheel) as packed:
         top = {name.partition("/")[0] for name in packed.namelist()}
     assert {name for name in top if not name.endswith(".dist-info")} == {"evenkeel"}
 
 
-def test_it_audits_manifests_and_reports(program: Path, project: Path) -> None:
-    done = run(program, "audit", "--manifests=cart.yaml", "--run-dir=run", "--output=json", cwd=project)
-    assert done.returncode == 1, done.stderr
-    verdicts = {control["id"]: control["verdict"] for control in json.loads(done.stdout)["controls"]}
+def test_the_source_distribution_has_no_prober_binary(wheel: Path) -> None:
+    (sdist,) = wheel.parent.glob("*.tar.gz")
+    with tarfile.open(sdist) as archive:
+        names = {Path(name).name for name in archive.getnames()}
+    assert "prober.c" in names
+    assert not names & {f"prober.{architecture}" for architecture in inside.architectures()}
+
+
+@pytest.mark.parametrize("architecture", inside.architectures())
+def test_the_installed_prober_is_identical_to_the_checkouts(program: Path, project: Path, architecture: str) -> None:
+    """The wheel's binary was compiled in another directory, with another installation of the compiler."""
+    code = f"from evenkeel.prober import inside; print(inside.binary({architecture!r}))"
+    installed = Path(check_output(program.with_name("python"), "-c", code, cwd=project).strip())
+    assert not installed.is_relative_to(ROOT)
+    assert installed.read_bytes() == inside.binary(architecture).read_bytes()
+
+
+def test_installed_command_audits_manifests_and_writes_reports(program: Path, project: Path) -> None:
+    result = run(program, "audit", "--manifests=cart.yaml", "--run-dir=run", "--output=json", cwd=project)
+    assert result.returncode == 1, result.stderr
+    verdicts = {control["id"]: control["verdict"] for control in json.loads(result.stdout)["controls"]}
     assert verdicts["APP-01"] == "fail"
     assert "APP-01" in (project / "run" / "report.html").read_text()
-    assert "APP-01" in did(program, "report", "show", "run", cwd=project)
+    assert "APP-01" in check_output(program, "report", "show", "run", cwd=project)
 
 
 @pytest.mark.parametrize(
-    ("words", "expected"),
+    ("arguments", "expected"),
     [
         ("--version", "evenkeel 0."),
         ("explain APP-01", "suites/application/test_replicas.py::test_two_replicas"),
@@ -101,34 +125,42 @@ def test_it_audits_manifests_and_reports(program: Path, project: Path) -> None:
         ("lab setup --help", "Prepare the lab's binaries"),
     ],
 )
-def test_every_part_works_without_a_checkout(program: Path, project: Path, words: str, expected: str) -> None:
-    assert expected in did(program, *words.split(), cwd=project)
+def test_every_command_works_without_a_checkout(program: Path, project: Path, arguments: str, expected: str) -> None:
+    assert expected in check_output(program, *arguments.split(), cwd=project)
 
 
-def test_the_lab_finds_what_it_is_made_of(program: Path, project: Path) -> None:
+def test_wheel_includes_the_lab_data_files(program: Path, project: Path) -> None:
     """Scripts, manifests, templates, lock files and Go modules, as many as here; nothing is started."""
     lab = products.MODULES.parents[1]
-    there = sum(1 for pattern in ("**/go.sum", "**/*.go", "**/*.j2") for _ in lab.glob(pattern))
+    expected_count = sum(1 for pattern in ("**/go.sum", "**/*.go", "**/*.j2") for _ in lab.glob(pattern))
     code = """
 import sys
 from pathlib import Path
-from evenkeel.lab import addons
+from evenkeel.clusters import addons
 from evenkeel.lab.machines import node
 from evenkeel.lab.network import balancers
 from evenkeel.lab.artifacts import products
 from evenkeel.lab.artifacts.extras import catalogue, envoy
 from evenkeel.load.manifests import manifest
 
-files = [node._BOOT, balancers._BOOT, envoy.LOCK]
+files = [node._BOOT_SCRIPT, balancers._BOOT_SCRIPT, envoy.LOCK]
 for pattern in ("**/go.sum", "**/*.go", "**/*.j2"):
     files += products.MODULES.parents[1].glob(pattern)
 assert len(files) == 3 + int(sys.argv[1]) and all(Path(file).stat().st_size for file in files), files
 assert catalogue.EXTRAS
 assert manifest("subject", "shop")
 """
-    did(program.with_name("python"), "-c", code, str(there), cwd=project)
+    check_output(program.with_name("python"), "-c", code, str(expected_count), cwd=project)
 
 
-def test_neighbours_keep_their_names(program: Path, project: Path) -> None:
-    where = did(program.with_name("python"), "-c", "import fixtures; print(fixtures.Fixture.__module__)", cwd=project)
-    assert where.strip() == "fixtures.fixture"
+def test_other_packages_are_not_shadowed(program: Path, project: Path) -> None:
+    """The wheel has as many scripts, templates, lock files and Go modules as the checkout. Nothing is started."""
+    module_name = check_output(
+        program.with_name("python"), "-c", "import fixtures; print(fixtures.Fixture.__module__)", cwd=project
+    )
+    assert module_name.strip() == "fixtures.fixture"
+
+
+def test_the_wheel_marks_the_package_as_typed(wheel: Path) -> None:
+    with zipfile.ZipFile(wheel) as archive:
+        assert "evenkeel/py.typed" in archive.namelist()

@@ -9,20 +9,20 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos.running import ROOT
+from tests.chaos.run_process import ROOT
 
 TESTS = (
     "tests/safety",
-    "tests/chaos/test_an_experiment.py::test_a_proven_fault_within_its_budgets_passes_and_leaves_nothing_behind",
+    "tests/chaos/test_experiment.py::test_verified_fault_within_its_limits_passes_and_leaves_nothing_behind",
     "tests/clusters/test_key_files.py",
-    "tests/lies/secrets/test_a_killed_run_leaves_no_private_key.py",
+    "tests/adversarial/secrets/test_private_key_cleanup.py",
     "tests/prometheus/test_real_server.py::test_a_private_authority_is_trusted_only_when_named",
 )
 
 
-def check(*command: str | Path) -> None:
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+def run_checked(*command: str | Path) -> None:
+    process = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stdout + process.stderr
 
 
 @pytest.mark.nightly
@@ -33,8 +33,10 @@ def test_faults_run_on_conda_forges_python(version: str, tmp_path: Path) -> None
     prefix = tmp_path / "conda"
     python = prefix / "bin" / "python"
     install = (sys.executable, "-m", "uv", "pip", "install", "--quiet", "--python", python)
-    check("micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", f"python={version}")
-    check(*install, "--require-hashes", "--requirement", "requirements.lock")
-    check(*install, "--no-deps", "--no-build-isolation", "--editable", ".")
-    check(python, "-m", "pytest", "-q", f"--basetemp={tmp_path / 'tests'}", *TESTS)
+    run_checked(
+        "micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", f"python={version}"
+    )
+    run_checked(*install, "--require-hashes", "--requirement", "requirements.lock")
+    run_checked(*install, "--no-deps", "--no-build-isolation", "--editable", ".")
+    run_checked(python, "-m", "pytest", "-q", f"--basetemp={tmp_path / 'tests'}", *TESTS)
     shutil.rmtree(prefix)

@@ -1,6 +1,6 @@
-"""Importing this module takes from the process what Linux has and macOS lacks.
+"""Importing this module removes the APIs that Linux has and macOS lacks from the current process.
 
-It is an imitation: the kernel is still Linux. psutil may go on reading /proc, because it has its own backend on macOS.
+The kernel is still Linux. psutil may keep reading /proc, because it has its own backend on macOS.
 """
 
 import errno
@@ -18,7 +18,7 @@ from typing import Any
 
 import psutil
 
-LOG = "EVENKEEL_TEST_PROCESS_LOG"  # a variable: the file to which each such process appends its command line
+LOG = "EVENKEEL_TEST_PROCESS_LOG"  # names the file to which each such process appends its command line
 PREFIXES = {
     os: "pipe2 pidfd_ memfd_ MFD_ eventfd timerfd_ sched_set sched_getaffinity sched_getscheduler sched_param waitid "
     "fdatasync posix_fa splice copy_file_range getrandom getres setres setns unshare O_TMPFILE O_PATH O_NOATIME",

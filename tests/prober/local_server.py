@@ -1,4 +1,4 @@
-"""A small HTTP server on 127.0.0.1 whose moods a test decides."""
+"""A small HTTP server on 127.0.0.1 whose behaviour a test controls."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from types import TracebackType
 
 
 class LocalServer:
-    """Answers 200 in mood `good`, 503 in `bad`, never in `mute`, no HTTP in `rude`, nothing but an end in `curt`; 200
-    as well in `cached`, as a cache does, and in `garbage`, with another text."""
+    """An HTTP server whose response depends on `mode`.
+
+    The modes `good`, `chunked`, `cached` (with an Age header) and `garbage` (with another body) return 200, and `bad`
+    returns 503. `hang` never responds, `not-http` sends an SSH banner, and `close` closes the connection.
+    """
 
     def __init__(self) -> None:
-        self.mood = "good"
+        self.mode = "good"
         self.connections = 0
         self.heads: list[bytes] = []  # in lower case
         self.bodies: list[bytes] = []
@@ -45,7 +48,7 @@ class LocalServer:
             await self._end.wait()
             server.close()
 
-        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:  # cancels what still serves
+        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:  # cancels the remaining handlers
             runner.run(serve())
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -57,7 +60,7 @@ class LocalServer:
                 if b"content-length:" in head:
                     length = int(head.split(b"content-length:")[1].split(b"\r\n")[0])
                     self.bodies.append(await reader.readexactly(length))
-                match self.mood:
+                match self.mode:
                     case "good":
                         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")
                     case "cached":
@@ -68,9 +71,9 @@ class LocalServer:
                         writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n")
                     case "bad":
                         writer.write(b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n")
-                    case "rude":
+                    case "not-http":
                         writer.write(b"SSH-2.0-OpenSSH_9.2\r\n\r\n")
-                    case "curt":
+                    case "close":
                         return
                     case _:
                         await asyncio.sleep(30)

@@ -1,4 +1,4 @@
-"""Which curve a probe's key exchange uses."""
+"""Tests of the elliptic curve that a probe's TLS handshake offers."""
 
 from __future__ import annotations
 
@@ -8,13 +8,17 @@ from pathlib import Path
 import pytest
 
 from evenkeel.kube.tls import Tls
-from tests.lies.secrets.authority import Authority
+from tests.adversarial.secrets.authority import Authority
 
 
-def shakes_hands(server: ssl.SSLContext, client: ssl.SSLContext) -> None:
-    """Raises `ssl.SSLError` when they have no curve in common."""
-    up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
-    ends = [client.wrap_bio(down, up), server.wrap_bio(up, down, server_side=True)]
+def handshake(server: ssl.SSLContext, client: ssl.SSLContext) -> None:
+    """Run a TLS handshake in memory.
+
+    Raises:
+        ssl.SSLError: The client and server have no curve in common.
+    """
+    to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
+    ends = [client.wrap_bio(to_client, to_server), server.wrap_bio(to_server, to_client, server_side=True)]
     for _ in range(3):
         for end in ends:
             try:
@@ -23,11 +27,12 @@ def shakes_hands(server: ssl.SSLContext, client: ssl.SSLContext) -> None:
                 continue
 
 
-def test_a_curve_that_is_asked_for_is_the_only_one_used(tmp_path: Path) -> None:
-    server, pair = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), tmp_path / "server.pem"
-    pair.write_bytes(b"".join(Authority().pair("server")))
-    server.load_cert_chain(pair)
+def test_only_the_configured_curve_is_offered(tmp_path: Path) -> None:
+    server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    pem_file = tmp_path / "server.pem"
+    pem_file.write_bytes(b"".join(Authority().pair("server")))
+    server.load_cert_chain(pem_file)
     server.set_ecdh_curve("secp384r1")
-    shakes_hands(server, Tls(verify=False).context())
+    handshake(server, Tls(verify=False).context())
     with pytest.raises(ssl.SSLError, match="NO_SUITABLE_KEY_SHARE"):
-        shakes_hands(server, Tls(verify=False, curve="prime256v1").context())
+        handshake(server, Tls(verify=False, curve="prime256v1").context())

@@ -1,8 +1,7 @@
-"""The program that probes from inside a cluster: run as it is shipped, against real sockets of this machine."""
+"""Tests of the in-cluster prober binary, run as shipped against local sockets."""
 
 from __future__ import annotations
 
-import hashlib
 import os
 import signal
 import socket
@@ -17,19 +16,23 @@ from msgspec.structs import replace
 
 from evenkeel.prober import inside
 from evenkeel.prober.config import Target
-from evenkeel.prober.outage import outage, stalls
+from evenkeel.prober.inside import build
+from evenkeel.prober.outage import compute_outage, find_stalls
 from evenkeel.prober.sample import Outcome, Sample
-from tests.chaos.inside import ARCHITECTURE, Names
+from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
+
+pytestmark = pytest.mark.timed
+
 
 KEY = "0123"
-GOOD = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"
+OK_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"
 
 
 class Server:
-    """Takes connections on 127.0.0.1, and answers each as it is told: None says nothing at all."""
+    """A server on 127.0.0.1 that sends `response` on each connection, or never responds if it is None."""
 
-    def __init__(self, answer: bytes | None) -> None:
-        self.answer = answer
+    def __init__(self, response: bytes | None) -> None:
+        self.response = response
         self._socket = socket.create_server(("127.0.0.1", 0), backlog=64)
         self.port = self._socket.getsockname()[1]
         self._held: list[socket.socket] = []
@@ -41,11 +44,11 @@ class Server:
                 client, _ = self._socket.accept()
             except OSError:
                 return
-            if self.answer is None:
+            if self.response is None:
                 self._held.append(client)
                 continue
             client.recv(4096)
-            client.sendall(self.answer)
+            client.sendall(self.response)
             client.close()
 
     def close(self) -> None:
@@ -56,11 +59,11 @@ class Server:
 
 @pytest.fixture
 def serve() -> Iterator[Callable[[bytes | None], int]]:
-    """Starts a server; returns its port."""
+    """Yield a function that starts a server and returns its port."""
     servers: list[Server] = []
 
-    def start(answer: bytes | None) -> int:
-        servers.append(Server(answer))
+    def start(response: bytes | None) -> int:
+        servers.append(Server(response))
         return servers[-1].port
 
     yield start
@@ -69,8 +72,8 @@ def serve() -> Iterator[Callable[[bytes | None], int]]:
 
 
 @pytest.fixture
-def names(tmp_path: Path) -> Iterator[Names]:
-    with Names({"web.shop.svc": "127.0.0.1", "kubernetes.default.svc": "10.96.0.1"}) as running:
+def names(tmp_path: Path) -> Iterator[FakeDns]:
+    with FakeDns({"web.shop.svc": "127.0.0.1", "kubernetes.default.svc": "10.96.0.1"}) as running:
         yield running
 
 
@@ -79,92 +82,94 @@ def http(port: int, host: str = "127.0.0.1", text: str = "") -> Target:
 
 
 def run(
-    target: Target, resolver: Path, meanwhile: Callable[[int], None] = lambda pid: None, lasts_s: int = 1
+    target: Target, resolver: Path, while_running: Callable[[int], None] = lambda pid: None, duration_s: int = 1
 ) -> tuple[str, list[Sample]]:
-    """Probe one target; returns the log and the samples."""
+    """Probe one target, and return the log and the samples."""
     requests = resolver.with_name("requests")
-    requests.write_bytes(inside.entry(replace(target, interval_s=inside.INTERVAL_S)))
+    requests.write_bytes(inside.request_entry(replace(target, interval_s=inside.INTERVAL_S)))
     process = subprocess.Popen(
         [
-            inside.HERE / f"prober.{ARCHITECTURE}",
-            *inside.arguments(KEY, lasts_s, [target], str(resolver), str(requests)),
+            inside.binary(ARCHITECTURE),
+            *inside.arguments(KEY, duration_s, [target], str(resolver), str(requests)),
         ],
         stdout=subprocess.PIPE,
         text=True,
     )
     try:
-        meanwhile(process.pid)
+        while_running(process.pid)
         text, _ = process.communicate(timeout=60)
     finally:
         process.kill()
-    return text, [sample for line in inside.read(text, KEY) for sample in line.samples]
+    return text, [sample for line in inside.parse_log(text, KEY) for sample in line.samples]
 
 
 def outcomes(samples: list[Sample]) -> set[Outcome]:
-    """What was seen of the target; a busy machine may hold the prober up."""
-    return {sample.outcome for sample in samples if sample.outcome.judged}
+    """Return the conclusive outcomes. On a busy machine the prober can skip probes."""
+    return {sample.outcome for sample in samples if sample.outcome.conclusive}
 
 
-def test_a_service_that_answers_is_well(serve: Callable[[bytes | None], int], names: Names, tmp_path: Path) -> None:
-    _, samples = run(http(serve(GOOD)), names.resolver(tmp_path))
+def test_healthy_service_gives_ordered_ok_samples(
+    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
+) -> None:
+    _, samples = run(http(serve(OK_RESPONSE)), names.resolver(tmp_path))
     assert outcomes(samples) == {Outcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
     assert all(s.scheduled <= s.started <= s.finished for s in samples)
 
 
 @pytest.mark.parametrize(
-    ("answer", "seen"),
+    ("response", "expected"),
     [
-        (GOOD.replace(b"200", b"503"), Outcome.STATUS),
+        (OK_RESPONSE.replace(b"200", b"503"), Outcome.STATUS),
         (b"SSH-2.0-OpenSSH_9.7\r\n", Outcome.PROTOCOL),
         (b"", Outcome.CLOSED),
-        (GOOD[:-2], Outcome.CLOSED),
+        (OK_RESPONSE[:-2], Outcome.CLOSED),
         (None, Outcome.TIMEOUT),
-        (GOOD.replace(b"hello", b"sorry"), Outcome.CONTENT),
+        (OK_RESPONSE.replace(b"hello", b"sorry"), Outcome.CONTENT),
     ],
-    ids=["error", "no HTTP", "nothing", "half an answer", "silence", "other text"],
+    ids=["error", "no HTTP", "nothing", "truncated body", "silence", "other text"],
 )
-def test_whatever_else_answers_is_a_failure(
-    serve: Callable[[bytes | None], int], names: Names, tmp_path: Path, answer: bytes | None, seen: Outcome
+def test_each_bad_response_has_its_own_outcome(
+    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path, response: bytes | None, expected: Outcome
 ) -> None:
-    _, samples = run(http(serve(answer), text="hello"), names.resolver(tmp_path), lasts_s=2)
-    assert outcomes(samples) == {seen}
+    _, samples = run(http(serve(response), text="hello"), names.resolver(tmp_path), duration_s=2)
+    assert outcomes(samples) == {expected}
 
 
-def test_a_port_where_nobody_listens_refuses(names: Names, tmp_path: Path) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        port = taken.getsockname()[1]
+def test_closed_port_is_refused(names: FakeDns, tmp_path: Path) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        port = listener.getsockname()[1]
     _, samples = run(http(port), names.resolver(tmp_path))
     assert outcomes(samples) == {Outcome.REFUSED}
 
 
-def test_dns_that_answers_with_an_old_address_is_not_well(names: Names, tmp_path: Path) -> None:
-    asked = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
-    assert outcomes(run(asked, names.resolver(tmp_path))[1]) == {Outcome.OK}
-    names.known["kubernetes.default.svc"] = "10.96.0.99"
-    assert outcomes(run(asked, names.resolver(tmp_path))[1]) == {Outcome.CONTENT}
-    del names.known["kubernetes.default.svc"]
-    assert outcomes(run(asked, names.resolver(tmp_path))[1]) == {Outcome.NAME}
+def test_stale_or_missing_dns_record_is_a_failure(names: FakeDns, tmp_path: Path) -> None:
+    dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.OK}
+    names.records["kubernetes.default.svc"] = "10.96.0.99"
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.CONTENT}
+    del names.records["kubernetes.default.svc"]
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.NAME}
 
 
-@pytest.mark.parametrize("lie", ["silent", "confused"])
-def test_an_answer_to_another_question_is_no_answer(names: Names, tmp_path: Path, lie: str) -> None:
-    setattr(names, lie, True)
-    asked = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
-    assert outcomes(run(asked, names.resolver(tmp_path), lasts_s=2)[1]) == {Outcome.TIMEOUT}
+@pytest.mark.parametrize("misbehaviour", ["silent", "mismatches_question"])
+def test_missing_or_mismatched_dns_response_is_a_timeout(names: FakeDns, tmp_path: Path, misbehaviour: str) -> None:
+    setattr(names, misbehaviour, True)
+    dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
+    assert outcomes(run(dns_target, names.resolver(tmp_path), duration_s=2)[1]) == {Outcome.TIMEOUT}
 
 
-def test_a_name_that_still_leads_to_a_dead_pod_is_an_outage_of_its_service(
-    serve: Callable[[bytes | None], int], names: Names, tmp_path: Path
+def test_dns_name_that_resolves_to_a_dead_pod_is_refused(
+    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:
-    target = http(serve(GOOD), host="web.shop.svc")
+    target = http(serve(OK_RESPONSE), host="web.shop.svc")
     assert outcomes(run(target, names.resolver(tmp_path))[1]) == {Outcome.OK}
-    names.known["web.shop.svc"] = "127.0.0.99"  # where nobody listens
+    names.records["web.shop.svc"] = "127.0.0.99"  # nothing listens there
     assert outcomes(run(target, names.resolver(tmp_path))[1]) == {Outcome.REFUSED}
 
 
-def test_a_prober_that_was_paused_does_not_know_how_the_service_was(
-    serve: Callable[[bytes | None], int], names: Names, tmp_path: Path
+def test_paused_prober_leaves_a_gap_and_no_outage(
+    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:
     def pause(pid: int) -> None:
         time.sleep(0.7)
@@ -172,38 +177,32 @@ def test_a_prober_that_was_paused_does_not_know_how_the_service_was(
         time.sleep(1.5)
         os.kill(pid, signal.SIGCONT)
 
-    _, samples = run(http(serve(GOOD)), names.resolver(tmp_path), pause, lasts_s=4)
-    found = outage(samples, inside.INTERVAL_S, own=stalls([samples]))
-    assert not found.windows
-    assert max(hole.length for hole in found.holes) > 1
-    assert found.at_most > 1
+    _, samples = run(http(serve(OK_RESPONSE)), names.resolver(tmp_path), pause, duration_s=4)
+    outage = compute_outage(samples, inside.INTERVAL_S, prober_stalls=find_stalls([samples]))
+    assert not outage.windows
+    assert max(hole.length for hole in outage.holes) > 1
+    assert outage.at_most > 1
 
 
-@pytest.mark.parametrize("architecture", inside.architectures())
-def test_the_shipped_programs_are_those_of_the_source(architecture: str) -> None:
-    source = hashlib.sha256((inside.HERE / "prober.c").read_bytes()).hexdigest()
-    assert source.encode() in inside.program(architecture), "run: make inside"
+def test_c_constants_match_the_python_constants() -> None:
+    source = build.SOURCE.read_text()
+    assert f"MIN_INTERVAL_US = {round(inside.INTERVAL_S * 1e6)}," in source
+    assert f"MAX_EXPECTED = {inside.MAX_EXPECTED_BYTES}," in source
+    assert f"MAX_TARGETS = {inside.MAX_TARGETS}," in source
 
 
-def test_probes_are_as_far_apart_as_the_reader_believes() -> None:
-    source = (inside.HERE / "prober.c").read_text()
-    assert f"INTERVAL = {round(inside.INTERVAL_S * 1e6)}," in source
-    assert f"TEXT = {inside.MAX_TEXT}," in source
-    assert f"TARGETS = {inside.MOST}," in source
-
-
-def test_the_log_of_another_prober_is_refused() -> None:
+def test_log_with_another_key_is_rejected() -> None:
     text = f"{inside.FORMAT} 9999\n0 100000 0,0,0,200,50000,50100,50200\n"
     with pytest.raises(inside.LogError, match="another prober"):
-        inside.read(text, KEY)
+        inside.parse_log(text, KEY)
 
 
-def test_what_a_program_says_that_did_not_start_is_told() -> None:
+def test_startup_error_of_the_binary_is_reported() -> None:
     with pytest.raises(inside.LogError, match="did not start: exec /evenkeel/prober: exec format error"):
-        inside.read("exec /evenkeel/prober: exec format error\n", KEY)
+        inside.parse_log("exec /evenkeel/prober: exec format error\n", KEY)
 
 
-def test_lines_that_are_cut_off_or_garbled_are_missing_and_not_guessed() -> None:
-    whole = "7 800000 0,6,0,200,650000,650100,650200"
-    text = f"{whole}\n8 900000 0,7,0,2\n9 1000000 0,8,0,200,850000,850100,850200\n10 1100000 0,9,0,200,95"
-    assert [line.number for line in inside.read(text, KEY)] == [7, 9]
+def test_truncated_log_lines_are_skipped() -> None:
+    complete_line = "7 800000 0,6,0,200,650000,650100,650200"
+    text = f"{complete_line}\n8 900000 0,7,0,2\n9 1000000 0,8,0,200,850000,850100,850200\n10 1100000 0,9,0,200,95"
+    assert [line.number for line in inside.parse_log(text, KEY)] == [7, 9]

@@ -17,12 +17,15 @@ from evenkeel.kube.tls import Tls
 from evenkeel.prober import inside
 from evenkeel.prober.config import Target
 from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.prober.schedule import Knocker
-from evenkeel.prober.transport import MAX_RESPONSE, address_of
-from tests.chaos.inside import ARCHITECTURE
-from tests.lies.secrets.authority import Authority
+from evenkeel.prober.schedule import ProbeScheduler
+from evenkeel.prober.transport import MAX_RESPONSE, parse_address
+from tests.adversarial.secrets.authority import Authority
+from tests.chaos.fake_kubelet import ARCHITECTURE
 from tests.prober.servers import Request, grpc_server, http_server, response
 from tests.programs import program
+
+pytestmark = pytest.mark.timed
+
 
 Send = Callable[..., Outcome]
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -49,14 +52,14 @@ RESPONSES = {
 
 
 def target(url: str, **fields: Any) -> Target:
-    """Only its first probe is sent during a test, and a busy machine does not make it time out."""
+    """Return a target that is probed only once during a test, with a timeout that tolerates a busy machine."""
     return Target(name="t", url=url, **{"interval_s": 60, "timeout_s": 10} | fields)
 
 
 def from_outside(url: str, **fields: Any) -> Outcome:
     async def first() -> Sample:
         samples: asyncio.Queue[Sample] = asyncio.Queue()
-        task = asyncio.create_task(Knocker(0, target(url, **fields), samples.put_nowait).knock(time.monotonic()))
+        task = asyncio.create_task(ProbeScheduler(0, target(url, **fields), samples.put_nowait).run(time.monotonic()))
         sample = await samples.get()
         task.cancel()
         return sample
@@ -67,12 +70,15 @@ def from_outside(url: str, **fields: Any) -> Outcome:
 @pytest.fixture(params=["outside", "inside"])
 def send(request: pytest.FixtureRequest, tmp_path: Path) -> Send:
     def from_inside(url: str, **fields: Any) -> Outcome:
-        probed, requests = target(url, **fields), tmp_path / "requests"
-        requests.write_bytes(inside.entry(probed))
-        command = [inside.HERE / f"prober.{ARCHITECTURE}", *inside.arguments("key", 30, [probed], "", str(requests))]
+        probed = target(url, **fields)
+        requests = tmp_path / "requests"
+        requests.write_bytes(inside.request_entry(probed))
+        command = [inside.binary(ARCHITECTURE), *inside.arguments("key", 30, [probed], "", str(requests))]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
-            sample = next(one for text in process.stdout for line in inside.read(text, "key") for one in line.samples)
+            sample = next(
+                sample for text in process.stdout for line in inside.parse_log(text, "key") for sample in line.samples
+            )
             process.kill()
         return sample.outcome
 
@@ -83,12 +89,12 @@ def curl(*arguments: str) -> bool:
     """Return whether curl got a complete 200 whose body ends in hello."""
     installed = program(["curl"], "curl", "usr/bin/curl")
     command = [installed.path, "-q", "-sg", "--noproxy", "*", "-m", "20", "-w", " %{http_code}", *arguments]
-    done = subprocess.run(command, capture_output=True, env=installed.environment)
-    return done.returncode == 0 and done.stdout.endswith(b"hello 200")
+    process = subprocess.run(command, capture_output=True, env=installed.environment)
+    return process.returncode == 0 and process.stdout.endswith(b"hello 200")
 
 
 @pytest.mark.parametrize("case", RESPONSES)
-def test_a_response_is_good_exactly_when_it_is_for_curl(send: Send, case: str) -> None:
+def test_response_is_accepted_exactly_when_curl_accepts_it(send: Send, case: str) -> None:
     pieces, expected = RESPONSES[case]
     with http_server(lambda _: pieces) as (port, _):
         assert send(f"http://127.0.0.1:{port}/", expect="hello") is expected
@@ -96,20 +102,20 @@ def test_a_response_is_good_exactly_when_it_is_for_curl(send: Send, case: str) -
 
 
 @pytest.mark.parametrize("body", ["", '{"query": "{seq}", "name": "Zoë"}', "x" * 60_000], ids=len)
-def test_a_request_arrives_as_that_of_curl(send: Send, body: str) -> None:
+def test_request_matches_the_one_that_curl_sends(send: Send, body: str) -> None:
     headers = {"host": "shop.example", "Content-Type": "application/json", "accept": "text/plain"}
     with http_server() as (port, requests):
         url = f"http://ann:p%40ss@127.0.0.1:{port}/a%20b?x=1&y=$(HOME)"
         assert send(url, method="PUT", headers=headers, body=body, numbered=False) is Outcome.OK
         assert curl(url, "-XPUT", "-HExpect:", "--data-raw", body, *(f"-H{k}: {v}" for k, v in headers.items()))
-    ours, curls = requests
-    del curls.headers["user-agent"]
-    assert (ours.line, ours.body) == (curls.line, curls.body)
-    assert curls.headers.items() <= ours.headers.items()
+    probe_request, curl_request = requests
+    del curl_request.headers["user-agent"]
+    assert (probe_request.line, probe_request.body) == (curl_request.line, curl_request.body)
+    assert curl_request.headers.items() <= probe_request.headers.items()
 
 
 def test_an_ipv6_host_is_in_brackets(send: Send) -> None:
-    assert address_of("http://[::1]/").authority == "[::1]"
+    assert parse_address("http://[::1]/").authority == "[::1]"
     with ExitStack() as stack:
         try:
             port, requests = stack.enter_context(http_server(host="::1"))
@@ -124,7 +130,7 @@ def test_the_response_to_head_has_no_body(send: Send) -> None:
         assert send(f"http://127.0.0.1:{port}/", method="HEAD") is Outcome.OK
 
 
-def test_only_the_expected_status_is_good(send: Send) -> None:
+def test_only_the_expected_status_succeeds(send: Send) -> None:
     with http_server(lambda _: response(404)) as (port, _):
         assert send(f"http://127.0.0.1:{port}/", good_status=(404, 404)) is Outcome.OK
         assert send(f"http://127.0.0.1:{port}/", good_status=(405, 500)) is Outcome.STATUS
@@ -154,7 +160,7 @@ def test_a_tcp_connect_does_not_wait_for_a_silent_server(send: Send) -> None:
         assert send(url) is Outcome.OK
 
 
-def test_a_tcp_request_needs_its_text(send: Send) -> None:
+def test_tcp_probe_requires_the_expected_text(send: Send) -> None:
     with http_server(lambda _: [b"+PO", b"NG"]) as (port, _):
         assert send(f"tcp://127.0.0.1:{port}", body="PING\n\n", expect="+PONG") is Outcome.OK
         assert send(f"tcp://127.0.0.1:{port}", body="PING\n\n", expect="+OK") is Outcome.CONTENT
@@ -170,12 +176,12 @@ def test_a_tcp_request_needs_its_text(send: Send) -> None:
         ("shop.Unknown", Outcome.NOT_SERVING),
     ],
 )
-def test_a_grpc_health_check_is_good_only_when_serving(send: Send, service: str, expected: Outcome) -> None:
+def test_grpc_health_check_succeeds_only_when_serving(send: Send, service: str, expected: Outcome) -> None:
     with grpc_server() as port:
         assert send(f"grpc://127.0.0.1:{port}/{service}", headers={"X-Tenant": "a"}) is expected
 
 
-def test_an_http_server_is_no_healthy_grpc_server(send: Send) -> None:
+def test_grpc_probe_of_an_http_server_is_a_protocol_error(send: Send) -> None:
     with http_server() as (port, _):
         assert send(f"grpc://127.0.0.1:{port}") is Outcome.PROTOCOL
 

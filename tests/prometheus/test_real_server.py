@@ -19,13 +19,17 @@ from evenkeel.profile.fields import Profile, PrometheusServer, Secret
 from evenkeel.prometheus.client import AlertRule, InstantSample, Prometheus, PrometheusError
 from evenkeel.snapshot import evidence
 from evenkeel.timing.waiting import attempts
+from tests.adversarial.secrets.authority import Authority, kubeconfig
 from tests.apiserver import ApiServer
-from tests.lies.secrets.authority import Authority, kubeconfig
 from tests.prometheus import real
 
-PASSWORD, ENCODED = "a@b/ä", "a%40b%2F%C3%A4"
+pytestmark = pytest.mark.integration
+
+
+PASSWORD = "a@b/ä"
+ENCODED_PASSWORD = "a%40b%2F%C3%A4"
 BCRYPT = "$2b$04$bBn4SEzuxtBAW4fhjbIubeXGeVn/AkjTCDRCKuO47XFMQm1urQkUe"
-ONE = [InstantSample({}, 1.0)]
+SCALAR_ONE = [InstantSample({}, 1.0)]
 DUPLICATES = 'label_replace(vector(1), "a", "x", "", "") or vector(1)'
 RULES = [
     {"alert": "Always", "expr": "vector(1)"},
@@ -38,7 +42,8 @@ Proxied = tuple[ApiServer, bytearray]
 @pytest.fixture(scope="module")
 def secured(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PrometheusServer]:
     """Working settings for a server with a private authority that wants a client certificate and a password."""
-    home, authority = tmp_path_factory.mktemp("secured"), Authority()
+    home = tmp_path_factory.mktemp("secured")
+    authority = Authority()
     (home / "ca").write_bytes(authority.certificate)
     (home / "password").write_text(f"{PASSWORD}\n")
     for name in ("server", "client"):
@@ -88,35 +93,40 @@ def client_for(file: Path) -> Client:
 def test_a_private_authority_is_trusted_only_when_named(
     secured: PrometheusServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert Prometheus(secured).instant("1") == ONE
+    assert Prometheus(secured).instant("1") == SCALAR_ONE
     unnamed = replace(secured, ca_file="")
     with pytest.raises(PrometheusError, match=r"not trusted.*prometheus\.ca_file"):
         Prometheus(unnamed).clock()
     for variable in ("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"):
         with monkeypatch.context() as patch:
             patch.setenv(variable, secured.ca_file)
-            assert Prometheus(unnamed).instant("1") == ONE
+            assert Prometheus(unnamed).instant("1") == SCALAR_ONE
 
 
 def test_the_host_name_is_verified_unless_verification_is_off(secured: PrometheusServer) -> None:
-    other_name = secured.at(secured.url.replace("127.0.0.1", "localhost"))
+    other_name = secured.with_url(secured.url.replace("127.0.0.1", "localhost"))
     with pytest.raises(PrometheusError, match="not trusted"):
         Prometheus(other_name).clock()
-    assert Prometheus(replace(other_name, insecure_skip_verify=True)).instant("1") == ONE
+    assert Prometheus(replace(other_name, insecure_skip_verify=True)).instant("1") == SCALAR_ONE
 
 
 def test_a_password_in_the_url_is_percent_decoded(secured: PrometheusServer) -> None:
     anonymous = replace(secured, username="", password=None)
     with pytest.raises(PrometheusError, match=r"HTTP 401.*profile"):
         Prometheus(anonymous).clock()
-    assert Prometheus(anonymous.at(secured.url.replace("//", f"//me:{ENCODED}@"))).instant("1") == ONE
+    assert (
+        Prometheus(anonymous.with_url(secured.url.replace("//", f"//me:{ENCODED_PASSWORD}@"))).instant("1")
+        == SCALAR_ONE
+    )
 
 
-def test_the_clusters_certificate_is_not_shown_to_prometheus(secured: PrometheusServer, tmp_path: Path) -> None:
+def test_the_client_certificate_of_the_cluster_is_not_sent_to_prometheus(
+    secured: PrometheusServer, tmp_path: Path
+) -> None:
     user = {"client-certificate": secured.cert_file, "client-key": secured.key_file}  # Prometheus would accept it
     cluster = client_for(kubeconfig(tmp_path / "kubeconfig", "https://127.0.0.1:1", Authority(), user))
-    assert Prometheus(secured, cluster).instant("1") == ONE
-    with pytest.raises(PrometheusError, match="no answer"):
+    assert Prometheus(secured, cluster).instant("1") == SCALAR_ONE
+    with pytest.raises(PrometheusError, match="no response"):
         Prometheus(replace(secured, cert_file="", key_file=""), cluster).clock()
 
 
@@ -135,7 +145,7 @@ def test_vectors_and_scalars_are_samples(server: Prometheus) -> None:
         ('a{store="remote"}', "partial"),
     ],
 )
-def test_what_is_no_complete_result_is_an_error_and_not_empty(server: Prometheus, query: str, error: str) -> None:
+def test_an_invalid_or_partial_result_raises_an_error(server: Prometheus, query: str, error: str) -> None:
     with pytest.raises(PrometheusError, match=error):
         server.instant(query)
 
@@ -156,7 +166,7 @@ def test_the_service_proxy_is_reached_with_the_kubeconfig(
     profile = Profile(name="test", prometheus=PrometheusServer(tenant="shop"))
     server = prometheus_for(settings, profile, settings.open_cluster())
     assert server is not None
-    assert server.instant('sum(one{a=~".*|/../"}) + 0') == ONE
+    assert server.instant('sum(one{a=~".*|/../"}) + 0') == SCALAR_ONE
     assert b"x-scope-orgid: shop" in forwarded.lower()
     assert b"authorization" not in forwarded.lower()
 
@@ -168,7 +178,7 @@ def test_own_credentials_are_refused_for_the_service_proxy(proxied: Proxied) -> 
 
 
 def test_the_audit_finds_the_service_by_its_label(proxied: Proxied) -> None:
-    assert "one" in evidence.ask("prometheus", client_for(proxied[0].kubeconfig))["metrics"]
+    assert "one" in evidence.collect("prometheus", client_for(proxied[0].kubeconfig))["metrics"]
 
 
 def test_the_audit_uses_the_profile_and_reports_no_secret(
@@ -176,12 +186,12 @@ def test_the_audit_uses_the_profile_and_reports_no_secret(
 ) -> None:
     proxied[0].apply("apiVersion: v1\nkind: Node\nmetadata: {name: unscraped}")
     section = {name: getattr(secured, name) for name in ("ca_file", "cert_file", "key_file")}
-    section |= {"url": secured.url.replace("//", f"//me:{ENCODED}@"), "headers": {"X-Key": "canary"}}
+    section |= {"url": secured.url.replace("//", f"//me:{ENCODED_PASSWORD}@"), "headers": {"X-Key": "canary"}}
     (tmp_path / "profile.yaml").write_text(json.dumps({"prometheus": section}))
     options = [f"--kubeconfig={proxied[0].kubeconfig}", "--profile=profile.yaml", "--controls=LCM-20", "--run-dir=run"]
-    done = subprocess.run([sys.executable, "-m", "evenkeel", "audit", *options], cwd=tmp_path, capture_output=True)
+    process = subprocess.run([sys.executable, "-m", "evenkeel", "audit", *options], cwd=tmp_path, capture_output=True)
     [control] = json.loads((tmp_path / "run" / "run.json").read_text())["controls"]
     assert control["findings"], control  # it responded, and scrapes nothing
-    written = done.stdout + b"".join(file.read_bytes() for file in tmp_path.glob("run/**/*") if file.is_file())
-    assert ENCODED.encode() not in written
+    written = process.stdout + b"".join(file.read_bytes() for file in tmp_path.glob("run/**/*") if file.is_file())
+    assert ENCODED_PASSWORD.encode() not in written
     assert b"canary" not in written

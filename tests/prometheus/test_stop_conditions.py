@@ -1,4 +1,4 @@
-"""Stop conditions on a real Prometheus. Missing data is never taken for good news."""
+"""Stop conditions evaluated on a real Prometheus. Missing data never counts as a clear condition."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ from evenkeel.prometheus.client import Prometheus
 from evenkeel.timing.waiting import attempts
 from tests.prometheus import real
 
+pytestmark = pytest.mark.integration
+
 RULES = [
     {"record": "errors", "expr": "vector(3)", "labels": {"host": "a.example"}},
     {"alert": "CheckoutDown", "expr": "errors > 1"},
@@ -22,7 +24,9 @@ RULES = [
     {"alert": "CartQuiet", "expr": "errors > 10"},
     {"alert": "Broken", "expr": 'label_replace(errors, "a", "", "b", "(")'},
 ]
-CLEAR, MET, UNEVALUATED = "clear", "met", "could not be evaluated"
+CLEAR = "clear"
+MET = "met"
+UNEVALUATED = "could not be evaluated"
 
 
 @pytest.fixture(scope="module")

@@ -25,7 +25,7 @@ from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
 from tests.lab.killing import steady
 from tests.recovery.broken import SETUPS
-from tests.recovery.seen_failing import Recording, Run, judged, reasons
+from tests.recovery.seen_failing import Recording, Run, evaluate_recovery, reasons
 
 
 def main() -> int:
@@ -41,58 +41,63 @@ def main() -> int:
     parser.add_argument(
         "--from", dest="run", type=Path, metavar="RUN.JSON", help="a run that failed, instead of one now"
     )
-    given = parser.parse_args()
-    if given.run:
-        return again(given)
+    arguments = parser.parse_args()
+    if arguments.run:
+        return again(arguments)
     lab = Lab.open()
     with ExitStack() as stack:
-        if given.broken:
-            given.made = f"{given.made}; tests.recovery.record --broken {given.broken}"
-            subject = stack.enter_context(SETUPS[given.broken](lab))
+        if arguments.broken:
+            arguments.made = f"{arguments.made}; tests.recovery.record --broken {arguments.broken}"
+            subject = stack.enter_context(SETUPS[arguments.broken](lab))
             if subject is not None:
-                given.app, given.app_url = subject.app, subject.app_url
+                arguments.app, arguments.app_url = subject.app, subject.app_url
         steady(lab)
-        return record(lab, given)
+        return record(lab, arguments)
 
 
-def record(lab: Lab, given: argparse.Namespace) -> int:
+def record(lab: Lab, arguments: argparse.Namespace) -> int:
     """Exit code 0 when the control failed for the reason given."""
     settings = runner.settings_for(
-        lab, profile=given.profile, allow_disruption=True, accept_outage=True, app=given.app, app_url=given.app_url
+        lab,
+        profile=arguments.profile,
+        allow_disruption=True,
+        accept_outage=True,
+        app=arguments.app,
+        app_url=arguments.app_url,
     )
     try:
         return keep(
-            given,
+            arguments,
             lambda name, target="": runner.run(name, settings, target),
             shape([n.role for n in lab.nodes()], lab.timings),
             datetime.now(UTC).date().isoformat(),
         )
     finally:
-        runner.leave(settings)
+        runner.clean_up(settings)
 
 
-def again(given: argparse.Namespace) -> int:
-    """The same, of a run that has ended."""
-    made = msgspec.json.decode(given.run.read_bytes())
-    waiting = msgspec.convert(made["experiments"], list[Result])
-    cluster = shape([node["role"] for node in made["cluster"]["nodes"]], made["timings"])
+def again(arguments: argparse.Namespace) -> int:
+    """Record from the run.json of a finished run."""
+    saved_run = msgspec.json.decode(arguments.run.read_bytes())
+    waiting = msgspec.convert(saved_run["experiments"], list[Result])
+    cluster = shape([node["role"] for node in saved_run["cluster"]["nodes"]], saved_run["timings"])
 
     def run(name: str, target: str = "") -> Result:
-        found = next(one for one in waiting if one.name == name)
-        waiting.remove(found)
-        return found
+        result = next(candidate for candidate in waiting if candidate.name == name)
+        waiting.remove(result)
+        return result
 
-    return keep(given, run, cluster, made["started"][:10], list(waiting))
+    return keep(arguments, run, cluster, saved_run["started"][:10], list(waiting))
 
 
 def shape(roles: Sequence[str], timings: str) -> str:
-    """A lab in a few words."""
+    """Return a short description of the lab's topology and timings."""
     masters = sum(role == "control-plane" for role in roles)
     return f"{masters} control plane(s) + {len(roles) - masters} worker(s), {timings} timings"
 
 
-def keep(given: argparse.Namespace, run: Run, cluster: str, when: str, before: Sequence[Result] = ()) -> int:
-    """Let the control judge what `run` measures, and write down what it asked for."""
+def keep(arguments: argparse.Namespace, run: Run, cluster: str, when: str, before: Sequence[Result] = ()) -> int:
+    """Evaluate the control, write the results that it used to the recording, and return the exit code."""
     kept: list[Result] = []
 
     def kept_run(name: str, target: str = "") -> Result:
@@ -100,19 +105,19 @@ def keep(given: argparse.Namespace, run: Run, cluster: str, when: str, before: S
         kept.append(small(result))
         return result
 
-    outcome = judged(given.control, kept_run, profiles.load(given.profile), before)
-    said = reasons(outcome)
-    print(f"{given.control} {outcome.verdict}: {said or outcome.reason}", file=sys.stderr)  # noqa: T201
+    outcome = evaluate_recovery(arguments.control, kept_run, profiles.load(arguments.profile), before)
+    findings = reasons(outcome)
+    print(f"{arguments.control} {outcome.verdict}: {findings or outcome.reason}", file=sys.stderr)  # noqa: T201
     recording = Recording(
-        control=given.control, made=given.made, cluster=cluster, when=when, says=given.says, results=kept
+        control=arguments.control, made=arguments.made, cluster=cluster, when=when, says=arguments.says, results=kept
     )
-    given.file.parent.mkdir(exist_ok=True)
-    given.file.write_bytes(msgspec.json.format(msgspec.json.encode(recording), indent=1) + b"\n")
-    return 0 if outcome.verdict == "fail" and all(text in said for text in given.says) else 1
+    arguments.file.parent.mkdir(exist_ok=True)
+    arguments.file.write_bytes(msgspec.json.format(msgspec.json.encode(recording), indent=1) + b"\n")
+    return 0 if outcome.verdict == "fail" and all(text in findings for text in arguments.says) else 1
 
 
 def small(result: Result) -> Result:
-    """Without what no control looks at: every probe's bucket, and windows beyond the longest."""
+    """Return the result without timelines, samples and all but the longest outage window."""
     targets = [
         msgspec.structs.replace(
             target, timeline=[], samples=None, windows=sorted(target.windows, key=lambda w: -w.duration_s)[:1]

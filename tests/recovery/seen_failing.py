@@ -1,8 +1,7 @@
-"""Controls of recovery that were seen to fail, for the right reason: in the lab, on subjects that are bad on purpose.
+"""Evidence that each recovery control can fail for the expected reason.
 
-`@seen_failing("REC-01")` marks a lab test that shows it anew each time. What would take too long is recorded: a real
-run's results, kept under recorded/ (made by `record.py`, in folders as experiments/ has them) and judged again by the
-control as it is today.
+`@seen_failing("REC-01")` marks a lab test that makes the control fail. Slower cases are recorded by `record.py` under
+recorded/, in the same folders as experiments/, and evaluated again by the current control.
 """
 
 from __future__ import annotations
@@ -32,8 +31,8 @@ MARK = "seen_failing"
 
 Run = Callable[..., Result]
 
-ABLE = SimpleNamespace(capabilities=frozenset(Capability), why_not=lambda _: "")
-"""What controls ask of a cluster before they choose targets: here they ask for all that they have."""
+CAPABLE_CLUSTER = SimpleNamespace(capabilities=frozenset(Capability), unsupported_reason=lambda _: "")
+"""A fake cluster with every capability, so that controls select all their targets."""
 
 
 class Recording(msgspec.Struct, kw_only=True):
@@ -54,12 +53,12 @@ def seen_failing(*controls: str) -> pytest.MarkDecorator:
 
 
 def recordings() -> dict[str, Recording]:
-    """By the name of their file."""
+    """Return the recordings by file name."""
     return {p.stem: msgspec.json.decode(p.read_bytes(), type=Recording) for p in sorted(RECORDED.rglob("*.json"))}
 
 
-def in_the_lab() -> Iterator[str]:
-    """The ids that lab tests are marked with."""
+def controls_failed_by_lab_tests() -> Iterator[str]:
+    """Yield the control ids in the `seen_failing` markers of lab tests."""
     for path in sorted(LAB_TESTS.glob("test_*.py")):
         module = importlib.import_module(f"tests.lab.{path.stem}")
         for value in vars(module).values():
@@ -68,11 +67,13 @@ def in_the_lab() -> Iterator[str]:
                     yield from mark.args
 
 
-def judged(
+def evaluate_recovery(
     control: str, run: Run, profile: Profile, before: Sequence[Result] = (), workloads: Sequence[Any] = ()
 ) -> Outcome:
-    """A control's verdict on what `run(name, target)` measures. Those about all experiments of a run get `before`,
-    those that ask which workloads there are get `workloads`."""
+    """Evaluate a control on the results of `run(name, target)`.
+
+    `before` and `workloads` provide the control's `experiments` and `workloads` fixtures.
+    """
 
     def measured(name: str, target: str = "") -> Result:
         result = run(name, target)
@@ -80,30 +81,30 @@ def judged(
             raise NotApplicable(result.reason)
         return result
 
-    given: Mapping[str, Any] = {
+    arguments: Mapping[str, Any] = {
         "run": measured,
         "profile": profile,
         "experiments": list(before),
-        "cluster": ABLE,
+        "cluster": CAPABLE_CLUSTER,
         "workloads": SimpleNamespace(serving=lambda: workloads),
     }
-    return verdict.judge(catalogue.controls()[control], Snapshot({}, source="live"), given)
+    return verdict.evaluate_control(catalogue.all_controls()[control], Snapshot({}, source="live"), arguments)
 
 
-def judged_again(recording: Recording) -> Outcome:
-    """A recording, by the control as it is today. Experiments are handed out in the order they were made."""
+def evaluate_recording(recording: Recording) -> Outcome:
+    """Evaluate the current control on a recording, replaying its experiments in order."""
     waiting = list(recording.results)
 
     def run(name: str, target: str = "") -> Result:
-        found = next((one for one in waiting if one.name == name), None)
-        if found is None:
+        result = next((candidate for candidate in waiting if candidate.name == name), None)
+        if result is None:
             pytest.fail(f"{recording.control} now runs {name} {target}, which was not recorded: record it again")
-        waiting.remove(found)
-        return found
+        waiting.remove(result)
+        return result
 
-    return judged(recording.control, run, profiles.load(recording.profile), recording.results)
+    return evaluate_recovery(recording.control, run, profiles.load(recording.profile), recording.results)
 
 
 def reasons(outcome: Outcome) -> str:
-    """All that was found, in one text."""
-    return " | ".join(f"{finding.object}: {finding.message}" for finding in outcome.open)
+    """Return the open findings as one string."""
+    return " | ".join(f"{finding.object}: {finding.message}" for finding in outcome.open_findings)

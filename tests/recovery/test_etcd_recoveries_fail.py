@@ -1,4 +1,4 @@
-"""The controls of etcd and of the control plane fail on what must not be, each naming it. Results are made up."""
+"""The etcd and control-plane recovery controls fail on synthetic results and name the cause."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel import profile as profiles
 from evenkeel.chaos.result import Check, Result, Target
-from tests.recovery.seen_failing import judged, reasons
+from tests.recovery.seen_failing import evaluate_recovery, reasons
 
 CONTROLS = {
     "REC-13": "F-13",
@@ -39,32 +39,32 @@ def measured(control: str, *checks: Check, app_out_s: float = 0.0, verdict: str 
 
 
 def verdict_of(control: str, result: Result) -> tuple[str, str]:
-    outcome = judged(control, lambda name, target="": result, profiles.load("lab"))
+    outcome = evaluate_recovery(control, lambda name, target="": result, profiles.load("lab"))
     return outcome.verdict, reasons(outcome) or outcome.reason
 
 
 @each
-def test_it_passes_when_everything_held(control: str) -> None:
+def test_control_passes_when_every_check_passes(control: str) -> None:
     kept = Check(name="acknowledged-writes", verdict="pass", message="all are there")
     assert verdict_of(control, measured(control, kept))[0] == "pass"
 
 
 @each
-def test_a_lost_acknowledged_write_fails_it(control: str) -> None:
-    said = verdict_of(control, measured(control, LOST, verdict="fail"))
-    assert said[0] == "fail"
-    assert "acknowledged but lost" in said[1]
+def test_lost_acknowledged_write_fails_the_control(control: str) -> None:
+    outcome = verdict_of(control, measured(control, LOST, verdict="fail"))
+    assert outcome[0] == "fail"
+    assert "acknowledged but lost" in outcome[1]
 
 
 @each
-def test_an_application_that_was_out_fails_it(control: str) -> None:
-    said = verdict_of(control, measured(control, app_out_s=3.0, verdict="fail"))
-    assert said[0] == "fail"
-    assert "app: longest outage 3.00 s" in said[1]
+def test_application_outage_fails_the_control(control: str) -> None:
+    outcome = verdict_of(control, measured(control, app_out_s=3.0, verdict="fail"))
+    assert outcome[0] == "fail"
+    assert "app: longest outage 3.00 s" in outcome[1]
 
 
 @each
-def test_what_could_not_be_proven_is_unknown(control: str) -> None:
+def test_unknown_experiment_makes_the_control_unknown(control: str) -> None:
     assert verdict_of(control, measured(control, verdict="unknown"))[0] == "unknown"
 
 
@@ -85,8 +85,8 @@ def test_what_could_not_be_proven_is_unknown(control: str) -> None:
         ("REC-33", "restored"),
     ],
 )
-def test_what_each_claims_by_itself_fails_it(control: str, name: str) -> None:
+def test_failed_fault_specific_check_fails_the_control(control: str, name: str) -> None:
     broken = Check(name=name, verdict="fail", message="what was wrong")
-    said = verdict_of(control, measured(control, broken, verdict="fail"))
-    assert said[0] == "fail"
-    assert f"check {name}: what was wrong" in said[1]
+    outcome = verdict_of(control, measured(control, broken, verdict="fail"))
+    assert outcome[0] == "fail"
+    assert f"check {name}: what was wrong" in outcome[1]

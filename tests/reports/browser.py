@@ -1,4 +1,4 @@
-"""Chromium without a window, driven over its DevTools protocol, for tests that look at a page as a reader does."""
+"""Drives headless Chromium over the DevTools protocol, for tests of the HTML report."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ import websocket
 
 from tests.programs import Program, program
 
-NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
-LISTENING = "DevTools listening on "
-PATIENCE_S = 180.0  # on a machine that does other things too
+EXECUTABLE_NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+LISTENING_PREFIX = "DevTools listening on "
+TIMEOUT_S = 180.0  # generous, because the machine may be under load
 
 
 def chromium() -> Program:
-    """See `program`."""
-    return program(NAMES, "chromium", "usr/lib/chromium/chromium")
+    """Locate the Chromium executable with `tests.programs.program`."""
+    return program(EXECUTABLE_NAMES, "chromium", "usr/lib/chromium/chromium")
 
 
 class Page:
-    """One page, and what its console said that is wrong."""
+    """A browser tab that collects console errors, warnings and uncaught exceptions in `errors`."""
 
     def __init__(self, socket: websocket.WebSocket) -> None:
         self.socket = socket
-        self.sent = 0
+        self.last_message_id = 0
         self.session = ""
         self.loaded = False
         self.errors: list[str] = []
@@ -41,94 +41,98 @@ class Page:
             self.call(f"{domain}.enable")
 
     def call(self, method: str, **parameters: Any) -> dict[str, Any]:
-        """One command and its result; what happens meanwhile is noted."""
-        self.sent += 1
-        message = {"id": self.sent, "method": method, "params": parameters}
+        """Send a DevTools command and return its result. Events that arrive in the meantime are handled."""
+        self.last_message_id += 1
+        message = {"id": self.last_message_id, "method": method, "params": parameters}
         self.socket.send(json.dumps(message | ({"sessionId": self.session} if self.session else {})))
         while True:
-            said = json.loads(self.socket.recv())
-            if said.get("id") == self.sent:
-                assert "error" not in said, f"{method}: {said['error']}"
-                result: dict[str, Any] = said["result"]
+            reply = json.loads(self.socket.recv())
+            if reply.get("id") == self.last_message_id:
+                assert "error" not in reply, f"{method}: {reply['error']}"
+                result: dict[str, Any] = reply["result"]
                 return result
-            self._note(said)
+            self._handle_event(reply)
 
-    def _note(self, said: dict[str, Any]) -> None:
-        about = said.get("params", {})
-        match said.get("method"):
+    def _handle_event(self, event: dict[str, Any]) -> None:
+        params = event.get("params", {})
+        match event.get("method"):
             case "Page.loadEventFired":
                 self.loaded = True
             case "Runtime.exceptionThrown":
-                self.errors.append(str(about["exceptionDetails"].get("exception", about["exceptionDetails"])))
-            case "Runtime.consoleAPICalled" if about["type"] in ("error", "warning", "assert"):
-                self.errors.append(str(about["args"]))
-            case "Log.entryAdded" if about["entry"]["level"] in ("error", "warning"):
-                self.errors.append(about["entry"]["text"])
+                self.errors.append(str(params["exceptionDetails"].get("exception", params["exceptionDetails"])))
+            case "Runtime.consoleAPICalled" if params["type"] in ("error", "warning", "assert"):
+                self.errors.append(str(params["args"]))
+            case "Log.entryAdded" if params["entry"]["level"] in ("error", "warning"):
+                self.errors.append(params["entry"]["text"])
 
     def open(self, file: Path) -> None:
         self.loaded = False
         self.call("Page.navigate", url=file.absolute().as_uri())
         while not self.loaded:
-            self._note(json.loads(self.socket.recv()))
+            self._handle_event(json.loads(self.socket.recv()))
 
     def run(self, script: str) -> Any:
-        """The value of an expression in the page."""
-        found = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
-        assert "exceptionDetails" not in found, found["exceptionDetails"]
-        return found["result"].get("value")
+        """Evaluate a JavaScript expression in the page and return its value."""
+        evaluation = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
+        assert "exceptionDetails" not in evaluation, evaluation["exceptionDetails"]
+        return evaluation["result"].get("value")
 
     def click(self, selector: str) -> None:
-        """With the mouse, in the middle of what is there: something that covers it gets the click."""
-        found = f"document.querySelector({json.dumps(selector)})"
-        self.run(f"{found}.scrollIntoView({{block: 'center', behavior: 'instant'}})")
-        x, y = self.run(f"(at => [at.x + at.width / 2, at.y + at.height / 2])({found}.getBoundingClientRect())")
+        """Click the center of an element with the mouse. An element that covers it receives the click instead."""
+        element = f"document.querySelector({json.dumps(selector)})"
+        self.run(f"{element}.scrollIntoView({{block: 'center', behavior: 'instant'}})")
+        x, y = self.run(f"(at => [at.x + at.width / 2, at.y + at.height / 2])({element}.getBoundingClientRect())")
         for kind in ("mousePressed", "mouseReleased"):
             self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
 
     def press(self, key: str) -> None:
         text = {"text": "\r"} if key == "Enter" else {}
         for kind, more in (("keyDown", text), ("keyUp", {})):
-            self.call("Input.dispatchKeyEvent", type=kind, key=key, code=key, windowsVirtualKeyCode=CODES[key], **more)
+            self.call(
+                "Input.dispatchKeyEvent", type=kind, key=key, code=key, windowsVirtualKeyCode=KEY_CODES[key], **more
+            )
 
-    def size(self, width: int, height: int) -> None:
-        """As a phone's where it is narrow."""
+    def set_viewport(self, width: int, height: int) -> None:
+        """Set the viewport size in CSS pixels. A width below 600 emulates a mobile device."""
         self.call(
             "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 600
         )
 
-    def picture(self, file: Path, *, whole: bool = False) -> None:
-        taken = self.call("Page.captureScreenshot", captureBeyondViewport=whole)
-        file.write_bytes(base64.b64decode(taken["data"]))
+    def screenshot(self, file: Path, *, full_page: bool = False) -> None:
+        capture = self.call("Page.captureScreenshot", captureBeyondViewport=full_page)
+        file.write_bytes(base64.b64decode(capture["data"]))
 
 
-CODES = {"Enter": 13, "Escape": 27, "Tab": 9}
+KEY_CODES = {"Enter": 13, "Escape": 27, "Tab": 9}
 
 
 @contextmanager
-def browsing(found: Program) -> Iterator[Page]:
-    """A page in a Chromium with a new profile, which ends with it."""
+def open_page(executable: Program) -> Iterator[Page]:
+    """Start Chromium with a temporary profile and yield a page. Chromium is stopped on exit."""
     with TemporaryDirectory(prefix="evenkeel-chromium-", ignore_cleanup_errors=True) as profile:
         options = [
             *("--headless", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-sync"),
             *("--disable-component-update", "--remote-debugging-port=0", f"--user-data-dir={profile}"),
-            *(["--no-sandbox"] if os.geteuid() == 0 else []),  # it does not start as root with it
+            *(["--no-sandbox"] if os.geteuid() == 0 else []),  # Chromium's sandbox does not work as root
         ]
-        started = subprocess.Popen([found.path, *options], stderr=subprocess.PIPE, text=True, env=found.environment)
+        process = subprocess.Popen(
+            [executable.path, *options], stderr=subprocess.PIPE, text=True, env=executable.environment
+        )
         try:
-            assert started.stderr is not None
-            said = []
-            for line in started.stderr:
-                said.append(line)
-                if line.startswith(LISTENING):
+            assert process.stderr is not None
+            stderr_lines = []
+            for line in process.stderr:
+                stderr_lines.append(line)
+                if line.startswith(LISTENING_PREFIX):
                     break
             else:
-                raise AssertionError(f"{found.path} ended before it listened: {''.join(said)[-2000:]}")
-            address = said[-1].removeprefix(LISTENING).strip()
-            socket = websocket.create_connection(address, timeout=PATIENCE_S, suppress_origin=True)
+                raise AssertionError(f"{executable.path} ended before it listened: {''.join(stderr_lines)[-2000:]}")
+            address = stderr_lines[-1].removeprefix(LISTENING_PREFIX).strip()
+            socket = websocket.create_connection(address, timeout=TIMEOUT_S, suppress_origin=True)
             try:
                 yield Page(socket)
             finally:
                 socket.close()
         finally:
-            started.terminate()
-            started.wait(PATIENCE_S)
+            process.terminate()
+            process.wait(TIMEOUT_S)

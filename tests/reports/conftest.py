@@ -1,4 +1,4 @@
-"""The made-up run that the renderers' tests look at."""
+"""Fixtures with a synthetic run, for the tests of the report renderers."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from evenkeel.result.model import Run
 
 @pytest.fixture
 def example() -> Callable[..., Run]:
-    """`example(findings=…)` of tests/reports/example_run.py."""
-    made = runpy.run_path(str(Path(__file__).with_name("example_run.py")))["example"]
-    assert callable(made)
-    return made
+    """Return the function `example(findings=…)` from tests/reports/example_run.py."""
+    build_run = runpy.run_path(str(Path(__file__).with_name("example_run.py")))["example"]
+    assert callable(build_run)
+    return build_run
 
 
 @pytest.fixture
@@ -28,16 +28,16 @@ HOSTILE = (
     "</script><img src=x onerror=alert(1)>\"'&{{7*7}}{% raw %}]]>\x00\x1b[31m\u202egnp.exe\ud800 | `x`"
     " [a](javascript:b) @all"
 )
-"""A name that tries every way out of every format at once."""
+"""A malicious name that attempts injection into every output format at once."""
 
 
 @pytest.fixture
 def hostile(run: Run) -> Run:
-    """The run with the hostile name in every place that takes text from a cluster."""
-    return _poisoned(run)
+    """Return the example run with the malicious name in every field that holds text from a cluster."""
+    return _with_malicious_text(run)
 
 
-def _poisoned(run: Run) -> Run:
+def _with_malicious_text(run: Run) -> Run:
     import msgspec
 
     times = {"started", "finished", "injected", "proven", "healed", "healthy", "at", "start", "end", "zero"}
@@ -48,7 +48,7 @@ def _poisoned(run: Run) -> Run:
             return {f"{k} {HOSTILE}" if key == "checked" else k: poison(v, k) for k, v in part.items()}
         if isinstance(part, list):
             return [poison(v, key) for v in part]
-        if isinstance(part, str) and (key not in keep or (key == "kind" and part not in PHASES)):
+        if isinstance(part, str) and (key not in keep or (key == "kind" and part not in PHASE_KINDS)):
             return f"{part} {HOSTILE}"
         return part
 
@@ -57,4 +57,4 @@ def _poisoned(run: Run) -> Run:
     return poisoned
 
 
-PHASES = {"detected", "acted", "recovered"}
+PHASE_KINDS = {"detected", "acted", "recovered"}

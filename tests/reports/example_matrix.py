@@ -1,78 +1,96 @@
-"""A made-up failure matrix with every kind of cell. NOTHING IN IT WAS MEASURED."""
+"""A synthetic failure matrix with every kind of cell. NOTHING IN IT WAS MEASURED."""
 
 from __future__ import annotations
 
 from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Patch, Row, Scenario
 
-TWO = {
+TWO_REPLICAS_PATCH = {
     "apiVersion": "apps/v1",
     "kind": "Deployment",
     "metadata": {"name": "cart", "namespace": "shop"},
     "spec": {"replicas": 2},
 }
-ALONE = Cause(
+SINGLE_REPLICA = Cause(
     object="Deployment shop/cart",
     what="runs one pod",
     remedy="Run two pods",
     controls=["APP-01"],
     owner="payments",
-    patch=Patch(manifest=TWO),
+    patch=Patch(manifest=TWO_REPLICAS_PATCH),
 )
-BUDGET = Cause(
+BLOCKING_PDB = Cause(
     object="PodDisruptionBudget shop/pay",
-    what="lets no pod go",
-    remedy="Let the disruption budget allow one pod to go",
+    what="allows no eviction",
+    remedy="Let the disruption budget allow one eviction",
     controls=["APP-13"],
 )
-LATE = Cause(object="the control plane", what="sends requests to a dead node's pods for 50 s", controls=["SYS-30"])
+SLOW_NODE_DETECTION = Cause(
+    object="the control plane", what="sends requests to a dead node's pods for 50 s", controls=["SYS-30"]
+)
 
 
-FAULTS = {Scenario.POD: "F-01", Scenario.NODE: "F-04", Scenario.MASTER: "F-10", Scenario.DRAIN: "F-08"}
+FAULTS = {Scenario.POD: "F-01", Scenario.NODE: "F-04", Scenario.CONTROL_PLANE: "F-10", Scenario.DRAIN: "F-08"}
 
 
-def _calm(*but: Cell) -> list[Cell]:
-    """Every loss is `ok` but these."""
-    given = {cell.loss: cell for cell in but}
+def _ok_cells(*overrides: Cell) -> list[Cell]:
+    """Return one cell per scenario: the given cells, and `ok` for all other scenarios."""
+    by_scenario = {cell.loss: cell for cell in overrides}
     return [
-        given.get(loss, Cell(loss=loss, effect=Effect.OK, allowed_s=5, fault=FAULTS.get(loss, ""))) for loss in Scenario
+        by_scenario.get(scenario, Cell(loss=scenario, effect=Effect.OK, allowed_s=5, fault=FAULTS.get(scenario, "")))
+        for scenario in Scenario
     ]
 
 
-def out(loss: Scenario, seconds: float | None, *, possible: bool = False) -> Cell:
-    where = "Node worker-2" if loss is Scenario.NODE else ""
+def outage_cell(scenario: Scenario, seconds: float | None, *, possible: bool = False) -> Cell:
+    worst_case = "Node worker-2" if scenario is Scenario.NODE else ""
     return Cell(
-        loss=loss,
+        loss=scenario,
         effect=Effect.OUT,
         seconds=seconds,
         possible=possible,
-        worst=where,
+        worst=worst_case,
         allowed_s=5,
-        fault=FAULTS.get(loss, ""),
-        causes=[ALONE],
+        fault=FAULTS.get(scenario, ""),
+        causes=[SINGLE_REPLICA],
     )
 
 
 EXAMPLE = Matrix(
     rows=[
-        Row(name="shop/web", about="4 pods", workloads=["Deployment shop/web"], cells=_calm()),
+        Row(name="shop/web", about="4 pods", workloads=["Deployment shop/web"], cells=_ok_cells()),
         Row(
             name="shop/cart",
             about="1 pod",
             workloads=["Deployment shop/cart"],
-            cells=_calm(out(Scenario.POD, 4), out(Scenario.NODE, 358), out(Scenario.ZONE, 358)),
+            cells=_ok_cells(
+                outage_cell(Scenario.POD, 4), outage_cell(Scenario.NODE, 358), outage_cell(Scenario.ZONE, 358)
+            ),
         ),
         Row(
             name="shop/pay",
             about="3 pods",
-            cells=_calm(
-                Cell(loss=Scenario.NODE, effect=Effect.PART, seconds=50, share=0.333, allowed_s=5, causes=[LATE]),
-                out(Scenario.ZONE, 358, possible=True),
-                Cell(loss=Scenario.MASTER, effect=Effect.UNKNOWN, reason="nodes could not be read", allowed_s=5),
-                Cell(loss=Scenario.DRAIN, effect=Effect.STUCK, allowed_s=5, causes=[BUDGET]),
+            cells=_ok_cells(
+                Cell(
+                    loss=Scenario.NODE,
+                    effect=Effect.PART,
+                    seconds=50,
+                    share=0.333,
+                    allowed_s=5,
+                    causes=[SLOW_NODE_DETECTION],
+                ),
+                outage_cell(Scenario.ZONE, 358, possible=True),
+                Cell(loss=Scenario.CONTROL_PLANE, effect=Effect.UNKNOWN, reason="nodes could not be read", allowed_s=5),
+                Cell(loss=Scenario.DRAIN, effect=Effect.STUCK, allowed_s=5, causes=[BLOCKING_PDB]),
             ),
         ),
         Row(name="shop/new", about="0 of 2 pods", down="no pod is Ready"),
-        Row(name="API", about="changes", shared=True, probed_as="api-write", cells=_calm(out(Scenario.MASTER, 3))),
+        Row(
+            name="API",
+            about="changes",
+            shared=True,
+            probed_as="api-write",
+            cells=_ok_cells(outage_cell(Scenario.CONTROL_PLANE, 3)),
+        ),
     ],
     assumed=["--node-monitor-grace-period of kube-controller-manager: 50 s"],
 )

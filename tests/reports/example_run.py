@@ -1,4 +1,4 @@
-"""A made-up run with plausible values, to look at reports and to test them. NOTHING IN IT WAS MEASURED.
+"""A synthetic run with plausible values, for previewing and testing reports. NOTHING IN IT WAS MEASURED.
 
     python tests/reports/example_run.py DIRECTORY [--findings N]
 
@@ -24,7 +24,6 @@ from evenkeel.result.model import (
     Cluster,
     Control,
     Corroboration,
-    Earlier,
     Experiment,
     Finding,
     Latency,
@@ -33,11 +32,12 @@ from evenkeel.result.model import (
     Origin,
     Phase,
     Profile,
+    PrometheusObservation,
     Proof,
     Quantiles,
     Run,
+    RunDiff,
     State,
-    Statement,
     Target,
     Tool,
     Verdict,
@@ -45,7 +45,7 @@ from evenkeel.result.model import (
     Window,
     timestamp,
 )
-from tests.reports.example_load import apart, growing
+from tests.reports.example_load import autoscaling_load, isolation_load
 from tests.reports.example_matrix import EXAMPLE
 
 LABEL = "TEST DATA, nothing measured"
@@ -66,8 +66,8 @@ CONTROLS = [
     ("SYS-03", "Control plane nodes are spread over zones", "system", "high", "pass", ""),
     ("SYS-05", "The API is reached through a load balancer", "system", "critical", "pass", ""),
     ("SYS-06", "Leader election is on for controller-manager and scheduler", "system", "high", "pass", ""),
-    ("SYS-08", "etcd has a leader and every member answers", "system", "critical", "pass", ""),
-    ("SYS-09", "etcd has no alarm and room in its quota", "system", "high", "pass", ""),
+    ("SYS-08", "etcd has a leader and every member responds", "system", "critical", "pass", ""),
+    ("SYS-09", "etcd has no alarm and free space in its quota", "system", "high", "pass", ""),
     ("SYS-10", "Every node is Ready and under no pressure", "system", "high", "pass", ""),
     (
         "SYS-17",
@@ -84,7 +84,7 @@ CONTROLS = [
     ("APP-04", "Replicas are spread over nodes", "application", "high", "pass", ""),
     (
         "APP-09",
-        "A PodDisruptionBudget leaves room for exactly the disruptions it should",
+        "A PodDisruptionBudget allows exactly the disruptions it should",
         "application",
         "medium",
         "waived",
@@ -118,19 +118,19 @@ CONTROLS = [
 
 
 def example(findings: int = 6) -> Run:
-    """The run; `findings`: how many the two failing application controls have together."""
+    """Return the example run. `findings` is the total number of findings of its two failing application controls."""
     run = Run(
         id="20260131T093000Z-4f1c",
         state=State.FINISHED,
-        started=_at(0),
-        finished=_at(431.6),
+        started=_timestamp_at(0),
+        finished=_timestamp_at(431.6),
         tool=Tool(version="0.1.0"),
         origin=Origin(
             operator="ann@laptop",
             approved_by="change 4711",
             command="evenkeel run --allow-disruption --approved-by 'change 4711'",
         ),
-        earlier=Earlier(
+        earlier=RunDiff(
             run="20260124T093000Z-0b2e",
             started="2026-01-24T09:30:00.000Z",
             losses=[
@@ -158,36 +158,42 @@ def example(findings: int = 6) -> Run:
         ),
         timings="fast",
         controls=[_control(*row, findings=findings) for row in CONTROLS],
-        experiments=[_pod_kill(), _apiserver_kill(), _master_power_cut(), _lease(), _unproven()],
-        loads=[growing(), apart()],
+        experiments=[
+            _pod_kill(),
+            _apiserver_kill(),
+            _control_plane_power_cut(),
+            _controller_manager_kill(),
+            _unproven_partition(),
+        ],
+        loads=[autoscaling_load(), isolation_load()],
         matrix=EXAMPLE,
     )
     run.summarize(exit_code=1)
     return run
 
 
-def _at(seconds: float) -> str:
+def _timestamp_at(seconds: float) -> str:
     return timestamp(START + timedelta(seconds=seconds))
 
 
 def _node(kind: str, n: int) -> Node:
-    last = (10 if kind == "master" else 20) + n
+    last_octet = (10 if kind == "master" else 20) + n
     role = "control-plane" if kind == "master" else "worker"
     return Node(
-        name=f"{kind}-{n}", role=role, zone=f"zone-{'abc'[n - 1]}", address=f"198.18.0.{last}", version="v1.36.3"
+        name=f"{kind}-{n}", role=role, zone=f"zone-{'abc'[n - 1]}", address=f"198.18.0.{last_octet}", version="v1.36.3"
     )
 
 
 def _control(id_: str, title: str, layer: str, severity: str, verdict: str, reason: str, *, findings: int) -> Control:
-    found = []
+    control_findings = []
     if id_ == "SYS-19":
-        found = [
+        control_findings = [
             Finding(
                 object="Deployment kube-system/coredns", path="spec.replicas", value=1, message="1 replica, 2 wanted"
             )
         ]
     elif id_ == "APP-01":
-        found = [
+        control_findings = [
             Finding(
                 object=f"Deployment shop-{n // 40:03}/service-{n:05}",
                 path="spec.replicas",
@@ -199,7 +205,7 @@ def _control(id_: str, title: str, layer: str, severity: str, verdict: str, reas
             for n in range(findings - findings // 3)
         ]
     elif id_ == "APP-02":
-        found = [
+        control_findings = [
             Finding(
                 object=f"StatefulSet billing/ledger-{n}",
                 path="spec.template.spec.containers[0].readinessProbe",
@@ -209,7 +215,7 @@ def _control(id_: str, title: str, layer: str, severity: str, verdict: str, reas
             for n in range(findings // 3)
         ]
     elif id_ == "APP-09":
-        found = [
+        control_findings = [
             Finding(
                 object="StatefulSet billing/batch-db",
                 path="spec.replicas",
@@ -230,7 +236,7 @@ def _control(id_: str, title: str, layer: str, severity: str, verdict: str, reas
         severity=severity,
         verdict=Verdict(verdict),
         reason=reason,
-        findings=found,
+        findings=control_findings,
         checked={"SYS-01": {"": 1}, "SYS-23": {}, "APP-04": {"Deployment": 4}, "APP-12": {"Deployment": 1}}.get(
             id_, {"Deployment": 7, "StatefulSet": 2, "DaemonSet": 3}
         ),
@@ -242,7 +248,7 @@ def _control(id_: str, title: str, layer: str, severity: str, verdict: str, reas
 
 def _target(
     name: str,
-    budget: float | None,
+    limit_s: float | None,
     *,
     injected: float,
     outages: tuple[tuple[float, float], ...] = (),
@@ -250,40 +256,58 @@ def _target(
     seed: int = 1,
     slow: float = 0.0,
 ) -> Target:
-    """A target probed every 50 ms from 10 s before the injection; `outages` are (start, duration) after it."""
-    dice = random.Random(f"{name} {seed}")
-    buckets, windows, failed = [], [], 0
+    """Return a target that was probed every 50 ms, starting 10 s before the injection.
+
+    `outages` holds (start, duration) pairs in seconds, relative to the injection.
+    """
+    rng = random.Random(f"{name} {seed}")
+    buckets = []
+    windows = []
+    failed = 0
     for n in range(-40, int(end * 4)):
         t = n * 0.25
-        lost = sum(any(start <= t + k * 0.05 < start + length for start, length in outages) for k in range(5))
-        failed += lost
+        failed_in_bucket = sum(
+            any(start <= t + k * 0.05 < start + length for start, length in outages) for k in range(5)
+        )
+        failed += failed_in_bucket
         after_fault = 0 <= t < 4
-        latency = dice.lognormvariate(-5.9, 0.35) + (slow * dice.random() if after_fault else 0.0)
-        buckets.append(Bucket(t_s=t, ok=5 - lost, failed=lost, max_latency_s=latency if lost < 5 else None))
+        latency = rng.lognormvariate(-5.9, 0.35) + (slow * rng.random() if after_fault else 0.0)
+        buckets.append(
+            Bucket(
+                t_s=t,
+                ok=5 - failed_in_bucket,
+                failed=failed_in_bucket,
+                max_latency_s=latency if failed_in_bucket < 5 else None,
+            )
+        )
     for start, length in outages:
         windows.append(
             Window(
-                start=_at(injected + start),
-                end=_at(injected + start + length),
+                start=_timestamp_at(injected + start),
+                end=_timestamp_at(injected + start + length),
                 duration_s=length,
                 error_bar_s=0.05,
                 failed=round(length / 0.05),
             )
         )
     longest = max((w.duration_s for w in windows), default=0.0)
-    good = Quantiles(p50_s=0.0027, p99_s=0.0061, max_s=0.0094)
+    normal_latency = Quantiles(p50_s=0.0027, p99_s=0.0061, max_s=0.0094)
     return Target(
         name=name,
         kind=name,
-        budget_s=budget,
-        verdict=Verdict.PASS if budget is None or longest <= budget else Verdict.FAIL,
+        budget_s=limit_s,
+        verdict=Verdict.PASS if limit_s is None or longest <= limit_s else Verdict.FAIL,
         requests=sum(b.ok + b.failed for b in buckets),
         failed=failed,
         longest_outage_s=longest,
         total_outage_s=sum(w.duration_s for w in windows),
         error_bar_s=0.05,
         windows=windows,
-        latency=Latency(before=good, during=Quantiles(p50_s=0.0029, p99_s=0.011 + slow, max_s=0.02 + slow), after=good),
+        latency=Latency(
+            before=normal_latency,
+            during=Quantiles(p50_s=0.0029, p99_s=0.011 + slow, max_s=0.02 + slow),
+            after=normal_latency,
+        ),
         timeline=buckets,
     )
 
@@ -293,12 +317,12 @@ def _experiment(
 ) -> Experiment:
     defaults = {
         "verdict": Verdict.PASS,
-        "started": _at(at - 12),
-        "injected": _at(at),
-        "proven": _at(at + 0.21),
-        "healed": _at(at + heal),
-        "healthy": _at(at + healthy),
-        "finished": _at(at + healthy + 3),
+        "started": _timestamp_at(at - 12),
+        "injected": _timestamp_at(at),
+        "proven": _timestamp_at(at + 0.21),
+        "healed": _timestamp_at(at + heal),
+        "healthy": _timestamp_at(at + healthy),
+        "finished": _timestamp_at(at + healthy + 3),
         "driver": "lab",
         "application": "Deployment shop/web",
     }
@@ -306,7 +330,7 @@ def _experiment(
 
 
 def _phase(kind: str, at: float, since: float, what: str) -> Phase:
-    return Phase(kind=kind, at=_at(at + since), since_injection_s=since, what=what)
+    return Phase(kind=kind, at=_timestamp_at(at + since), since_injection_s=since, what=what)
 
 
 def _pod_kill() -> Experiment:
@@ -346,7 +370,7 @@ def _apiserver_kill() -> Experiment:
     )  # fmt: skip
 
 
-def _master_power_cut() -> Experiment:
+def _control_plane_power_cut() -> Experiment:
     at = 220.0
     return _experiment(
         "master-power-cut", "F-10", "The leading master loses power", "master-1, leader of all",
@@ -389,11 +413,11 @@ def _master_power_cut() -> Experiment:
         corroboration=Corroboration(
             source="http://127.0.0.1:19090",
             statements=[
-                Statement(
+                PrometheusObservation(
                     name="targets", query="up", verdict=Verdict.PASS, resolution_s=2.0, lost_s=1.4, back_s=24.4,
                     message="5 of 22 were down (etcd master-1, kubelet master-1, scheduler master-1 and 2 more)",
                 ),
-                Statement(
+                PrometheusObservation(
                     name="errors of the API", query="apiserver_request_total", verdict=Verdict.NOT_APPLICABLE,
                     message="apiserver_request_total is not exported",
                 ),
@@ -402,7 +426,7 @@ def _master_power_cut() -> Experiment:
     )  # fmt: skip
 
 
-def _lease() -> Experiment:
+def _controller_manager_kill() -> Experiment:
     at = 320.0
     return _experiment(
         "controller-manager-kill", "F-12", "The leading controller-manager dies", "kube-controller-manager on master-2",
@@ -423,7 +447,7 @@ def _lease() -> Experiment:
     )  # fmt: skip
 
 
-def _unproven() -> Experiment:
+def _unproven_partition() -> Experiment:
     at = 400.0
     return _experiment(
         "worker-partition", "F-17", "A worker is cut off", "worker-2", at, 5.0, 8.0,
@@ -442,7 +466,7 @@ if __name__ == "__main__":
     parser.add_argument("--findings", type=int, default=6)
     options = parser.parse_args()
     options.directory.mkdir(parents=True, exist_ok=True)
-    made = example(options.findings)
-    file = runs.write_run(made, options.directory)
+    example_run = example(options.findings)
+    file = runs.write_run(example_run, options.directory)
     for write in formats.FORMATS.values():
-        write(made, options.directory, runs.digest(file))
+        write(example_run, options.directory, runs.digest(file))

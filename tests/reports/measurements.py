@@ -1,4 +1,4 @@
-"""Builds experiment results with a given course of failed requests."""
+"""Builds experiment results with a given timeline of failed requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Allure results: one file a control or experiment, stable ids, statuses that mean what Allure means by them."""
+"""Allure results have one file per control or experiment, stable ids, and statuses with Allure's meaning."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from evenkeel.result.model import Run
 
 def results(run: Run) -> dict[str, dict[str, Any]]:
     files = allure.render(run)
-    found = [json.loads(content) for name, content in files.items() if name.endswith("-result.json")]
-    return {result["name"].split()[0]: result for result in found}
+    documents = [json.loads(content) for name, content in files.items() if name.endswith("-result.json")]
+    return {result["name"].split()[0]: result for result in documents}
 
 
 def test_every_control_and_experiment_is_one_result(run: Run) -> None:
@@ -25,7 +25,7 @@ def test_every_control_and_experiment_is_one_result(run: Run) -> None:
     ("name", "status"),
     [("APP-01", "failed"), ("SYS-17", "broken"), ("APP-09", "skipped"), ("LCM-08", "skipped"), ("SYS-01", "passed")],
 )
-def test_a_verdict_becomes_allures_status(run: Run, name: str, status: str) -> None:
+def test_verdicts_map_to_allure_statuses(run: Run, name: str, status: str) -> None:
     assert results(run)[name]["status"] == status
 
 
@@ -52,7 +52,7 @@ def test_times_are_milliseconds_since_the_epoch(run: Run) -> None:
     assert power_cut["stop"] - power_cut["start"] == 41_500
 
 
-def test_rendering_again_gives_the_same_files_and_history_joins_runs(run: Run) -> None:
+def test_rendering_is_deterministic_and_history_ids_are_stable_across_runs(run: Run) -> None:
     assert allure.render(run) == allure.render(run)
     before = results(run)["APP-01"]
     run.id = "20260201T093000Z-0000"
@@ -61,7 +61,7 @@ def test_rendering_again_gives_the_same_files_and_history_joins_runs(run: Run) -
     assert before["historyId"] == after["historyId"]
 
 
-def test_hostile_names_leave_the_environment_one_fact_a_line(hostile: Run) -> None:
+def test_malicious_names_cannot_add_lines_to_environment_properties(hostile: Run) -> None:
     raw = allure.render(hostile)["environment.properties"]
     lines = raw.decode("ascii").splitlines()
     assert [line.split("=")[0] for line in lines][:3] == ["Run", "Cluster", "Provider"]

@@ -1,4 +1,4 @@
-"""`evenkeel audit` says the same run whether or not it is written to a directory."""
+"""`evenkeel audit` produces the same run whether or not it writes a run directory."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.cli.auditing import audit
+from evenkeel.cli.suite_runner import audit
 from evenkeel.result.model import Run
 
 DEPLOYMENT = """\
@@ -23,18 +23,19 @@ spec:
 """
 
 
-def test_an_audit_without_a_directory_finds_the_same_run(tmp_path: Path) -> None:
+def test_an_audit_without_a_run_directory_produces_the_same_run(tmp_path: Path) -> None:
     (tmp_path / "web.yaml").write_text(DEPLOYMENT)
     options = [f"--manifests={tmp_path / 'web.yaml'}", "--controls=APP-01,APP-02", "--strict-verdicts"]
-    kept, unkept = audit(options, tmp_path / "run"), audit(options)
-    assert kept.exit_code == unkept.exit_code == 1
-    assert without_times(kept.run) == without_times(unkept.run)
-    assert unkept.run is not None
-    assert unkept.run.strict
-    assert {c.id for c in unkept.run.controls} == {"APP-01", "APP-02"}
+    on_disk = audit(options, tmp_path / "run")
+    in_memory = audit(options)
+    assert on_disk.exit_code == in_memory.exit_code == 1
+    assert without_times(on_disk.run) == without_times(in_memory.run)
+    assert in_memory.run is not None
+    assert in_memory.run.strict
+    assert {c.id for c in in_memory.run.controls} == {"APP-01", "APP-02"}
 
 
-def test_refused_options_leave_no_run(tmp_path: Path) -> None:
+def test_invalid_options_produce_no_run(tmp_path: Path) -> None:
     assert audit([f"--manifests={tmp_path / 'nothing.yaml'}"]).run is None
 
 

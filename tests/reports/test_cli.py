@@ -1,4 +1,4 @@
-"""`evenkeel report`: finds and renders runs, and says what is wrong with what it was given."""
+"""`evenkeel report` finds and renders runs, and reports invalid arguments."""
 
 from __future__ import annotations
 
@@ -17,31 +17,32 @@ RUNNER = CliRunner()
 
 @pytest.fixture
 def base(tmp_path: Path, run: Run, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A directory of runs with one run in it, which is the latest."""
+    """Return a base directory that contains one run, with `latest` pointing to it."""
     monkeypatch.setenv(runs.BASE_VARIABLE, str(tmp_path / "runs"))
     directory = runs.new_run_directory()
     runs.write_run(run, directory)
-    runs.point_latest(directory)
+    runs.update_latest_link(directory)
     return directory.parent
 
 
 def test_the_latest_run_is_rendered_beside_its_run_json(base: Path) -> None:
     result = RUNNER.invoke(app, ["render"])
     assert result.exit_code == 0, result.output
-    made = [Path(line) for line in result.stdout.splitlines()]
-    assert [path.name for path in made] == ["report.html", "junit.xml", "summary.md", "allure-results", "faults"]
-    assert all(path.exists() and path.parent.parent == base for path in made)
+    written = [Path(line) for line in result.stdout.splitlines()]
+    assert [path.name for path in written] == ["report.html", "junit.xml", "summary.md", "allure-results", "faults"]
+    assert all(path.exists() and path.parent.parent == base for path in written)
 
 
 def test_a_killed_run_is_rendered(base: Path, run: Run) -> None:
-    run.state, run.finished = State.RUNNING, None
+    run.state = State.RUNNING
+    run.finished = None
     run.summarize()
     runs.write_run(run, base / "latest")
     assert RUNNER.invoke(app, ["render", str(base)]).exit_code == 0
     assert "was killed" in (base / "latest" / "report.html").read_text()
 
 
-def test_one_format_goes_where_it_is_told(base: Path, tmp_path: Path) -> None:
+def test_one_format_is_written_to_the_out_directory(base: Path, tmp_path: Path) -> None:
     out = tmp_path / "new" / "place"
     result = RUNNER.invoke(app, ["render", str(base / "latest" / "run.json"), "--format", "junit", "--out", str(out)])
     assert result.exit_code == 0
@@ -58,7 +59,7 @@ def test_rendering_again_leaves_no_stale_allure_result(base: Path, run: Run) -> 
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["render", "--format", "pdf"], "unknown format; choose from html, junit, markdown, allure, svg"),
         (["render", "--format", ","], "name at least one of"),
@@ -68,14 +69,14 @@ def test_rendering_again_leaves_no_stale_allure_result(base: Path, run: Run) -> 
         (["render", "--out", "/proc/version/x"], "name another place with --out"),
     ],
 )
-def test_a_mistake_is_one_line_and_exit_code_4(base: Path, arguments: list[str], said: str) -> None:
+def test_a_usage_error_prints_one_line_and_exits_with_4(base: Path, arguments: list[str], message: str) -> None:
     result = RUNNER.invoke(app, arguments)
     assert result.exit_code == 4
-    assert said in result.stderr
+    assert message in result.stderr
     assert len(result.stderr.splitlines()) == 1
 
 
-def test_path_prints_where_the_page_is(base: Path) -> None:
+def test_path_prints_the_location_of_the_html_report(base: Path) -> None:
     RUNNER.invoke(app, ["render"])
     result = RUNNER.invoke(app, ["path"])
     assert result.stdout.strip() == str((base / "latest").resolve() / "report.html")

@@ -1,4 +1,4 @@
-"""The page: whole, self-contained, true to the run, and never run by what a cluster calls its objects."""
+"""The HTML report is well-formed, self-contained and complete, and never executes text that comes from a cluster."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ import pytest
 from evenkeel.report import html
 from evenkeel.result.model import Cluster, Finding, Run, State, Verdict
 
-VOID = {"meta", "link", "input", "img", "br", "hr"}
+VOID_ELEMENTS = {"meta", "link", "input", "img", "br", "hr"}
 
 
 class Page(HTMLParser):
-    """Reads the page strictly: every element that is opened is closed, in order."""
+    """A strict HTML parser that asserts that every opened element is closed, in order."""
 
     def __init__(self, content: str) -> None:
         super().__init__()
@@ -32,7 +32,7 @@ class Page(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.elements.append((tag, dict(attrs)))
-        if tag not in VOID:
+        if tag not in VOID_ELEMENTS:
             self.open.append((tag, len(self.elements) - 1))
 
     def handle_startendtag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
@@ -58,7 +58,7 @@ def test_the_page_is_well_formed(run: Run) -> None:
     Page(html.render(run))
 
 
-def test_the_page_needs_nothing_from_anywhere(run: Run) -> None:
+def test_the_page_loads_no_external_resources(run: Run) -> None:
     page = Page(html.render(run))
     assert not [tag for tag, _ in page.elements if tag in ("link", "img", "iframe", "object", "embed", "base")]
     for _, attrs in page.elements:
@@ -68,7 +68,7 @@ def test_the_page_needs_nothing_from_anywhere(run: Run) -> None:
     assert "@import" not in page.content("style")[0]
 
 
-def test_the_policy_allows_exactly_the_pages_own_style_and_script(run: Run) -> None:
+def test_content_security_policy_allows_only_the_inline_style_and_script(run: Run) -> None:
     page = Page(html.render(run))
     policy = next(m["content"] for m in page.all("meta") if m.get("http-equiv") == "Content-Security-Policy") or ""
     scripts = [body for attrs, body in zip(page.all("script"), page.content("script"), strict=True) if not attrs]
@@ -79,7 +79,7 @@ def test_the_policy_allows_exactly_the_pages_own_style_and_script(run: Run) -> N
     assert not [attrs for _, attrs in page.elements if "style" in attrs or any(name.startswith("on") for name in attrs)]
 
 
-def test_every_control_and_experiment_is_there_once(run: Run) -> None:
+def test_every_control_and_experiment_appears_once(run: Run) -> None:
     page = Page(html.render(run))
     controls = [attrs for attrs in page.all("details") if attrs.get("class") == "control"]
     assert sorted(str(attrs["id"]) for attrs in controls) == sorted(c.id for c in run.controls)
@@ -90,13 +90,13 @@ def test_every_control_and_experiment_is_there_once(run: Run) -> None:
     assert len([a for a in page.all("svg") if a.get("class") == "timeline"]) == len(run.experiments)
 
 
-def test_what_failed_stands_first(run: Run) -> None:
+def test_failed_controls_are_listed_first(run: Run) -> None:
     page = Page(html.render(run))
     order = [str(attrs["data-verdict"]) for attrs in page.all("details") if attrs.get("class") == "control"]
     assert order == sorted(order, key=["fail", "unknown", "waived", "pass", "not-applicable"].index)
 
 
-def test_hostile_names_stay_text(hostile: Run) -> None:
+def test_malicious_names_are_escaped(hostile: Run) -> None:
     content = html.render(hostile)
     page = Page(content)
     assert not page.all("img")
@@ -107,7 +107,7 @@ def test_hostile_names_stay_text(hostile: Run) -> None:
     content.encode()
 
 
-def test_hostile_names_stay_text_in_the_findings_for_the_script(hostile: Run) -> None:
+def test_malicious_names_are_escaped_in_the_embedded_findings_json(hostile: Run) -> None:
     hostile.controls[0].findings.extend(Finding(object=hostile.cluster.name) for _ in range(100))
     page = Page(html.render(hostile))
     data = json.loads(page.content("script")[0])
@@ -115,7 +115,7 @@ def test_hostile_names_stay_text_in_the_findings_for_the_script(hostile: Run) ->
     assert "<" not in page.content("script")[0]
 
 
-def test_ten_thousand_findings_are_all_there_in_less_than_a_megabyte(example: Callable[..., Run]) -> None:
+def test_ten_thousand_findings_fit_in_less_than_a_megabyte(example: Callable[..., Run]) -> None:
     run = example(findings=10_000)
     content = html.render(run)
     assert len(content) < 1_000_000
@@ -133,41 +133,42 @@ def test_a_long_value_is_shortened(run: Run) -> None:
 
 
 @pytest.mark.parametrize("state", [State.RUNNING, State.INTERRUPTED])
-def test_a_run_that_did_not_end_says_so(run: Run, state: State) -> None:
-    run.state, run.finished = state, None
+def test_an_unfinished_run_is_marked_as_such(run: Run, state: State) -> None:
+    run.state = state
+    run.finished = None
     run.summarize()
     assert "did not finish" in html.render(run)
 
 
-def test_who_led_and_what_prometheus_saw_stand_with_their_resolution(run: Run) -> None:
+def test_leader_changes_and_prometheus_observations_are_shown_with_their_resolution(run: Run) -> None:
     content = html.render(run)
     assert "3.9 s<small>± 100 ms" in content
     assert "4 → 5" in content
     assert "± 2 s" in content
     assert "apiserver_request_total is not exported" in content
-    assert '<li><span class="none">not judged</span><span><b>prometheus-agrees</b>' in content
+    assert '<li><span class="none">not evaluated</span><span><b>prometheus-agrees</b>' in content
 
 
-def test_a_control_says_why_it_matters_and_how_it_is_judged(run: Run) -> None:
+def test_a_control_shows_its_rationale_check_and_remedy(run: Run) -> None:
     changes = {"why": "Users see `503`.", "how": "Replicas are counted.", "remedy": "Run `<b>`."}
     run.controls[:] = [msgspec.structs.replace(run.controls[0], **changes)]
     content = html.render(run)
     assert "<dt>Why</dt><dd>Users see <code>503</code>.</dd>" in content
-    assert "<dt>Judged</dt><dd>Replicas are counted.</dd>" in content
+    assert "<dt>Check</dt><dd>Replicas are counted.</dd>" in content
     assert "<dt>Remedy</dt><dd>Run <code>&lt;b&gt;</code>.</dd>" in content
 
 
-def test_the_reason_of_a_waiver_is_said_once(run: Run) -> None:
+def test_the_justification_of_a_waiver_appears_once(run: Run) -> None:
     assert html.render(run).count("single writer by design") == 1
 
 
-def test_an_outage_within_its_error_of_the_budget_says_why_it_passes(run: Run) -> None:
+def test_an_outage_over_its_limit_by_less_than_the_error_bar_explains_its_pass(run: Run) -> None:
     target = run.experiments[1].targets[0]
     run.experiments[1].targets[0] = msgspec.structs.replace(target, budget_s=0.0, verdict=Verdict.PASS)
-    assert html.render(run).count("<small>not proven to exceed the budget</small>") == 1
+    assert html.render(run).count("<small>not proven to exceed the limit</small>") == 1
 
 
-def test_everything_with_a_name_can_be_searched(run: Run) -> None:
+def test_faults_load_tests_nodes_profile_values_and_services_are_searchable(run: Run) -> None:
     searched = [attrs["data-found"] for _, attrs in Page(html.render(run)).elements if "data-found" in attrs]
     assert searched.count("fault") == len(run.experiments)
     assert searched.count("load test") == len(run.loads)
@@ -176,8 +177,8 @@ def test_everything_with_a_name_can_be_searched(run: Run) -> None:
     assert "service" in searched, "the rows of the failure matrix"
 
 
-def test_on_a_phone_every_value_stands_with_the_words_of_its_column(run: Run) -> None:
-    """There tables have no head: a row is a block."""
+def test_every_numeric_cell_has_a_column_label_for_narrow_screens(run: Run) -> None:
+    """On narrow screens, tables have no header and each row is shown as a block."""
     page = Page(html.render(run))
     for n, (tag, attrs) in enumerate(page.elements):
         if tag == "td" and "num" in str(attrs.get("class")):
@@ -191,23 +192,23 @@ def test_a_pass_says_how_many_objects_it_covers(run: Run) -> None:
     assert '<span class="found">12 objects</span>' in content
 
 
-def test_an_empty_run_is_a_page(run: Run) -> None:
+def test_an_empty_run_renders_a_valid_page(run: Run) -> None:
     empty = Run(id=run.id, started=run.started, state=State.FINISHED)
     empty.summarize(exit_code=5)
     content = html.render(empty)
     Page(content)
-    assert "There was nothing to judge." in content
+    assert "There was nothing to evaluate." in content
 
 
-def test_problems_are_named_and_spoil_a_pass(run: Run) -> None:
-    fine = Run(id=run.id, started=run.started, state=State.FINISHED, cluster=Cluster(name="x"))
-    fine.controls = [c for c in run.controls if c.verdict.value == "pass"]
-    fine.summarize()
-    assert fine.summary.verdict.value == "pass"
-    fine.problems = ["shop.yaml:12: mapping values are not allowed here"]
-    fine.summarize()
-    assert fine.summary.verdict.value == "unknown"
-    assert "shop.yaml:12" in html.render(fine)
+def test_input_problems_are_listed_and_turn_a_pass_into_unknown(run: Run) -> None:
+    passing = Run(id=run.id, started=run.started, state=State.FINISHED, cluster=Cluster(name="x"))
+    passing.controls = [c for c in run.controls if c.verdict.value == "pass"]
+    passing.summarize()
+    assert passing.summary.verdict.value == "pass"
+    passing.problems = ["shop.yaml:12: mapping values are not allowed here"]
+    passing.summarize()
+    assert passing.summary.verdict.value == "unknown"
+    assert "shop.yaml:12" in html.render(passing)
 
 
 def test_the_same_run_gives_the_same_page(run: Run) -> None:

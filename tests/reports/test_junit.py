@@ -1,4 +1,4 @@
-"""JUnit XML that any parser reads, with every control in it, and red when the run is."""
+"""The JUnit XML report is well-formed, contains every control, and fails when the run fails."""
 
 from __future__ import annotations
 
@@ -10,27 +10,28 @@ from evenkeel.report import junit
 from evenkeel.result.model import Run, State
 
 
-def parsed(run: Run) -> ElementTree.Element:
+def parse_report(run: Run) -> ElementTree.Element:
     return ElementTree.fromstring(junit.render(run).encode())
 
 
 def test_every_control_and_experiment_is_one_case(run: Run) -> None:
-    root = parsed(run)
+    root = parse_report(run)
     names = [case.get("name", "") for case in root.iter("testcase")]
     assert len(names) == len(run.controls) + len(run.experiments)
     assert {name.split()[0] for name in names} == {c.id for c in run.controls} | {e.fault for e in run.experiments}
 
 
-def test_the_failure_matrix_stands_first_and_counts_as_no_test(run: Run) -> None:
-    first = parsed(run)[0]
-    said = {found.get("name"): found.get("value", "") for found in first.iter("property")}
+def test_the_failure_matrix_comes_first_and_is_not_counted_as_a_test(run: Run) -> None:
+    first = parse_report(run)[0]
+    properties = {element.get("name"): element.get("value", "") for element in first.iter("property")}
     assert (first.get("name"), first.get("tests")) == ("evenkeel.losses", "0")
-    assert said["shop/cart"].startswith("pod: OUT 4 s, node: OUT 6 min")
+    assert properties["shop/cart"].startswith("pod: OUT 4 s, node: OUT 6 min")
 
 
 def test_the_counts_are_those_of_the_run(run: Run) -> None:
-    root = parsed(run)
-    controls, experiments = run.summary.controls, run.summary.experiments
+    root = parse_report(run)
+    controls = run.summary.controls
+    experiments = run.summary.experiments
     assert int(root.get("failures", "")) == controls.fail + experiments.fail
     assert int(root.get("skipped", "")) == sum(t.unknown + t.waived + t.not_applicable for t in (controls, experiments))
     assert int(root.get("tests", "")) == sum(int(suite.get("tests", "")) for suite in root)
@@ -38,9 +39,9 @@ def test_the_counts_are_those_of_the_run(run: Run) -> None:
 
 
 def test_a_failure_names_objects_and_remedy(run: Run) -> None:
-    failure = next(case for case in parsed(run).iter("testcase") if case.get("name", "").startswith("APP-01")).find(
-        "failure"
-    )
+    failure = next(
+        case for case in parse_report(run).iter("testcase") if case.get("name", "").startswith("APP-01")
+    ).find("failure")
     assert failure is not None
     assert failure.get("message") == "4 findings"
     assert "manifests/shop.yaml:57: Deployment shop-000/service-00001, spec.replicas: 1 replica, 2 wanted" in (
@@ -49,11 +50,11 @@ def test_a_failure_names_objects_and_remedy(run: Run) -> None:
     assert "Remedy: Set spec.replicas" in (failure.text or "")
 
 
-def test_what_was_not_judged_is_skipped_with_its_reason(run: Run) -> None:
+def test_unknown_and_waived_results_are_skipped_with_their_reason(run: Run) -> None:
     skipped = {
-        case.get("name", "").split()[0]: found.get("message", "")
-        for case in parsed(run).iter("testcase")
-        if (found := case.find("skipped")) is not None
+        case.get("name", "").split()[0]: element.get("message", "")
+        for case in parse_report(run).iter("testcase")
+        if (element := case.find("skipped")) is not None
     }
     assert skipped["SYS-17"] == "unknown: secrets of kube-system are forbidden to this user"
     assert skipped["APP-09"].startswith("waived: ")
@@ -61,22 +62,22 @@ def test_what_was_not_judged_is_skipped_with_its_reason(run: Run) -> None:
 
 
 @pytest.mark.parametrize("state", [State.RUNNING, State.INTERRUPTED])
-def test_a_run_that_did_not_end_is_an_error(run: Run, state: State) -> None:
-    whole = [c for c in run.controls if c.verdict.value == "pass"]
-    broken_off = Run(id=run.id, started=run.started, state=state, controls=whole)
-    broken_off.summarize()
-    root = parsed(broken_off)
+def test_an_unfinished_run_is_an_error(run: Run, state: State) -> None:
+    passed = [c for c in run.controls if c.verdict.value == "pass"]
+    unfinished = Run(id=run.id, started=run.started, state=state, controls=passed)
+    unfinished.summarize()
+    root = parse_report(unfinished)
     assert root.get("errors") == "1"
     assert root.find(".//testcase/error[@type]") is not None
 
 
-def test_a_run_whose_setup_crashed_is_still_a_document(run: Run) -> None:
-    root = parsed(Run(id=run.id, started=run.started, state=State.INTERRUPTED))
+def test_a_run_whose_setup_crashed_still_renders_valid_xml(run: Run) -> None:
+    root = parse_report(Run(id=run.id, started=run.started, state=State.INTERRUPTED))
     assert [case.get("name") for case in root.iter("testcase")] == ["the run came to its end"]
 
 
-def test_hostile_names_stay_text(hostile: Run) -> None:
-    root = parsed(hostile)
+def test_malicious_names_are_escaped(hostile: Run) -> None:
+    root = parse_report(hostile)
     assert not list(root.iter("img"))
     assert any("<img src=x onerror=alert(1)>" in case.get("name", "") for case in root.iter("testcase"))
     assert root.get("errors") == "1", "a problem with the input is an error"
@@ -84,7 +85,7 @@ def test_hostile_names_stay_text(hostile: Run) -> None:
 
 def test_in_a_strict_run_an_unknown_control_is_a_failure(run: Run) -> None:
     run.strict = True
-    cases = {case.get("name", "").split()[0]: case for case in parsed(run).iter("testcase")}
+    cases = {case.get("name", "").split()[0]: case for case in parse_report(run).iter("testcase")}
     failure = cases["SYS-17"].find("failure")
     assert failure is not None
     assert failure.get("type") == "unknown"

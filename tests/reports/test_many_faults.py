@@ -1,4 +1,4 @@
-"""Dozens of faults: the summary names those that did not pass, and folds the others."""
+"""With dozens of faults, the summary lists those that did not pass and collapses the others."""
 
 from __future__ import annotations
 
@@ -20,27 +20,28 @@ def page(*verdicts: Verdict) -> str:
 
 
 def summary(text: str) -> str:
-    found = re.search(r'<section id="summary".*?</section>', text, re.DOTALL)
-    assert found is not None
-    return found.group()
+    section = re.search(r'<section id="summary".*?</section>', text, re.DOTALL)
+    assert section is not None
+    return section.group()
 
 
-def test_the_few_that_failed_stand_before_the_many_that_passed() -> None:
-    passed, failed = [Verdict.PASS] * 20, [Verdict.FAIL]
-    shown, _, folded = summary(page(*passed, *failed, *passed)).partition("<details")
+def test_failed_faults_are_listed_and_passed_faults_are_collapsed() -> None:
+    passed = [Verdict.PASS] * 20
+    failed = [Verdict.FAIL]
+    shown, _, collapsed = summary(page(*passed, *failed, *passed)).partition("<details")
     assert "Fault 20" in shown
     assert shown.count("<li>") == 1
-    assert folded.count("<li>") == 40
-    assert "40 passed" in folded
+    assert collapsed.count("<li>") == 40
+    assert "40 passed" in collapsed
 
 
-def test_each_leads_to_its_own_section() -> None:
+def test_each_fault_links_to_its_own_section() -> None:
     text = page(*[Verdict.PASS] * 13, Verdict.FAIL)
     assert 'href="#fault-14"' in summary(text)
     assert 'id="fault-14"' in text
 
 
-def test_a_handful_is_listed_in_order_and_not_folded() -> None:
+def test_a_few_faults_are_listed_in_order_and_not_collapsed() -> None:
     text = summary(page(Verdict.PASS, Verdict.FAIL, Verdict.PASS))
     assert "<details" not in text
     assert re.findall(r"Fault \d", text) == ["Fault 0", "Fault 1", "Fault 2"]

@@ -1,4 +1,4 @@
-"""The job page's summary: everything that did not pass, and no name turned into markup."""
+"""The Markdown summary for CI jobs lists everything that did not pass, and never interprets a name as markup."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from evenkeel.report import markdown
 from evenkeel.result.model import Run
 
 
-def test_everything_that_did_not_pass_is_there(run: Run) -> None:
+def test_failed_and_unknown_results_are_listed(run: Run) -> None:
     page = markdown.render(run)
     for control in run.controls:
         assert (f"### ❌ {control.id} " in page) == (control.verdict.value == "fail")
         assert (f"### ❔ {control.id} " in page) == (control.verdict.value == "unknown")
-    assert page.startswith("## ❌ 4 controls and 1 fault failed, 1 control and 1 fault could not be judged.")
+    assert page.startswith("## ❌ 4 controls and 1 fault failed, 1 control and 1 fault could not be evaluated.")
     assert "deploy out for 6.4 s (± 50 ms) of 5 s allowed" in page
 
 
@@ -21,13 +21,13 @@ def test_a_pass_says_how_many_objects_it_covers(run: Run) -> None:
     assert "| APP-04 | Replicas are spread over nodes | 4 Deployments |" in page
 
 
-def test_a_long_list_is_cut_and_says_so(example) -> None:
+def test_a_long_list_is_truncated_with_a_note(example) -> None:
     page = markdown.render(example(findings=10_000))
     assert len(page) < 20_000
     assert "and 6,647 more, in the HTML report" in page
 
 
-def test_the_tables_have_a_cell_a_column(hostile: Run) -> None:
+def test_every_table_row_has_the_same_number_of_cells(hostile: Run) -> None:
     tables = [block.splitlines() for block in markdown.render(hostile).split("\n\n") if block.startswith("|")]
     assert len(tables) == 4
     assert all(len({line.count("|") for line in table}) == 1 for table in tables)
@@ -38,17 +38,17 @@ def test_code_is_shown_as_code_and_nothing_else_is_markup() -> None:
     assert markdown.prose("`</code><img>` and ` alone") == ("<code>&#60;/code&#62;&#60;img&#62;</code> and &#96; alone")
 
 
-def test_hostile_names_stay_text(hostile: Run) -> None:
+def test_malicious_names_are_escaped(hostile: Run) -> None:
     page = markdown.render(hostile)
-    for active in ("<img", "`x`", "[a](", "@all", "\x1b", "\x00", "\u202e"):
-        assert active not in page
+    for markup in ("<img", "`x`", "[a](", "@all", "\x1b", "\x00", "\u202e"):
+        assert markup not in page
     page.encode()
 
 
 def test_addresses_mentions_and_references_do_not_become_links() -> None:
-    said = markdown.escaped("see https://evil.example, www.evil.example, #12, @team :boom: a_b *c* ~~d~~")
-    for active in ("https://", "www.evil", "#12,", "@team", ":boom:", "a_b", "*c*", "~~d"):
-        assert active not in said
-    assert markdown.escaped("Deployment shop/cart-1: 1 replica (2 wanted), 5% of 3") == (
+    escaped = markdown.escape_markdown("see https://evil.example, www.evil.example, #12, @team :boom: a_b *c* ~~d~~")
+    for markup in ("https://", "www.evil", "#12,", "@team", ":boom:", "a_b", "*c*", "~~d"):
+        assert markup not in escaped
+    assert markdown.escape_markdown("Deployment shop/cart-1: 1 replica (2 wanted), 5% of 3") == (
         "Deployment shop/cart-1: 1 replica (2 wanted), 5% of 3"
     )

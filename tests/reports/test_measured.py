@@ -6,14 +6,14 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.report import html, junit, markdown, text
-from evenkeel.report.measured import measured
+from evenkeel.report.measurement import worst_measurement
 from evenkeel.result.matrix import Cell, Effect, Row, Scenario
-from evenkeel.result.model import Experiment, Hole, Proof, Run, Target, Verdict
+from evenkeel.result.model import Experiment, ProbeGap, Proof, Run, Target, Verdict
 from tests.reports.measurements import CART, ONE_THIRD, buckets, experiment, target
 
 OK = Cell(loss=Scenario.NODE, fault="F-04", effect=Effect.OK)
 OUT = replace(OK, effect=Effect.OUT, seconds=358, worst="Node a")
-HOLE = Hole(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
+PROBE_GAP = ProbeGap(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
 PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8, 1)])
 
 
@@ -24,7 +24,7 @@ PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8,
         (OK, target(0.5), "ok", "as estimated"),
         (OK, target(6), "OUT 6 s", "refuted"),
         (OK, target(50, 1 / 6), "17% fail 50 s", "refuted"),
-        (OK, target(30, holes=[HOLE]), "OUT 21 s", "refuted"),
+        (OK, target(30, holes=[PROBE_GAP]), "OUT 21 s", "refuted"),
         (ONE_THIRD, target(47, 1 / 3), "33% fail 47 s", "as estimated"),
         (ONE_THIRD, target(129), "OUT 129 s", "refuted"),
         (ONE_THIRD, target(129, 1 / 3), "33% fail 129 s", "refuted"),
@@ -43,14 +43,16 @@ PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8,
         (replace(OK, effect=Effect.UNKNOWN), target(0), "ok", "inconclusive"),
     ],
 )
-def test_like_is_compared_with_like(cell: Cell, probed: Target, impact: str, agreement: str) -> None:
-    measurement = measured(CART, cell, [experiment(probed)])
+def test_a_measurement_agrees_with_or_refutes_its_estimate(
+    cell: Cell, probed: Target, impact: str, agreement: str
+) -> None:
+    measurement = worst_measurement(CART, cell, [experiment(probed)])
     assert measurement is not None
     assert (str(measurement.impact), measurement.agreement) == (impact, agreement)
 
 
 def test_the_worst_probe_of_the_worst_experiment_counts() -> None:
-    measurement = measured(CART, OK, [experiment(target(2)), experiment(target(0), target(9))])
+    measurement = worst_measurement(CART, OK, [experiment(target(2)), experiment(target(0), target(9))])
     assert measurement is not None
     assert (measurement.impact.seconds, measurement.number) == (9, 2)
 
@@ -62,22 +64,22 @@ def test_the_worst_probe_of_the_worst_experiment_counts() -> None:
         experiment(target(0), application="Deployment shop/web"),
         experiment(target(0), stopped="an alert fired"),
         experiment(target(0), target(0, verdict=Verdict.UNKNOWN)),
-        experiment(target(0, holes=[HOLE])),
+        experiment(target(0, holes=[PROBE_GAP])),
         experiment(target(0, kind="api-read")),
     ],
 )
 def test_an_incomplete_experiment_does_not_confirm_ok(result: Experiment) -> None:
-    assert measured(CART, OK, [result]) is None
+    assert worst_measurement(CART, OK, [result]) is None
 
 
-def test_the_loss_of_a_leader_is_measured_at_its_own_system_only() -> None:
+def test_a_leader_kill_counts_only_for_the_workload_whose_leader_was_killed() -> None:
     redis = Row(name="shop/redis", workloads=["StatefulSet shop/redis"])
     killed = experiment(target(0), target(3, kind="redis", application="StatefulSet shop/redis"), fault="F-46")
-    measurement = measured(redis, OK, [killed])
+    measurement = worst_measurement(redis, OK, [killed])
     assert measurement is not None
     assert measurement.refuted
-    assert measured(CART, OK, [killed]) is None
-    assert measured(Row(name="API", shared=True, probed_as="app"), OK, [killed]) is None
+    assert worst_measurement(CART, OK, [killed]) is None
+    assert worst_measurement(Row(name="API", shared=True, probed_as="app"), OK, [killed]) is None
 
 
 def test_every_report_gives_an_outage_that_the_rollback_ended_as_a_lower_bound(run: Run) -> None:

@@ -1,4 +1,4 @@
-"""Tokens, keys and passwords are planted wherever something could pick them up; then every artefact is searched."""
+"""Canary secrets are planted in every input, and then every output artifact is searched for them."""
 
 from __future__ import annotations
 
@@ -16,12 +16,15 @@ import yaml
 
 from evenkeel.cli import metrics
 from evenkeel.report.exchange import openmetrics
-from evenkeel.report.formats import EXCHANGED, FORMATS
-from tests.lies.input import hostile_server
-from tests.lies.secrets.test_a_secret_of_a_cluster_is_in_no_file import answers
-from tests.nights import bucket
+from evenkeel.report.formats import EXPORT_FORMATS, FORMATS
+from tests.adversarial.input import hostile_server
+from tests.adversarial.secrets.test_object_secrets_are_redacted import list_handlers
+from tests.nightly import bucket
 
-SIGNED = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJjYW5hcnkifQ.canary-jwt-9f31c07a"
+pytestmark = pytest.mark.integration
+
+
+JWT = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJjYW5hcnkifQ.canary-jwt-9f31c07a"
 CANARIES = [f"canary{n:02}x7Qp2vLz9" for n in range(19)]
 (SECRET, STRING, VARIABLE, ARGUMENT, CONFIG, ANNOTATION, HEADER, COMMAND, APPLIED, IMAGE, QUERY, HOOK) = CANARIES[:12]
 (ENVIRONMENT, GRAFANA, OWNER, LABELLED, SCRIPT, TOKEN, PASSWORD) = CANARIES[12:19]
@@ -37,7 +40,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {{name: settings, namespace: shop}}
 data:
-  application.yaml: "database: {{password: {CONFIG}, jwt: {SIGNED}}}"
+  application.yaml: "database: {{password: {CONFIG}, jwt: {JWT}}}"
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -80,22 +83,22 @@ spec:
 """
 
 
-def evenkeel(*arguments: str | Path, **environment: str) -> str:
-    """The command in a process of its own, with secrets in its environment; all that it prints."""
+def run_evenkeel(*arguments: str | Path, **environment: str) -> str:
+    """Run the CLI in a subprocess with secrets in its environment, and return its stdout and stderr."""
     secret = {"AWS_SECRET_ACCESS_KEY": ENVIRONMENT, "GRAFANA_TOKEN": GRAFANA, "API_PASSWORD": ENVIRONMENT}
-    ended = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "evenkeel", *map(str, arguments)],
         capture_output=True,
         text=True,
         check=False,
         env={**os.environ, **environment, **secret},
     )
-    assert ended.returncode in (0, 1), ended.stdout + ended.stderr
-    return ended.stdout + ended.stderr
+    assert process.returncode in (0, 1), process.stdout + process.stderr
+    return process.stdout + process.stderr
 
 
 def contents(folder: Path) -> Iterator[tuple[str, bytes]]:
-    """Every file, and what is inside of those that are compressed."""
+    """Yield the name and content of every file in `folder`, and of the members of gzip and zip files."""
     for path in folder.rglob("*"):
         if path.is_file() and not path.is_symlink():
             yield str(path), (content := path.read_bytes())
@@ -107,57 +110,61 @@ def contents(folder: Path) -> Iterator[tuple[str, bytes]]:
 
 
 @pytest.fixture(scope="module")
-def artefacts(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
-    """Everything that one audit leaves behind, in every format, and what the commands print."""
+def audit_artifacts(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
+    """Return every file that an audit writes, in every format, and the output of the commands."""
     home = tmp_path_factory.mktemp("canary")
-    manifests, kept, key = home / "manifests.yaml", home / "runs", home / "key"
+    manifests = home / "manifests.yaml"
+    runs_dir = home / "runs"
+    key = home / "key"
     manifests.write_text(MANIFEST)
-    run = kept / "20260301T020000Z-0001"
-    said = evenkeel("audit", "--manifests", manifests, "--run-dir", run, "--advice")
-    said += evenkeel("report", "render", run, "--format", ",".join(FORMATS | EXCHANGED))
-    said += evenkeel("history", kept, "--html", kept / "history.html")
+    run = runs_dir / "20260301T020000Z-0001"
+    output = run_evenkeel("audit", "--manifests", manifests, "--run-dir", run, "--advice")
+    output += run_evenkeel("report", "render", run, "--format", ",".join(FORMATS | EXPORT_FORMATS))
+    output += run_evenkeel("history", runs_dir, "--html", runs_dir / "history.html")
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
-    said += evenkeel("evidence", "make", run, "--key", key, "--out", kept / "evidence.zip")
-    found = {**dict(contents(kept)), "printed": said.encode()}
-    assert len(found) > 20
-    assert b"cart" in found["printed"]
-    return found
+    output += run_evenkeel("evidence", "make", run, "--key", key, "--out", runs_dir / "evidence.zip")
+    outputs = {**dict(contents(runs_dir)), "printed": output.encode()}
+    assert len(outputs) > 20
+    assert b"cart" in outputs["printed"]
+    return outputs
 
 
 @pytest.fixture(scope="module")
-def night(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
-    """Everything that a night on a cluster with the same objects leaves behind: also in the store."""
+def fleet_artifacts(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
+    """Return every artifact of a fleet audit of the same objects, including the copies in the object store."""
     pytest.importorskip("boto3", reason="needs the extra s3")
     home = tmp_path_factory.mktemp("night")
-    manifests, kept, kubeconfigs = home / "manifests.yaml", home / "runs", home / "kubeconfigs"
+    manifests = home / "manifests.yaml"
+    runs_dir = home / "runs"
+    kubeconfigs = home / "kubeconfigs"
     manifests.write_text(MANIFEST)
     kubeconfigs.mkdir()
-    with hostile_server.serving(home, answers(manifests)) as file, bucket.serving() as store:
-        given = yaml.safe_load(file.read_text())
-        given["users"][0]["user"] = {"token": TOKEN}
-        cluster = given["clusters"][0]["cluster"]
+    with hostile_server.serving(home, list_handlers(manifests)) as file, bucket.serving() as store:
+        kubeconfig = yaml.safe_load(file.read_text())
+        kubeconfig["users"][0]["user"] = {"token": TOKEN}
+        cluster = kubeconfig["clusters"][0]["cluster"]
         cluster["server"] = cluster["server"].replace("://", f"://admin:{PASSWORD}@")
-        (kubeconfigs / "shop.yaml").write_text(yaml.safe_dump(given))
-        copied = {**store.environment, "EVENKEEL_RUNS": str(kept), "EVENKEEL_STORE": "s3://reports"}
-        said = evenkeel("fleet", "--kubeconfigs", kubeconfigs, **copied)
-        said += evenkeel("snapshot", "save", kept / "file", "--kubeconfig", kubeconfigs / "shop.yaml")
-    found = {**dict(contents(kept)), **store.objects}
-    assert any(path.startswith("/reports/") for path in found), "the runs were copied"
-    found |= {"printed": said.encode(), "metrics": openmetrics.render(*metrics.latest(kept)).encode()}
-    assert b'cluster="shop"' in found["metrics"]
-    return found
+        (kubeconfigs / "shop.yaml").write_text(yaml.safe_dump(kubeconfig))
+        store_environment = {**store.environment, "EVENKEEL_RUNS": str(runs_dir), "EVENKEEL_STORE": "s3://reports"}
+        output = run_evenkeel("fleet", "--kubeconfigs", kubeconfigs, **store_environment)
+        output += run_evenkeel("snapshot", "save", runs_dir / "file", "--kubeconfig", kubeconfigs / "shop.yaml")
+    outputs = {**dict(contents(runs_dir)), **store.objects}
+    assert any(path.startswith("/reports/") for path in outputs), "the runs were copied"
+    outputs |= {"printed": output.encode(), "metrics": openmetrics.render(*metrics.latest_runs(runs_dir)).encode()}
+    assert b'cluster="shop"' in outputs["metrics"]
+    return outputs
 
 
-def leaks(artefacts: dict[str, bytes], canary: str) -> list[str]:
+def leaks(artifacts: dict[str, bytes], canary: str) -> list[str]:
     forms = canary.encode(), base64.b64encode(canary.encode()).rstrip(b"=")
-    return [name for name, content in artefacts.items() if any(form in content for form in forms)]
+    return [name for name, content in artifacts.items() if any(form in content for form in forms)]
 
 
-@pytest.mark.parametrize("canary", [*CANARIES, SIGNED])
-def test_no_artefact_has_a_secret(artefacts: dict[str, bytes], canary: str) -> None:
-    assert leaks(artefacts, canary) == []
+@pytest.mark.parametrize("canary", [*CANARIES, JWT])
+def test_no_artifact_of_an_audit_contains_a_secret(audit_artifacts: dict[str, bytes], canary: str) -> None:
+    assert leaks(audit_artifacts, canary) == []
 
 
-@pytest.mark.parametrize("canary", [*CANARIES, SIGNED])
-def test_nothing_that_a_night_leaves_has_a_secret(night: dict[str, bytes], canary: str) -> None:
-    assert leaks(night, canary) == []
+@pytest.mark.parametrize("canary", [*CANARIES, JWT])
+def test_no_artifact_of_a_fleet_audit_contains_a_secret(fleet_artifacts: dict[str, bytes], canary: str) -> None:
+    assert leaks(fleet_artifacts, canary) == []

@@ -1,4 +1,4 @@
-"""Who made a run, how, and from which manifests."""
+"""A run records its command line and the git commit of its manifests."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from evenkeel.report import origin
 
 
 @pytest.mark.parametrize(
-    ("given", "said"),
+    ("argv", "expected"),
     [
         (["/venv/bin/evenkeel", "audit", "--context", "my shop"], "evenkeel audit --context 'my shop'"),
         (["/lib/evenkeel/__main__.py", "run"], "evenkeel run"),
@@ -23,28 +23,30 @@ from evenkeel.report import origin
         ),
     ],
 )
-def test_a_command_line_is_kept_without_secrets(given: list[str], said: str) -> None:
-    assert origin.command(given) == said
+def test_the_command_line_is_recorded_without_secrets(argv: list[str], expected: str) -> None:
+    assert origin.redacted_command(argv) == expected
 
 
-def test_manifests_in_a_work_tree_have_a_commit(tmp_path: Path) -> None:
+def test_git_state_reports_the_commit_and_uncommitted_manifests(tmp_path: Path) -> None:
     def git(*arguments: str) -> str:
-        who = ["-c", "user.name=ann", "-c", "user.email=ann@shop.example", "-c", "commit.gpgsign=false"]
-        done = subprocess.run(["git", "-C", tmp_path, *who, *arguments], capture_output=True, text=True, check=True)
-        return done.stdout.strip()
+        identity = ["-c", "user.name=ann", "-c", "user.email=ann@shop.example", "-c", "commit.gpgsign=false"]
+        process = subprocess.run(
+            ["git", "-C", tmp_path, *identity, *arguments], capture_output=True, text=True, check=True
+        )
+        return process.stdout.strip()
 
     deploy = tmp_path / "deploy"
     deploy.mkdir()
     (deploy / "web.yaml").write_text("kind: Service\n")
-    assert origin.committed(deploy) == ("", False)
+    assert origin.git_state(deploy) == ("", False)
     git("init", "-q")
     git("add", ".")
     git("commit", "-qm", "The shop")
-    assert origin.committed(deploy) == (git("rev-parse", "HEAD"), False)
+    assert origin.git_state(deploy) == (git("rev-parse", "HEAD"), False)
     (deploy / "notes.txt").write_text("no manifest")
-    assert not origin.committed(deploy)[1]
+    assert not origin.git_state(deploy)[1]
     (deploy / "web.yaml").write_text("kind: ConfigMap\n")
-    assert origin.committed(deploy)[1]
+    assert origin.git_state(deploy)[1]
     git("commit", "-qam", "Another")
     (deploy / "new.yaml").write_text("kind: Service\n")
-    assert origin.committed(deploy)[1], "judged, but not committed"
+    assert origin.git_state(deploy)[1], "an untracked manifest is audited, so the tree is dirty"

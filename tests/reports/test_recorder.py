@@ -1,4 +1,4 @@
-"""The recorder keeps a true run.json through everything that can happen to a run: crashes, kills, nonsense."""
+"""The recorder keeps run.json accurate when a run crashes, is killed, or reports invalid results."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from evenkeel.result.model import Run, State, Verdict
 
 pytest_plugins = ["pytester"]
 
-PLUGINS = ("-p", "no:locust", "-p", "evenkeel.report.recorder")  # locust's would patch this very process
-OPTIONS = """
+PLUGINS = ("-p", "no:locust", "-p", "evenkeel.report.recorder")  # Locust's plugin would monkey-patch us
+CONFTEST = """
     import pytest
 
     def pytest_addoption(parser):
@@ -30,17 +30,17 @@ OPTIONS = """
         }
 """
 
-CONTROL = """
+SUITE_PRELUDE = """
     import os, types, pytest
 
     def control(id):
         def mark(test):
             declared = {"id": id, "title": "A claim", "layer": "application", "severity": "high"}
-            test.evenkeel_control = types.SimpleNamespace(described=lambda: declared)
+            test.evenkeel_control = types.SimpleNamespace(as_dict=lambda: declared)
             return test
         return mark
 
-    def say(record_property, verdict, id, **more):
+    def report(record_property, verdict, id, **more):
         record_property("evenkeel.control", {"id": id, "title": "A claim", "layer": "application",
                                              "severity": "high", "verdict": verdict, **more})
 """
@@ -53,11 +53,11 @@ def directory(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def suite(pytester: pytest.Pytester, directory: Path):
-    """Run a toy suite with the recorder; gives pytest's result and the run that was recorded."""
+    """Return a function that runs a small suite with the recorder, and returns pytest's result and the recorded run."""
 
     def run(tests: str, *options: str, own_process: bool = False) -> tuple[pytest.RunResult, Run]:
-        pytester.makeconftest(OPTIONS)
-        pytester.makepyfile(test_suite=CONTROL + tests)
+        pytester.makeconftest(CONFTEST)
+        pytester.makepyfile(test_suite=SUITE_PRELUDE + tests)
         runner = pytester.runpytest_subprocess if own_process else pytester.runpytest_inprocess
         result = runner(*PLUGINS, "--run-dir", str(directory), *options)
         return result, runs.read_run(directory / "run.json")
@@ -73,17 +73,17 @@ def reason(run: Run, id_: str) -> str:
     return next(c.reason for c in run.controls if c.id == id_)
 
 
-def test_what_controls_say_is_recorded(suite) -> None:
+def test_control_results_are_recorded(suite) -> None:
     result, run = suite("""
     @control("APP-01")
     def test_replicas(record_property):
-        say(record_property, "fail", "APP-01", findings=[
+        report(record_property, "fail", "APP-01", findings=[
             {"object": "Deployment shop/cart", "path": "spec.replicas", "value": 1, "message": "1 replica"}])
         assert False
 
     @control("APP-02")
     def test_probes(record_property):
-        say(record_property, "pass", "APP-02")
+        report(record_property, "pass", "APP-02")
     """)
     assert verdicts(run) == {"APP-01": "fail", "APP-02": "pass"}
     assert run.controls[0].findings[0].object == "Deployment shop/cart"
@@ -93,16 +93,16 @@ def test_what_controls_say_is_recorded(suite) -> None:
     assert (run.cluster.name, run.profile.values) == ("toy", {"min_replicas": 2})
 
 
-def test_the_options_that_matter_to_a_reader_are_recorded(suite) -> None:
+def test_timings_and_strictness_are_recorded(suite) -> None:
     _, run = suite("def test_nothing(): ...", "--timings=fast", "--strict-verdicts")
     assert (run.timings, run.strict) == ("fast", True)
 
 
-def test_every_format_is_written_and_the_page_is_named(suite, directory: Path) -> None:
+def test_every_format_is_written_and_the_report_path_is_printed(suite, directory: Path) -> None:
     result, _ = suite("""
     @control("APP-01")
     def test_replicas(record_property):
-        say(record_property, "pass", "APP-01")
+        report(record_property, "pass", "APP-01")
     """)
     for name in ("report.html", "junit.xml", "summary.md"):
         assert (directory / name).stat().st_size > 0
@@ -116,7 +116,7 @@ def test_a_killed_run_still_has_a_report(suite, directory: Path) -> None:
         """
     @control("APP-01")
     def test_replicas(record_property):
-        say(record_property, "pass", "APP-01")
+        report(record_property, "pass", "APP-01")
 
     @control("APP-02")
     def test_is_killed():
@@ -131,11 +131,11 @@ def test_a_killed_run_still_has_a_report(suite, directory: Path) -> None:
     assert run.state is State.RUNNING
     assert run.summary.verdict is Verdict.UNKNOWN
     assert verdicts(run) == {"APP-01": "pass", "APP-02": "unknown", "APP-03": "unknown"}
-    assert "not judged" in reason(run, "APP-03")
+    assert "not evaluated" in reason(run, "APP-03")
     assert [p.name for p in directory.iterdir()] == ["run.json"]
 
 
-def test_an_interrupted_run_says_so_and_is_rendered(suite, directory: Path) -> None:
+def test_an_interrupted_run_is_marked_and_rendered(suite, directory: Path) -> None:
     result, run = suite(
         """
     @control("APP-01")
@@ -153,12 +153,12 @@ def test_an_interrupted_run_says_so_and_is_rendered(suite, directory: Path) -> N
     assert (directory / "report.html").is_file()
 
 
-def test_a_run_stopped_at_the_first_failure_is_not_called_finished(suite) -> None:
+def test_a_run_stopped_at_the_first_failure_is_marked_interrupted(suite) -> None:
     _, run = suite(
         """
     @control("APP-01")
     def test_fails(record_property):
-        say(record_property, "fail", "APP-01")
+        report(record_property, "fail", "APP-01")
         assert False
 
     @control("APP-02")
@@ -170,11 +170,11 @@ def test_a_run_stopped_at_the_first_failure_is_not_called_finished(suite) -> Non
     assert run.summary.verdict is Verdict.FAIL
 
 
-def test_nonsense_is_unknown_and_complained_about(suite) -> None:
+def test_an_invalid_result_is_recorded_as_unknown_with_an_error(suite) -> None:
     result, run = suite("""
     @control("APP-01")
     def test_nonsense(record_property):
-        say(record_property, "certainly", "APP-01")
+        report(record_property, "certainly", "APP-01")
 
     def test_experiment(record_property):
         record_property("evenkeel.experiment", {"name": "pod-kill", "verdict": "pass", "targets": "many"})
@@ -182,11 +182,11 @@ def test_nonsense_is_unknown_and_complained_about(suite) -> None:
     assert verdicts(run) == {"APP-01": "unknown"}
     assert run.experiments[0].verdict is Verdict.UNKNOWN
     result.stdout.fnmatch_lines(
-        ["ERROR: APP-01: the result does not fit*", "ERROR: pod-kill: the result does not fit*"]
+        ["ERROR: APP-01: the result does not match*", "ERROR: pod-kill: the result does not match*"]
     )
 
 
-def test_an_experiment_that_two_tests_judge_is_recorded_once(suite) -> None:
+def test_an_experiment_reported_by_two_tests_is_recorded_once(suite) -> None:
     _, run = suite("""
     measured = {"name": "pod-kill", "fault": "F-01", "verdict": "pass", "started": "2026-01-31T09:30:00.000Z"}
 
@@ -198,24 +198,24 @@ def test_an_experiment_that_two_tests_judge_is_recorded_once(suite) -> None:
 
 
 def test_nothing_is_written_without_a_run_directory(pytester: pytest.Pytester) -> None:
-    pytester.makeconftest(OPTIONS)
+    pytester.makeconftest(CONFTEST)
     pytester.makepyfile("def test_nothing(): ...")
     result = pytester.runpytest_inprocess(*PLUGINS)
     assert result.ret == 0
     assert not list(pytester.path.rglob("run.json"))
-    result.stdout.no_fnmatch_line("report:*")
+    result.stdout.no_fnmatch_line("*Report:*")
 
 
 def test_collecting_only_writes_nothing(pytester: pytest.Pytester, directory: Path) -> None:
-    pytester.makeconftest(OPTIONS)
+    pytester.makeconftest(CONFTEST)
     pytester.makepyfile("def test_nothing(): ...")
     pytester.runpytest_inprocess(*PLUGINS, "--run-dir", str(directory), "--collect-only")
     assert not directory.exists()
 
 
 @pytest.mark.skipif(os.geteuid() == 0 and not Path("/proc/version").exists(), reason="needs /proc")
-def test_a_directory_that_cannot_be_made_is_a_usage_error(pytester: pytest.Pytester) -> None:
-    pytester.makeconftest(OPTIONS)
+def test_a_run_directory_that_cannot_be_created_is_a_usage_error(pytester: pytest.Pytester) -> None:
+    pytester.makeconftest(CONFTEST)
     pytester.makepyfile("def test_nothing(): ...")
     result = pytester.runpytest_inprocess(*PLUGINS, "--run-dir", "/proc/version/run")
     assert result.ret == pytest.ExitCode.USAGE_ERROR

@@ -1,4 +1,4 @@
-"""docs/run-json.md says what the model says."""
+"""docs/reference/run-json.md is up to date with the result model."""
 
 from __future__ import annotations
 
@@ -7,11 +7,13 @@ from pathlib import Path
 from evenkeel.report import reference
 from evenkeel.result.model import Verdict
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "run-json.md"
+DOCUMENT = Path(__file__).parents[2] / "docs" / "reference" / "run-json.md"
 
 
 def test_the_document_is_what_the_model_generates() -> None:
-    assert DOCUMENT.read_text() == reference.markdown(), "run: python -m evenkeel.report.reference > docs/run-json.md"
+    assert DOCUMENT.read_text() == reference.markdown(), (
+        "run: python -m evenkeel.report.reference > docs/reference/run-json.md"
+    )
 
 
 def test_every_verdict_is_documented() -> None:

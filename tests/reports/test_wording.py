@@ -1,17 +1,28 @@
-"""How values are said."""
+"""Formatting of durations, counts, headlines and findings."""
 
 from __future__ import annotations
 
 import pytest
 
 from evenkeel.report import wording
-from evenkeel.result.model import NOT_REACHED, Control, Experiment, Finding, Hole, Run, State, Target, Verdict, Waiver
+from evenkeel.result.model import (
+    NOT_REACHED,
+    Control,
+    Experiment,
+    Finding,
+    ProbeGap,
+    Run,
+    State,
+    Target,
+    Verdict,
+    Waiver,
+)
 
 STARTED = "2026-01-31T09:30:00.000Z"
 
 
 @pytest.mark.parametrize(
-    ("seconds", "said"),
+    ("seconds", "expected"),
     [
         (None, "–"),
         (0, "0 s"),
@@ -29,12 +40,12 @@ STARTED = "2026-01-31T09:30:00.000Z"
         (-0.25, "−250 ms"),
     ],
 )
-def test_a_duration_is_said_as_people_say_it(seconds: float | None, said: str) -> None:
-    assert wording.duration(seconds) == said
+def test_durations_are_formatted_in_readable_units(seconds: float | None, expected: str) -> None:
+    assert wording.duration(seconds) == expected
 
 
 @pytest.mark.parametrize(
-    ("checked", "said"),
+    ("checked", "expected"),
     [
         ({}, ""),
         ({"": 1}, "1 object"),
@@ -45,28 +56,28 @@ def test_a_duration_is_said_as_people_say_it(seconds: float | None, said: str) -
         ({"Deployment": 3, "StatefulSet": 1, "Pod": 2}, "6 objects"),
     ],
 )
-def test_what_a_verdict_covers_is_said_in_words_of_kubernetes(checked: dict[str, int], said: str) -> None:
-    assert wording.checked(Control(id="APP-01", title="", verdict=Verdict.PASS, checked=checked)) == said
+def test_checked_objects_are_counted_by_kubernetes_kind(checked: dict[str, int], expected: str) -> None:
+    assert wording.checked_objects(Control(id="APP-01", title="", verdict=Verdict.PASS, checked=checked)) == expected
 
 
-def test_what_does_not_print_is_shown_as_an_escape() -> None:
+def test_unprintable_characters_are_escaped() -> None:
     assert wording.printable("a\x1b[31m\u202eb\ud800\tc\n") == "a\\x1b[31m\\u202eb\\ud800\tc\n"
     assert wording.printable("größe ≥ 2 数 🙂") == "größe ≥ 2 数 🙂"
 
 
 @pytest.mark.parametrize(
-    ("controls", "faults", "said"),
+    ("controls", "faults", "expected"),
     [
-        ([], [], "There was nothing to judge."),
+        ([], [], "There was nothing to evaluate."),
         (["pass"], [], "1 control passed, nothing failed."),
         (["pass", "pass"], ["pass"], "2 controls and 1 fault passed, nothing failed."),
-        (["fail", "unknown"], [], "1 control failed, 1 control could not be judged."),
-        (["unknown"], [], "Nothing failed, but 1 control could not be judged."),
+        (["fail", "unknown"], [], "1 control failed, 1 control could not be evaluated."),
+        (["unknown"], [], "Nothing failed, but 1 control could not be evaluated."),
         (["not-applicable", "waived"], [], "Nothing failed, but no control applied."),
         ([], ["fail"], "1 fault failed."),
     ],
 )
-def test_the_headline_says_what_happened(controls: list[str], faults: list[str], said: str) -> None:
+def test_the_headline_says_what_happened(controls: list[str], faults: list[str], expected: str) -> None:
     run = Run(
         id="x",
         started=STARTED,
@@ -75,42 +86,42 @@ def test_the_headline_says_what_happened(controls: list[str], faults: list[str],
         experiments=[Experiment(name="pod-kill", verdict=Verdict(v)) for v in faults],
     )
     run.summarize()
-    assert wording.headline(run) == said
+    assert wording.headline(run) == expected
 
 
-def test_the_headline_of_a_run_that_did_not_end() -> None:
+def test_the_headline_of_an_interrupted_run_says_what_was_not_evaluated() -> None:
     run = Run(id="x", started=STARTED, state=State.INTERRUPTED)
     run.controls = [Control(id="APP-01", title="", verdict=Verdict.FAIL)]
     run.summarize()
     assert wording.headline(run) == "The run was interrupted; 1 control failed so far."
     run.controls.append(Control(id="APP-02", title="", verdict=Verdict.UNKNOWN, reason=NOT_REACHED))
     run.summarize()
-    assert wording.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not judged."
+    assert wording.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not evaluated."
 
 
-def test_the_worst_target_is_named(run: Run) -> None:
-    said = {e.fault: wording.against_budget(e) for e in run.experiments}
-    assert said["F-01"] == "no outage"
-    assert said["F-10"] == "api-write out for 2.15 s (± 50 ms) of 4 s allowed"
-    assert said["F-12"] == "deploy out for 6.4 s (± 50 ms) of 5 s allowed"
+def test_the_target_with_the_worst_outage_is_named(run: Run) -> None:
+    outages = {e.fault: wording.worst_outage(e) for e in run.experiments}
+    assert outages["F-01"] == "no outage"
+    assert outages["F-10"] == "api-write out for 2.15 s (± 50 ms) of 4 s allowed"
+    assert outages["F-12"] == "deploy out for 6.4 s (± 50 ms) of 5 s allowed"
 
 
-def test_an_outage_within_its_error_of_the_budget_does_not_contradict_its_pass() -> None:
+def test_an_outage_over_its_limit_by_less_than_the_error_bar_explains_its_pass() -> None:
     target = Target(name="app", budget_s=0.0, verdict=Verdict.PASS, longest_outage_s=0.1, error_bar_s=0.1)
     experiment = Experiment(name="pod-kill", verdict=Verdict.PASS, targets=[target])
-    assert wording.against_budget(experiment) == ("app out for 100 ms (± 100 ms), not proven to exceed the 0 s allowed")
+    assert wording.worst_outage(experiment) == ("app out for 100 ms (± 100 ms), not proven to exceed the 0 s allowed")
 
 
-def test_a_finding_says_its_field_and_who_accepted_it() -> None:
+def test_a_finding_shows_its_field_and_its_waiver() -> None:
     waiver = Waiver(justification="single writer", owner="shop team", expires="2027-03-31")
     finding = Finding(object="Deployment shop/cart", path="spec.replicas", message="1 replica", waiver=waiver)
-    assert wording.found(finding) == (
+    assert wording.describe_finding(finding) == (
         "Deployment shop/cart, spec.replicas: 1 replica (waived until 2027-03-31 by shop team: single writer)"
     )
 
 
-def test_an_outage_that_nobody_measured_is_not_called_none() -> None:
-    hole = Hole(start=STARTED, end="2026-01-31T09:30:06.000Z", why="no probe was sent")
-    target = Target(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, holes=[hole])
+def test_a_probe_gap_is_not_reported_as_no_outage() -> None:
+    gap = ProbeGap(start=STARTED, end="2026-01-31T09:30:06.000Z", why="no probe was sent")
+    target = Target(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, holes=[gap])
     experiment = Experiment(name="pod-kill", verdict=Verdict.UNKNOWN, targets=[target])
-    assert wording.against_budget(experiment) == "app out for 0 s (± 6.05 s) of 4 s allowed"
+    assert wording.worst_outage(experiment) == "app out for 0 s (± 6.05 s) of 4 s allowed"

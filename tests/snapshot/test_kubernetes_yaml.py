@@ -1,4 +1,4 @@
-"""The fast way from nodes to values says what PyYAML's constructor says."""
+"""The optimized YAML loader returns the same values as PyYAML's constructor."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ import pytest
 import yaml
 
 from evenkeel.inputs import bounded_yaml
-from evenkeel.kube.kubernetes_yaml import Loader, documents
+from evenkeel.kube.kubernetes_yaml import Loader, load_documents
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
-ODD = """
+EDGE_CASES = """
 plain: [yes, No, on, null, ~, 0, 07, 0o17, 1_000, 0x1F, -3, 1e3, .5, 12:30, 2026-01-01, .inf, =, 3.14.15, 1.]
 quoted: ["yes", '0', "null", "2026-01-01", ""]
 block: |
@@ -26,35 +26,35 @@ true: truth as a key
 ? [a, b]
 : what only a tuple can be
 """
-ODD = ODD.partition("? [")[0]
+EDGE_CASES = EDGE_CASES.partition("? [")[0]
 
 
 @pytest.mark.parametrize(
-    "text", [ODD, "a: &x {b: 1}\nc: *x\nd: {<<: *x, e: 2}\n", "a: 1\n---\n---\nb: 2\n...\n", "", "- 1"]
+    "text", [EDGE_CASES, "a: &x {b: 1}\nc: *x\nd: {<<: *x, e: 2}\n", "a: 1\n---\n---\nb: 2\n...\n", "", "- 1"]
 )
-def test_values_are_those_of_the_general_constructor(text: str) -> None:
-    assert [value for value, _ in documents(text)] == list(yaml.load_all(text, Loader))
+def test_values_match_the_pyyaml_constructor(text: str) -> None:
+    assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, Loader))
 
 
-def test_values_of_real_manifests_are_those_of_the_general_constructor() -> None:
+def test_values_of_real_manifests_match_the_pyyaml_constructor() -> None:
     for path in EXAMPLES.rglob("*.yaml"):
         text = path.read_text()
-        assert [value for value, _ in documents(text)] == list(yaml.load_all(text, Loader)), path
+        assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, Loader)), path
 
 
-def test_a_real_number_without_a_fraction_is_a_whole_one() -> None:
+def test_a_float_without_a_fraction_becomes_an_int() -> None:
     """Helm writes 1000000 as 1e+06."""
-    ((value, _),) = documents("[1e+06, 2.0, 0.5]")
+    ((value, _),) = load_documents("[1e+06, 2.0, 0.5]")
     assert [type(number) for number in value] == [int, int, float]
 
 
-def test_an_alias_is_its_anchor_itself() -> None:
-    ((value, _),) = documents("a: &a [x, x]\nb: [*a, *a]\n")
+def test_an_alias_is_the_same_object_as_its_anchor() -> None:
+    ((value, _),) = load_documents("a: &a [x, x]\nb: [*a, *a]\n")
     assert value["b"][0] is value["b"][1]
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("\n".join(["a0: &a0 [x, x]", *(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]" for n in range(1, 30))]), "20 times"),
         ("a: &a [*a]", "contains itself"),
@@ -64,16 +64,16 @@ def test_an_alias_is_its_anchor_itself() -> None:
     ],
     ids=["aliases", "itself", "brackets", "dashes", "long"],
 )
-def test_a_document_beyond_a_limit_is_refused_by_the_name_of_the_limit(text: str, said: str) -> None:
-    with pytest.raises(bounded_yaml.TooMuchError, match=said):
-        list(documents(text))
+def test_a_document_over_a_limit_is_rejected_and_the_limit_is_named(text: str, message: str) -> None:
+    with pytest.raises(bounded_yaml.YamlLimitError, match=message):
+        list(load_documents(text))
 
 
-def test_a_wrong_word_names_its_line() -> None:
+def test_the_error_for_an_invalid_scalar_locates_it() -> None:
     with pytest.raises(yaml.YAMLError) as raised:
-        list(documents("a: 1\nb: !!int word\n"))
+        list(load_documents("a: 1\nb: !!int word\n"))
     assert raised.value.problem_mark.line == 1 or "word" in str(raised.value)
 
 
 def test_each_document_has_the_line_of_its_first_key() -> None:
-    assert [line for _, line in documents("a: 1\n---\n# a comment\nb: 2\n")] == [1, 4]
+    assert [line for _, line in load_documents("a: 1\n---\n# a comment\nb: 2\n")] == [1, 4]

@@ -1,4 +1,4 @@
-"""Large inputs are read by several processes; what comes of it is the same."""
+"""Large inputs are read by several processes, with the same result as by one."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from evenkeel.kube.objects.access import Service
+from evenkeel.kube.objects.networking import Service
 from evenkeel.snapshot import manifests, processes
 from evenkeel.snapshot.snapshot import Snapshot
 
@@ -16,52 +16,52 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 
 
 def content(snapshot: Snapshot) -> Any:
-    return snapshot.objects, snapshot.others, snapshot.problems
+    return snapshot.objects, snapshot.other_objects, snapshot.problems
 
 
 @pytest.fixture
 def in_parallel(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(processes, "available", lambda: 2)
-    monkeypatch.setattr(manifests, "BATCH", 4_000)
+    monkeypatch.setattr(processes, "max_workers", lambda: 2)
+    monkeypatch.setattr(manifests, "BATCH_CHARACTERS", 4_000)
 
 
-def test_what_is_read_in_parallel_is_what_is_read_alone(
+def test_parallel_and_sequential_reads_give_the_same_snapshot(
     in_parallel: None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "broken.yaml").write_text(
         "kind: Service\napiVersion: v1\nspec: [\n---\nkind: Service\napiVersion: v1\n"
     )
     (tmp_path / "wrong.yaml").write_text("kind: Service\napiVersion: v1\nspec: {ports: 1}\n")
-    together = manifests.read([EXAMPLES, tmp_path])
-    monkeypatch.setattr(processes, "available", lambda: 1)
-    assert content(together) == content(manifests.read([EXAMPLES, tmp_path]))
-    assert len(together.problems) == 2
+    parallel = manifests.read([EXAMPLES, tmp_path])
+    monkeypatch.setattr(processes, "max_workers", lambda: 1)
+    assert content(parallel) == content(manifests.read([EXAMPLES, tmp_path]))
+    assert len(parallel.problems) == 2
 
 
-def test_a_long_file_is_cut_between_documents_and_keeps_its_lines(in_parallel: None, tmp_path: Path) -> None:
+def test_a_long_file_is_split_between_documents_and_keeps_its_line_numbers(in_parallel: None, tmp_path: Path) -> None:
     file = tmp_path / "all.yaml"
     lines = [f"kind: Service\napiVersion: v1\nmetadata: {{name: s{n}}}\n" for n in range(500)]
     file.write_text("---\n".join(lines))
-    found = manifests.read([file]).of(Service)
-    assert [(s.name, s.line) for s in found] == [(f"s{n}", 1 + 4 * n) for n in range(500)]
+    services = manifests.read([file]).list_objects(Service)
+    assert [(s.name, s.line) for s in services] == [(f"s{n}", 1 + 4 * n) for n in range(500)]
 
 
-def test_what_a_process_cannot_do_is_done_again_where_its_error_is_seen() -> None:
+def test_an_error_in_a_worker_process_is_raised_in_the_parent() -> None:
     with pytest.raises(ZeroDivisionError):
-        processes.over(divide, [1, 0])
-    assert processes.over(divide, [1, 2]) == [1.0, 0.5]
+        processes.parallel_map(divide, [1, 0])
+    assert processes.parallel_map(divide, [1, 2]) == [1.0, 0.5]
 
 
 def divide(number: int) -> float:
     return 1 / number
 
 
-def test_nothing_is_forked_beside_threads() -> None:
+def test_no_process_is_forked_while_other_threads_run() -> None:
     done = threading.Event()
     thread = threading.Thread(target=done.wait)
     thread.start()
     try:
-        assert processes.available() == 1
+        assert processes.max_workers() == 1
     finally:
         done.set()
         thread.join()

@@ -1,4 +1,4 @@
-"""An expression is read if Prometheus would take it, refused if not, and never crashes the process."""
+"""The PromQL parser accepts what Prometheus accepts, rejects the rest, and never crashes the process."""
 
 from __future__ import annotations
 
@@ -10,10 +10,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from evenkeel.audit.lifecycle.watched_metrics import MAX_OPERATORS, InvalidExpression, needed, read
+from evenkeel.audit.lifecycle.watched_metrics import (
+    MAX_OPERATORS,
+    InvalidExpression,
+    parse_expression,
+    required_metrics,
+)
 from evenkeel.snapshot.snapshot import Unreadable
 
-RIGHT = [
+VALID = [
     "up == 0",
     "1",
     'rate(http_requests_total{status=~"5.."}[5m]) > 0.01',
@@ -40,7 +45,7 @@ RIGHT = [
     "x > 1_000",
     "holt_winters(x[1h], 0.5, 0.5)",
 ]
-WRONG = [
+INVALID = [
     "rate(x)",
     "rate(x[5m]",
     "x[5m]",
@@ -69,15 +74,15 @@ WRONG = [
 ]
 
 
-@pytest.mark.parametrize("expression", RIGHT)
-def test_a_right_expression_is_read(expression: str) -> None:
-    read(expression)
+@pytest.mark.parametrize("expression", VALID)
+def test_a_valid_expression_is_parsed(expression: str) -> None:
+    parse_expression(expression)
 
 
-@pytest.mark.parametrize("expression", WRONG)
-def test_a_wrong_expression_is_told(expression: str) -> None:
+@pytest.mark.parametrize("expression", INVALID)
+def test_an_invalid_expression_is_rejected(expression: str) -> None:
     with pytest.raises(InvalidExpression):
-        read(expression)
+        parse_expression(expression)
 
 
 _PARTS = st.sampled_from(
@@ -86,44 +91,44 @@ _PARTS = st.sampled_from(
 
 
 @given(st.one_of(st.text(max_size=40), st.lists(_PARTS, max_size=20).map(" ".join)))
-def test_whatever_is_written_is_read_or_told(expression: str) -> None:
+def test_arbitrary_input_is_parsed_or_rejected(expression: str) -> None:
     with contextlib.suppress(InvalidExpression, Unreadable):
-        read(expression)
+        parse_expression(expression)
 
 
 @pytest.mark.parametrize(
     "expression",
     ["rate(x[1e400])", "x offset 99999999999999999999", "x offset -Inf", "x offset NaN", "x[5m:0x7fffffffffffffff]"],
 )
-def test_a_duration_that_nobody_can_count_costs_one_sentence(
+def test_an_overflowing_duration_is_rejected_without_a_backtrace(
     expression: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """The parser panics on them, and Rust writes a backtrace to standard error, past Python."""
+    """The parser panics on such durations, and Rust would write a backtrace directly to standard error."""
     with pytest.raises(InvalidExpression, match="longer than any duration may be"):
-        read(expression)
+        parse_expression(expression)
     assert capfd.readouterr().err == ""
 
 
-def test_what_looks_like_a_duration_in_a_text_is_none() -> None:
-    read("""x{path="offset 1e400", other='[1e400]'} # offset 1e400""")
+def test_durations_in_strings_and_comments_are_ignored() -> None:
+    parse_expression("""x{path="offset 1e400", other='[1e400]'} # offset 1e400""")
 
 
 @pytest.mark.parametrize(
     "expression", ['"(" * 10_000 + "x" + ")" * 10_000', '"x + " * 10_000 + "x"', '"-" * 10_000 + "x"']
 )
-def test_deep_nesting_is_unreadable_and_no_crash(expression: str) -> None:
-    """In a process of its own: an overflow of the parser's stack would end this one."""
+def test_deep_nesting_is_unreadable_and_does_not_crash(expression: str) -> None:
+    """The parser runs in a subprocess, because a stack overflow would kill the test process."""
     program = f"""
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.audit.lifecycle.watched_metrics import read
+from evenkeel.audit.lifecycle.watched_metrics import parse_expression
 try:
-    read({expression})
+    parse_expression({expression})
 except Unreadable:
     print("unreadable")
 """
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
-    assert done.stdout == "unreadable\n", done.stderr
+    process = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
+    assert process.stdout == "unreadable\n", process.stderr
 
 
-def test_the_longest_expression_that_is_read_can_be_asked_for_its_metrics() -> None:
-    assert needed(read("x + " * MAX_OPERATORS + "y")) == {"x", "y"}
+def test_metrics_are_extracted_from_the_longest_allowed_expression() -> None:
+    assert required_metrics(parse_expression("x + " * MAX_OPERATORS + "y")) == {"x", "y"}

@@ -1,4 +1,4 @@
-"""Selectors: absent is not empty, and all parts must hold."""
+"""Label selectors: an absent selector differs from an empty one, and all requirements must match."""
 
 import pytest
 

@@ -1,19 +1,19 @@
-# Audits the manifests of a pull request: findings are annotations at their file and line, the summary is the job's.
+# Audits the manifests of a pull request: findings become annotations, and the summary becomes the job summary.
 #
 #   - uses: actions/checkout@v6
 #   - uses: OWNER/evenkeel/deploy/ci/github@VERSION
 #     with: {manifests: deploy/}
 name: Evenkeel
-description: What would the loss of a pod, a node or a zone cost each service of these manifests?
+description: Estimates how the failure of a pod, a node or a zone would affect each service in Kubernetes manifests
 inputs:
   manifests:
-    description: Files and directories, one a line
+    description: Files and directories, one per line
     default: .
   arguments:
-    description: More options of `evenkeel audit`, such as --profile=managed --waivers=waivers.yaml
+    description: Additional options for `evenkeel audit`, such as --profile=managed --waivers=waivers.yaml
     default: ""
   evenkeel:
-    description: What pip installs; by default the version of this action
+    description: URL or path of the wheel or source archive to install; by default the source of this action
     default: ""
 outputs:
   report:

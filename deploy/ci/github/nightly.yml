@@ -1,6 +1,6 @@
 # Copy to .github/workflows/. Every night your manifests run on a cluster of three control planes and three workers
 # (kind), a pod of your application is killed, and the report is kept.
-name: Is it still highly available?
+name: Nightly high-availability test
 on:
   schedule: [{cron: "17 2 * * *"}]
   workflow_dispatch:
@@ -8,8 +8,8 @@ permissions: {contents: read}
 concurrency: evenkeel-nightly
 env:
   MANIFESTS: deploy/
-  APPLICATION: shop/cart # NAMESPACE/DEPLOYMENT that may be broken
-  PORT: "8080" # where its containers listen
+  APPLICATION: shop/cart # NAMESPACE/DEPLOYMENT that may be disrupted
+  PORT: "8080" # the port on which its containers listen
   EVENKEEL_PACKAGE: "" # required, as Evenkeel is not on PyPI: the URL or path of its wheel or source archive
   EVENKEEL_RUNS: ${{ github.workspace }}/reports
 jobs:
@@ -21,7 +21,7 @@ jobs:
       - uses: actions/setup-python@v6
         with: {python-version: "3.13"}
       - run: pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}"
-      - name: A cluster with three control planes
+      - name: Create a cluster with three control-plane nodes
         run: |
           printf '%s\n' 'kind: Cluster' 'apiVersion: kind.x-k8s.io/v1alpha4' 'nodes:' \
             '- role: control-plane' '- role: control-plane' '- role: control-plane' \
@@ -32,10 +32,10 @@ jobs:
           kubectl --namespace="${APPLICATION%/*}" rollout status "deployment/${APPLICATION#*/}" --timeout=5m
       - name: Audit
         run: evenkeel run --cluster=kubeconfig --context=kind-nightly
-      - name: Kill a pod, and measure who notices
+      - name: Kill a pod and measure the outage
         if: always()
         run: |
-          # Through a node, as clients come: a port-forward would end with the pod that it leads to.
+          # Use a NodePort, because a port-forward would end when its pod is killed.
           namespace="${APPLICATION%/*}" name="${APPLICATION#*/}"
           kubectl --namespace="$namespace" expose deployment "$name" --name=nightly --type=NodePort --port="$PORT"
           node=$(kubectl get node nightly-worker --output='jsonpath={.status.addresses[0].address}')

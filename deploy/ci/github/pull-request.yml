@@ -1,5 +1,5 @@
 # Copy to .github/workflows/, and put the repository and the version of Evenkeel in place of OWNER and VERSION.
-name: What would a loss cost?
+name: High-availability audit
 on: pull_request
 permissions: {contents: read}
 jobs:

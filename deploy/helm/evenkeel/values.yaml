@@ -1,4 +1,4 @@
-# Every value, with its description: README.md, made from values.schema.json.
+# README.md describes every value. Its table is generated from values.schema.json.
 image:
   repository: evenkeel
   tag: ""

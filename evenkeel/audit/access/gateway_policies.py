@@ -1,7 +1,7 @@
-"""What gateways do for the routes from outside, read from each product's own objects and annotations.
+"""Detects the traffic policies that gateways apply to external routes, from each product's objects and annotations.
 
-There are five duties: authentication, rate-limit, timeout, retry, circuit-breaking. A new product is a line in
-`PREFIXES` or one more function, and its words for the duties.
+There are five policies: authentication, rate-limit, timeout, retry and circuit-breaking. To support a new product, add
+it to `PRODUCT_BY_ANNOTATION_PREFIX` or write a function for it, and add its settings to `POLICY_SETTINGS`.
 """
 
 from __future__ import annotations
@@ -11,11 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Any
 
-from evenkeel.audit.access.mesh import MESH, Mesh, hosts_of
-from evenkeel.audit.access.routes import Routes, of_mesh
-from evenkeel.kube.loose import mapping, mappings
-from evenkeel.kube.objects.access import Ingress, Service
-from evenkeel.kube.objects.base import Custom, Object
+from evenkeel.audit.access.mesh import MESH_GATEWAY, Mesh, destination_hosts
+from evenkeel.audit.access.routes import Routes, is_mesh_route
+from evenkeel.kube.objects.base import CustomResource, Object
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.gateway_api import GRPCRoute, HTTPRoute, Route, RouteRule
 from evenkeel.kube.objects.gateways import (
@@ -30,16 +28,16 @@ from evenkeel.kube.objects.gateways import (
     TykApi,
 )
 from evenkeel.kube.objects.istio import AuthorizationPolicy, EnvoyFilter, RequestAuthentication, VirtualService
+from evenkeel.kube.objects.networking import Ingress, Service
+from evenkeel.kube.unstructured import mapping, mappings
 from evenkeel.snapshot.snapshot import View
 
-AUTHENTICATION, RATE_LIMIT, TIMEOUT, RETRY, CIRCUIT = (
-    "authentication",
-    "rate-limit",
-    "timeout",
-    "retry",
-    "circuit-breaking",
-)
-WORDS = {
+AUTHENTICATION = "authentication"
+RATE_LIMIT = "rate-limit"
+TIMEOUT = "timeout"
+RETRY = "retry"
+CIRCUIT_BREAKING = "circuit-breaking"
+POLICY_SETTINGS = {
     AUTHENTICATION: (
         *("auth-url", "auth-type", "auth-tls-secret", "auth-secret", "global-auth-url"),  # ingress-nginx, HAProxy
         *("basicAuth", "digestAuth", "forwardAuth"),  # Traefik
@@ -54,198 +52,232 @@ WORDS = {
     ),
     TIMEOUT: ("proxy-read-timeout", "timeout-server", "read-timeout", "connect-timeout", "timeout"),
     RETRY: ("proxy-next-upstream", "proxy-next-upstream-tries", "retry-on", "retry", "retries"),
-    CIRCUIT: ("circuitBreaker", "upstream-policy", "api-breaker"),
+    CIRCUIT_BREAKING: ("circuitBreaker", "upstream-policy", "api-breaker"),
 }
-"""By duty: the annotations, fields and plugins that have a gateway do it, whichever product's they are."""
-_DUTIES = {word: duty for duty, words in WORDS.items() for word in words}
-OFF: tuple[object, ...] = (None, "", False, "off", "false", 0, {}, [])
+"""The annotations, fields and plugins of all products that enable each policy."""
+_POLICY_BY_SETTING = {
+    setting: policy_name for policy_name, setting_names in POLICY_SETTINGS.items() for setting in setting_names
+}
+DISABLED_VALUES: tuple[object, ...] = (None, "", False, "off", "false", 0, {}, [])
 
-KONG = "konghq.com/"
-PREFIXES = {
+KONG_PREFIX = "konghq.com/"
+PRODUCT_BY_ANNOTATION_PREFIX = {
     "nginx.ingress.kubernetes.io/": "nginx",
     "traefik.ingress.kubernetes.io/": "traefik",
-    KONG: "kong",
+    KONG_PREFIX: "kong",
     "haproxy.org/": "haproxy",
     "haproxy-ingress.github.io/": "haproxy",
 }
-"""Of an Ingress' annotations: the product whose controller reads them."""
+"""The ingress controller that reads the Ingress annotations with each prefix."""
 
-Done = set[str]
-
-
-def _set(settings: Mapping[str, Any], prefix: str = "") -> Done:
-    """The duties of what is set to something."""
-    found = (_DUTIES.get(key.removeprefix(prefix)) for key, value in settings.items() if value not in OFF)
-    return {duty for duty in found if duty is not None}
+PolicyNames = set[str]
 
 
-def _common(found: Iterable[Done]) -> Done:
-    """What is done for every one; nothing where there is none."""
-    every = list(found)
-    return set.intersection(*every) if every else set()
+def _enabled_policies(settings: Mapping[str, Any], prefix: str = "") -> PolicyNames:
+    """Return the policies that `settings` enable, ignoring `prefix` in the keys."""
+    names = (
+        _POLICY_BY_SETTING.get(key.removeprefix(prefix))
+        for key, value in settings.items()
+        if value not in DISABLED_VALUES
+    )
+    return {policy_name for policy_name in names if policy_name is not None}
+
+
+def _intersection(policy_sets: Iterable[PolicyNames]) -> PolicyNames:
+    """Return the policies that are in all of the sets, or none if there are no sets."""
+    sets = list(policy_sets)
+    return set.intersection(*sets) if sets else set()
 
 
 class GatewayPolicies(View):
-    """Routes from outside, with the gateway policies of each."""
+    """The external routes, with the traffic policies that their gateways apply."""
 
-    def all(self) -> Iterator[tuple[Object, str, Done | None]]:
-        """Each route, the field for its policies, and the duties that its gateway does for it; None where they can't be
-        read.
-        """
-        behind = defaultdict(set)
+    def all(self) -> Iterator[tuple[Object, str, PolicyNames | None]]:
+        """Yield (route, field path, names of the enabled policies). The names are None for an unknown controller."""
+        services_by_route = defaultdict(set)
         for target in Routes(self.snapshot, self.profile).targets():
-            behind[id(target.route)].add(target.service)
-        for ingress in self.of(Ingress):
-            done = self._by_controller(ingress)
-            services = self._by_services(behind[id(ingress)])
-            yield ingress, "metadata.annotations", None if done is None else done | services
+            services_by_route[id(target.route)].add(target.service)
+        for ingress in self.list_objects(Ingress):
+            enabled = self._ingress_policies(ingress)
+            service_policies = self._service_policies(services_by_route[id(ingress)])
+            yield ingress, "metadata.annotations", None if enabled is None else enabled | service_policies
         for kind in (HTTPRoute, GRPCRoute):
-            for route in self.of(kind):
-                if not of_mesh(route):
-                    yield route, "spec.rules", self._of_route(route) | self._by_services(behind[id(route)])
-        for virtual in self.of(VirtualService):
-            from_outside = any(gateway != MESH for gateway in virtual.declared.gateways or ())
-            if from_outside and any(each.route for each in virtual.declared.http or ()):
-                yield virtual, "spec.http", self._of_istio(virtual)
-        for traefik in self.of(IngressRoute):
-            yield traefik, "spec", self._of_traefik(traefik)
-        for tyk in self.of(TykApi):
-            yield tyk, "spec", _of_tyk(tyk.spec)
-        for apisix in self.of(ApisixRoute):
-            yield apisix, "spec", _common(map(_of_apisix, mappings(apisix.spec, "http")))
+            for route in self.list_objects(kind):
+                if not is_mesh_route(route):
+                    yield (
+                        route,
+                        "spec.rules",
+                        self._gateway_api_policies(route) | self._service_policies(services_by_route[id(route)]),
+                    )
+        for virtual_service in self.list_objects(VirtualService):
+            from_outside = any(gateway != MESH_GATEWAY for gateway in virtual_service.typed_spec.gateways or ())
+            if from_outside and any(http_route.route for http_route in virtual_service.typed_spec.http or ()):
+                yield virtual_service, "spec.http", self._istio_policies(virtual_service)
+        for traefik in self.list_objects(IngressRoute):
+            yield traefik, "spec", self._traefik_policies(traefik)
+        for tyk in self.list_objects(TykApi):
+            yield tyk, "spec", _tyk_policies(tyk.spec)
+        for apisix in self.list_objects(ApisixRoute):
+            yield apisix, "spec", _intersection(map(_apisix_policies, mappings(apisix.spec, "http")))
 
-    def _by_controller(self, ingress: Ingress) -> Done | None:
-        """What its controller does; None for one that is unknown or can't be read."""
-        given = ingress.annotations
-        chosen = (ingress.spec.ingress_class_name or given.get("kubernetes.io/ingress.class", "")).lower()
-        for prefix, product in PREFIXES.items():
-            own = {key.removeprefix(prefix): value for key, value in given.items() if key.startswith(prefix)}
-            if product in chosen or (own and not chosen):
+    def _ingress_policies(self, ingress: Ingress) -> PolicyNames | None:
+        """Return the policies that the Ingress's controller applies, or None if the controller is unknown."""
+        annotations = ingress.annotations
+        ingress_class = (ingress.spec.ingress_class_name or annotations.get("kubernetes.io/ingress.class", "")).lower()
+        for prefix, product in PRODUCT_BY_ANNOTATION_PREFIX.items():
+            settings = {key.removeprefix(prefix): value for key, value in annotations.items() if key.startswith(prefix)}
+            if product in ingress_class or (settings and not ingress_class):
                 break
         else:
             return None
         if product == "kong":
-            return self._plugins(ingress.namespace, _names(own.get("plugins", "")))
+            return self._kong_plugin_policies(ingress.namespace, _split_names(settings.get("plugins", "")))
         if product == "traefik":
-            names = {name.partition("@")[0] for name in _names(own.get("router.middlewares", ""))}
-            chain = [each for each in self.snapshot.of(Middleware) if "-".join(each.key) in names]
-            return _by_middlewares(chain) | self._by_transport(ingress.namespace)
-        done = _set(own)
-        for config in self.snapshot.of(ConfigMap) if product == "nginx" else ():
+            names = {name.partition("@")[0] for name in _split_names(settings.get("router.middlewares", ""))}
+            chain = [
+                middleware for middleware in self.snapshot.list_objects(Middleware) if "-".join(middleware.key) in names
+            ]
+            return _middleware_policies(chain) | self._transport_policies(ingress.namespace)
+        enabled = _enabled_policies(settings)
+        for config in self.snapshot.list_objects(ConfigMap) if product == "nginx" else ():
             if config.labels.get("app.kubernetes.io/name") == "ingress-nginx":
-                done |= _set(config.data or {})
-        return done
+                enabled |= _enabled_policies(config.data or {})
+        return enabled
 
-    def _by_services(self, behind: Iterable[tuple[str, str]]) -> Done:
-        """What Kong by its annotations, or the mesh, does for every Service behind a route."""
-        found = []
-        for namespace, name in behind:
-            service = self.snapshot.named(Service, namespace, name)
-            done = _set(service.annotations, KONG) if service is not None else set()
-            found.append(done | self._by_mesh(f"{name}.{namespace}.svc.cluster.local"))
-        return _common(found)
+    def _service_policies(self, service_keys: Iterable[tuple[str, str]]) -> PolicyNames:
+        """Return the policies that Kong annotations or the mesh apply to all of the Services."""
+        policy_sets = []
+        for namespace, name in service_keys:
+            service = self.snapshot.get_object(Service, namespace, name)
+            enabled = _enabled_policies(service.annotations, KONG_PREFIX) if service is not None else set()
+            policy_sets.append(enabled | self._mesh_policies(f"{name}.{namespace}.svc.cluster.local"))
+        return _intersection(policy_sets)
 
     @cached_property
     def _mesh(self) -> Mesh:
         return Mesh(self.snapshot, self.profile)
 
-    def _by_mesh(self, host: str) -> Done:
-        policies = [rule.declared.traffic_policy for rule in self._mesh.rules(host)]
-        return {CIRCUIT} if any(each is not None and each.outlier_detection is not None for each in policies) else set()
+    def _mesh_policies(self, host: str) -> PolicyNames:
+        policies = [rule.typed_spec.traffic_policy for rule in self._mesh.destination_rules(host)]
+        return (
+            {CIRCUIT_BREAKING}
+            if any(policy is not None and policy.outlier_detection is not None for policy in policies)
+            else set()
+        )
 
-    def _of_route(self, route: Route) -> Done:
-        """Set in all rules of the route, or in policies of Envoy Gateway, Istio and Kong for it or its gateways."""
-        done = _common(self._of_rule(route.namespace, rule) for rule in route.spec.rules or ())
-        done |= self._plugins(route.namespace, _names(route.annotations.get(f"{KONG}plugins", "")))
-        objects = {(route.kind, *route.key)}
+    def _gateway_api_policies(self, route: Route) -> PolicyNames:
+        """Return the policies set in all rules of the route, or attached to it or its gateways."""
+        enabled = _intersection(self._rule_policies(route.namespace, rule) for rule in route.spec.rules or ())
+        enabled |= self._kong_plugin_policies(
+            route.namespace, _split_names(route.annotations.get(f"{KONG_PREFIX}plugins", ""))
+        )
+        targets = {(route.kind, *route.key)}
         for parent in route.spec.parent_refs or ():
-            objects.add((parent.kind, parent.namespace or route.namespace, parent.name))
+            targets.add((parent.kind, parent.namespace or route.namespace, parent.name))
         for product in (SecurityPolicy, BackendTrafficPolicy):
-            for policy in self.snapshot.of(product):
-                done |= _set(policy.spec) if _aims_at(policy, objects) else set()
+            for policy in self.snapshot.list_objects(product):
+                enabled |= _enabled_policies(policy.spec) if _targets_any(policy, targets) else set()
         for kind in (RequestAuthentication, AuthorizationPolicy):
-            done |= {AUTHENTICATION for policy in self.snapshot.of(kind) if _aims_at(policy, objects)}
-        return done
+            enabled |= {AUTHENTICATION for policy in self.snapshot.list_objects(kind) if _targets_any(policy, targets)}
+        return enabled
 
-    def _of_rule(self, namespace: str, rule: RouteRule) -> Done:
-        timeouts, names = rule.timeouts, {f.extension_ref.name for f in rule.filters or () if f.extension_ref}
-        done = {RETRY} if rule.retry is not None else set()
+    def _rule_policies(self, namespace: str, rule: RouteRule) -> PolicyNames:
+        timeouts = rule.timeouts
+        names = {f.extension_ref.name for f in rule.filters or () if f.extension_ref}
+        enabled = {RETRY} if rule.retry is not None else set()
         if timeouts is not None and (timeouts.request or timeouts.backend_request):
-            done.add(TIMEOUT)
-        chain = [each for each in self.snapshot.of(Middleware) if each.namespace == namespace and each.name in names]
-        return done | _by_middlewares(chain) | self._plugins(namespace, names)
+            enabled.add(TIMEOUT)
+        chain = [
+            middleware
+            for middleware in self.snapshot.list_objects(Middleware)
+            if middleware.namespace == namespace and middleware.name in names
+        ]
+        return enabled | _middleware_policies(chain) | self._kong_plugin_policies(namespace, names)
 
-    def _of_istio(self, virtual: VirtualService) -> Done:
-        """Set in all its routes, or by its gateways for all traffic."""
-        http = [each for each in virtual.declared.http or () if each.route]
-        done = {TIMEOUT} if all(each.timeout for each in http) else set()
-        if all(each.retries is not None and (each.retries.attempts or 0) > 0 for each in http):
-            done.add(RETRY)
-        named = [name for name in virtual.declared.gateways or () if name != MESH]
-        places = {name.rpartition("/")[0] or virtual.namespace for name in named}
-        places.add(self.profile.mesh.root_namespace)
+    def _istio_policies(self, virtual_service: VirtualService) -> PolicyNames:
+        """Return the policies set in all HTTP routes of the VirtualService, or by its gateways for all traffic."""
+        http = [route for route in virtual_service.typed_spec.http or () if route.route]
+        enabled = {TIMEOUT} if all(route.timeout for route in http) else set()
+        if all(route.retries is not None and (route.retries.attempts or 0) > 0 for route in http):
+            enabled.add(RETRY)
+        gateways = [name for name in virtual_service.typed_spec.gateways or () if name != MESH_GATEWAY]
+        namespaces = {name.rpartition("/")[0] or virtual_service.namespace for name in gateways}
+        namespaces.add(self.profile.mesh.root_namespace)
         for kind in (RequestAuthentication, AuthorizationPolicy):
-            done |= {AUTHENTICATION for policy in self.snapshot.of(kind) if policy.namespace in places}
-        if any(f.namespace in places and "ratelimit" in str(f.spec).lower() for f in self.snapshot.of(EnvoyFilter)):
-            done.add(RATE_LIMIT)
-        return done | _common(map(self._by_mesh, hosts_of(virtual)))
+            enabled |= {AUTHENTICATION for policy in self.snapshot.list_objects(kind) if policy.namespace in namespaces}
+        if any(
+            envoy_filter.namespace in namespaces and "ratelimit" in str(envoy_filter.spec).lower()
+            for envoy_filter in self.snapshot.list_objects(EnvoyFilter)
+        ):
+            enabled.add(RATE_LIMIT)
+        return enabled | _intersection(map(self._mesh_policies, destination_hosts(virtual_service)))
 
-    def _of_traefik(self, route: IngressRoute) -> Done:
-        """What the middlewares of all its routes do."""
-        found = []
-        for each in mappings(route.spec, "routes"):
-            wanted = {
-                (str(m.get("namespace") or route.namespace), str(m.get("name"))) for m in mappings(each, "middlewares")
+    def _traefik_policies(self, route: IngressRoute) -> PolicyNames:
+        """Return the policies that Traefik applies to all rules of the IngressRoute."""
+        policy_sets = []
+        for rule in mappings(route.spec, "routes"):
+            middleware_keys = {
+                (str(m.get("namespace") or route.namespace), str(m.get("name"))) for m in mappings(rule, "middlewares")
             }
-            found.append(_by_middlewares(m for m in self.snapshot.of(Middleware) if m.key in wanted))
-        return _common(found) | self._by_transport(route.namespace)
+            policy_sets.append(
+                _middleware_policies(m for m in self.snapshot.list_objects(Middleware) if m.key in middleware_keys)
+            )
+        return _intersection(policy_sets) | self._transport_policies(route.namespace)
 
-    def _by_transport(self, namespace: str) -> Done:
-        transports = [each for each in self.snapshot.of(ServersTransport) if each.namespace == namespace]
-        return {TIMEOUT} if any(each.spec.get("forwardingTimeouts") for each in transports) else set()
+    def _transport_policies(self, namespace: str) -> PolicyNames:
+        transports = [
+            transport for transport in self.snapshot.list_objects(ServersTransport) if transport.namespace == namespace
+        ]
+        return {TIMEOUT} if any(transport.spec.get("forwardingTimeouts") for transport in transports) else set()
 
-    def _plugins(self, namespace: str, names: Iterable[str]) -> Done:
-        """Of Kong's plugins of these names, and of those that are global."""
-        wanted = set(names)
-        found = [p.plugin for p in self.snapshot.of(KongPlugin) if p.namespace == namespace and p.name in wanted]
-        everywhere = self.snapshot.of(KongClusterPlugin)
-        found += [p.plugin for p in everywhere if p.name in wanted or p.labels.get("global") == "true"]
-        return _set(dict.fromkeys(found, True))
+    def _kong_plugin_policies(self, namespace: str, names: Iterable[str]) -> PolicyNames:
+        """Return the policies that the named Kong plugins and the global ones enable."""
+        plugin_names = set(names)
+        plugins = [
+            p.plugin
+            for p in self.snapshot.list_objects(KongPlugin)
+            if p.namespace == namespace and p.name in plugin_names
+        ]
+        cluster_plugins = self.snapshot.list_objects(KongClusterPlugin)
+        plugins += [p.plugin for p in cluster_plugins if p.name in plugin_names or p.labels.get("global") == "true"]
+        return _enabled_policies(dict.fromkeys(plugins, True))
 
 
-def _names(listed: str) -> set[str]:
+def _split_names(listed: str) -> set[str]:
     return {name.strip() for name in listed.split(",")}
 
 
-def _by_middlewares(chain: Iterable[Middleware]) -> Done:
-    return set().union(*(_set(each.spec) for each in chain))
+def _middleware_policies(chain: Iterable[Middleware]) -> PolicyNames:
+    return set().union(*(_enabled_policies(middleware.spec) for middleware in chain))
 
 
-def _aims_at(policy: Custom, objects: set[tuple[str, str, str]]) -> bool:
+def _targets_any(policy: CustomResource, objects: set[tuple[str, str, str]]) -> bool:
     targets = [mapping(policy.spec, "targetRef"), *mappings(policy.spec, "targetRefs")]
     return any(
-        (str(each.get("kind")), str(each.get("namespace") or policy.namespace), str(each.get("name"))) in objects
-        for each in targets
+        (str(target.get("kind")), str(target.get("namespace") or policy.namespace), str(target.get("name"))) in objects
+        for target in targets
     )
 
 
-def _of_tyk(api: dict[str, Any]) -> Done:
-    """Of an ApiDefinition. Timeouts and circuit breakers are each version's extended paths."""
-    done = set() if api.get("use_keyless") else {AUTHENTICATION}
-    if not api.get("disable_rate_limit") and mapping(api, "global_rate_limit").get("rate") not in OFF:
-        done.add(RATE_LIMIT)
+def _tyk_policies(api: dict[str, Any]) -> PolicyNames:
+    """Return the policies of a Tyk ApiDefinition. Timeouts and circuit breakers must be set in every version."""
+    enabled = set() if api.get("use_keyless") else {AUTHENTICATION}
+    if not api.get("disable_rate_limit") and mapping(api, "global_rate_limit").get("rate") not in DISABLED_VALUES:
+        enabled.add(RATE_LIMIT)
     paths = [mapping(version, "extended_paths") for version in mapping(api, "version_data.versions").values()]
-    for name, duty in (("hard_timeouts", TIMEOUT), ("circuit_breakers", CIRCUIT)):
-        if paths and all(each.get(name) for each in paths):
-            done.add(duty)
-    return done
+    for name, policy_name in (("hard_timeouts", TIMEOUT), ("circuit_breakers", CIRCUIT_BREAKING)):
+        if paths and all(version_paths.get(name) for version_paths in paths):
+            enabled.add(policy_name)
+    return enabled
 
 
-def _of_apisix(rule: dict[str, Any]) -> Done:
-    """Of one of an ApisixRoute's HTTP rules."""
-    done = _set({str(each.get("name")): each.get("enable", True) for each in mappings(rule, "plugins")})
+def _apisix_policies(rule: dict[str, Any]) -> PolicyNames:
+    """Return the policies of one HTTP rule of an ApisixRoute."""
+    enabled = _enabled_policies(
+        {str(plugin.get("name")): plugin.get("enable", True) for plugin in mappings(rule, "plugins")}
+    )
     if mapping(rule, "authentication").get("enable"):
-        done.add(AUTHENTICATION)
+        enabled.add(AUTHENTICATION)
     if rule.get("timeout"):
-        done.add(TIMEOUT)
-    return done
+        enabled.add(TIMEOUT)
+    return enabled

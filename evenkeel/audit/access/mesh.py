@@ -6,9 +6,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from evenkeel.audit.access.entry import of_istio
-from evenkeel.kube.objects.access import Service
-from evenkeel.kube.objects.base import Metadata, numbered
+from evenkeel.audit.access.entry_points import is_istio_gateway
+from evenkeel.kube.objects.base import Metadata, with_field_paths
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.istio import (
     AuthorizationPolicy,
@@ -24,21 +23,22 @@ from evenkeel.kube.objects.istio import (
     WeightedDestination,
 )
 from evenkeel.kube.objects.knative import KnativeService
+from evenkeel.kube.objects.networking import Service
 from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot, View, remembered
+from evenkeel.snapshot.snapshot import Snapshot, View, cached_per_snapshot
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, Workloads
 
-INJECT = "sidecar.istio.io/inject"
-MESH = "mesh"  # the gateway of a VirtualService that means every sidecar
-DOMAIN = "svc.cluster.local"
-_OF_SERVICE = re.compile(r"^([^.*]+)\.([^.]+)\.svc\.(.+)$")
+SIDECAR_INJECT_KEY = "sidecar.istio.io/inject"
+MESH_GATEWAY = "mesh"  # the gateway of a VirtualService that means every sidecar
+SERVICE_DOMAIN = "svc.cluster.local"
+_SERVICE_HOST_PATTERN = re.compile(r"^([^.*]+)\.([^.]+)\.svc\.(.+)$")
 
 
 @dataclass(frozen=True)
-class Policy:
-    """The policy of a service, of one subset or of one port, after inheritance. `path` leads to its trafficPolicy."""
+class EffectivePolicy:
+    """The traffic policy of a service, subset or port after inheritance. `path` is its field path in `rule`."""
 
     rule: DestinationRule
     path: str
@@ -48,7 +48,7 @@ class Policy:
 
 
 class Mesh(View):
-    """The service mesh: Istio's objects, control plane, gateways and members. Hosts are meant by their full names."""
+    """The Istio service mesh: its objects, control plane, gateways and workloads. Hosts are fully qualified names."""
 
     def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
         super().__init__(snapshot, profile)
@@ -57,141 +57,168 @@ class Mesh(View):
 
     @property
     def present(self) -> bool:
-        """Whether there are any objects of a mesh."""
+        """Whether there is any Istio configuration, istiod or workload with a sidecar."""
         kinds = (VirtualService, DestinationRule, PeerAuthentication, AuthorizationPolicy)
-        return any(self.snapshot.of(kind) for kind in kinds) or bool(self.istiods()) or any(self.meshed())
+        return (
+            any(self.snapshot.list_objects(kind) for kind in kinds)
+            or bool(self.istiods())
+            or any(self.sidecar_workloads())
+        )
 
-    @remembered
+    @cached_per_snapshot
     def istiods(self) -> list[Workload]:
-        found = [w for w in self.workloads.everywhere() if w.replicated and _is_istiod(w)]
-        return [w for w in found if not w.asleep] or found  # an old revision scaled to zero is none, unless it is alone
+        """Return the istiod workloads. Those scaled to zero, such as old revisions, count only if there is no other."""
+        revisions = [w for w in self.workloads.in_all_namespaces() if w.replicated and _is_istiod(w)]
+        return [w for w in revisions if not w.scaled_to_zero] or revisions
 
     def gateways(self) -> list[Workload]:
-        """Proxies that are not sidecars: ingress, egress, waypoints."""
-        return [w for w in self.workloads.everywhere() if of_istio(w) and not w.asleep]
+        """Return the Istio proxies that are not sidecars: ingress gateways, egress gateways and waypoints."""
+        return [w for w in self.workloads.in_all_namespaces() if is_istio_gateway(w) and not w.scaled_to_zero]
 
     def _labels(self, namespace: str) -> Mapping[str, str]:
         return self.snapshot.derive(_labels_of_namespaces).get(namespace, {})
 
-    def injected(self, namespace: str, metadata: Metadata, host_network: bool) -> bool:
-        """Whether Istio puts a sidecar into a pod, decided as its webhooks do."""
+    def injects_sidecar(self, namespace: str, metadata: Metadata, host_network: bool) -> bool:
+        """Return whether Istio injects a sidecar into a pod with this metadata.
+
+        Source: Istio documentation, "Installing the Sidecar".
+        """
         if host_network:
             return False
-        own = (metadata.labels or {}).get(INJECT) or (metadata.annotations or {}).get(INJECT)
+        pod_setting = (metadata.labels or {}).get(SIDECAR_INJECT_KEY) or (metadata.annotations or {}).get(
+            SIDECAR_INJECT_KEY
+        )
         labels = self._labels(namespace)
-        if own == "false" or labels.get("istio-injection") == "disabled":
+        if pod_setting == "false" or labels.get("istio-injection") == "disabled":
             return False
-        revision = "istio.io/rev" in labels or "istio.io/rev" in (metadata.labels or {})
-        return own == "true" or labels.get("istio-injection") == "enabled" or revision
+        has_revision = "istio.io/rev" in labels or "istio.io/rev" in (metadata.labels or {})
+        return pod_setting == "true" or labels.get("istio-injection") == "enabled" or has_revision
 
-    def ambient(self, namespace: str) -> bool:
-        """Whether its pods are in the mesh without sidecars."""
+    def is_ambient(self, namespace: str) -> bool:
+        """Return whether the namespace is in ambient mode, in which pods join the mesh without sidecars."""
         return self._labels(namespace).get("istio.io/dataplane-mode") == "ambient"
 
-    @remembered
-    def meshed(self) -> list[Workload]:
-        """Workloads in scope whose pods get a sidecar."""
+    @cached_per_snapshot
+    def sidecar_workloads(self) -> list[Workload]:
+        """Return the workloads in scope whose pods get a sidecar."""
         return [
-            each
-            for each in self.workloads.all()
-            if self.injected(each.namespace, each.template.metadata, each.spec.host_network) and not of_istio(each)
+            workload
+            for workload in self.workloads.all()
+            if self.injects_sidecar(workload.namespace, workload.template.metadata, workload.spec.host_network)
+            and not is_istio_gateway(workload)
         ]
 
-    def called(self) -> list[Service]:
-        """The Services in scope to which the mesh's rules can apply: they have meshed pods, or a route or rule names
-        them. Headless ones are left out, since clients call their pods directly.
+    def routed_services(self) -> list[Service]:
+        """Return the Services in scope that have pods with sidecars, or that a route or DestinationRule names.
+
+        Headless Services are excluded, because clients connect to their pods directly.
         """
-        meshed = set(self.meshed())
-        hosts = {full(r.declared.host, r.namespace) for r in self.snapshot.of(DestinationRule)}
-        hosts.update(*map(hosts_of, self.snapshot.of(VirtualService)))
-        named = {service_of(host) for host in hosts}
+        sidecar_workloads = set(self.sidecar_workloads())
+        hosts = {qualified_host(r.typed_spec.host, r.namespace) for r in self.snapshot.list_objects(DestinationRule)}
+        hosts.update(*map(destination_hosts, self.snapshot.list_objects(VirtualService)))
+        routed_keys = {service_key(host) for host in hosts}
         return [
             service
-            for service in (self.services.selecting() if meshed or hosts else ())
+            for service in (self.services.with_selector() if sidecar_workloads or hosts else ())
             if not service.headless
-            and (service.key in named or not meshed.isdisjoint(self.services.workloads(service)))
+            and (service.key in routed_keys or not sidecar_workloads.isdisjoint(self.services.workloads(service)))
         ]
 
     def service(self, host: str) -> Service | None:
-        key = service_of(host)
-        return self.snapshot.named(Service, *key) if key else None
+        """Return the Service that a fully qualified host refers to, or None."""
+        key = service_key(host)
+        return self.snapshot.get_object(Service, *key) if key else None
 
-    def knows(self, host: str, namespace: str) -> bool:
-        """Whether a host that a namespace calls is a Service or a ServiceEntry."""
-        key = service_of(host)
-        if key and (self.snapshot.named(Service, *key) or self.snapshot.named(KnativeService, *key)):
+    def host_exists(self, host: str, namespace: str) -> bool:
+        """Return whether `host` is a Service, a Knative Service, or a ServiceEntry visible from `namespace`."""
+        key = service_key(host)
+        if key and (self.snapshot.get_object(Service, *key) or self.snapshot.get_object(KnativeService, *key)):
             return True
-        for entry in self.snapshot.of(ServiceEntry):
-            shown = entry.declared.export_to or ["*"]
-            if "*" in shown or namespace in shown or ("." in shown and namespace == entry.namespace):
-                own = [full(each, entry.namespace) for each in entry.declared.hosts or ()]
-                if any(_covers(each, host) or _covers(host, each) for each in own):
+        for entry in self.snapshot.list_objects(ServiceEntry):
+            exported_to = entry.typed_spec.export_to or ["*"]
+            if "*" in exported_to or namespace in exported_to or ("." in exported_to and namespace == entry.namespace):
+                entry_hosts = [
+                    qualified_host(entry_host, entry.namespace) for entry_host in entry.typed_spec.hosts or ()
+                ]
+                if any(
+                    _host_matches(entry_host, host) or _host_matches(host, entry_host) for entry_host in entry_hosts
+                ):
                     return True
         return False
 
-    def rules(self, host: str) -> list[DestinationRule]:
-        """The DestinationRules for a host: those that name it, else those with the longest wildcard that matches it."""
-        by_host = self.snapshot.derive(_rules)
+    def destination_rules(self, host: str) -> list[DestinationRule]:
+        """Return the DestinationRules that name the host, or else those with the longest matching wildcard."""
+        by_host = self.snapshot.derive(_rules_by_host)
         if host in by_host:
             return by_host[host]
-        patterns = [each for each in self.snapshot.derive(_wildcards) if _covers(each, host)]
+        patterns = [pattern for pattern in self.snapshot.derive(_wildcard_hosts) if _host_matches(pattern, host)]
         return by_host[max(patterns, key=len)] if patterns else []
 
-    def policies(self, service: Service) -> Iterator[Policy]:
-        """The policies that DestinationRules set for a Service: for all of it, each subset and each port."""
-        rules = self.rules(f"{service.name}.{service.namespace}.{DOMAIN}")
-        ruling = next((r for r in rules if r.declared.traffic_policy is not None), rules[0] if rules else None)
-        base = (ruling.declared.traffic_policy if ruling is not None else None) or TrafficPolicy()
-        for rule in rules:
-            if rule is ruling:
-                yield Policy(rule, "spec.trafficPolicy", None, base.outlier_detection, base.connection_pool)
-                for path, port in numbered("spec.trafficPolicy.portLevelSettings", base.port_level_settings):
-                    # a port's settings replace the destination's as a whole: what they leave out is off
-                    yield Policy(rule, path, None, port.outlier_detection, port.connection_pool)
-            for path, subset in numbered("spec.subsets", rule.declared.subsets):
-                own = subset.traffic_policy
-                if own is not None:
-                    outlier = own.outlier_detection or base.outlier_detection
-                    pool = own.connection_pool or base.connection_pool
-                    yield Policy(rule, f"{path}.trafficPolicy", subset, outlier, pool)
+    def policies(self, service: Service) -> Iterator[EffectivePolicy]:
+        """Yield the effective traffic policies of a Service: for the whole Service, each port and each subset.
+
+        Source: Istio documentation, "Destination Rule".
+        """
+        destination_rules = self.destination_rules(f"{service.name}.{service.namespace}.{SERVICE_DOMAIN}")
+        primary_rule = next(
+            (r for r in destination_rules if r.typed_spec.traffic_policy is not None),
+            destination_rules[0] if destination_rules else None,
+        )
+        base = (primary_rule.typed_spec.traffic_policy if primary_rule is not None else None) or TrafficPolicy()
+        for rule in destination_rules:
+            if rule is primary_rule:
+                yield EffectivePolicy(rule, "spec.trafficPolicy", None, base.outlier_detection, base.connection_pool)
+                for path, port in with_field_paths("spec.trafficPolicy.portLevelSettings", base.port_level_settings):
+                    # Port-level settings inherit nothing from the destination: omitted ones are off.
+                    yield EffectivePolicy(rule, path, None, port.outlier_detection, port.connection_pool)
+            for path, subset in with_field_paths("spec.subsets", rule.typed_spec.subsets):
+                subset_policy = subset.traffic_policy
+                if subset_policy is not None:
+                    outlier = subset_policy.outlier_detection or base.outlier_detection
+                    pool = subset_policy.connection_pool or base.connection_pool
+                    yield EffectivePolicy(rule, f"{path}.trafficPolicy", subset, outlier, pool)
 
 
-def full(host: str, namespace: str) -> str:
-    """A name without dots means a Service of the object's own namespace; any other name is taken as it is."""
-    return host if "." in host or host == "*" or not host else f"{host}.{namespace}.{DOMAIN}"
+def qualified_host(host: str, namespace: str) -> str:
+    """Return the fully qualified form of `host`. A name without dots refers to a Service in `namespace`."""
+    return host if "." in host or host == "*" or not host else f"{host}.{namespace}.{SERVICE_DOMAIN}"
 
 
-def service_of(host: str) -> tuple[str, str] | None:
-    """Namespace and name of the Service that a full name means; None for a name outside the cluster's domain."""
-    match = _OF_SERVICE.match(host)
+def service_key(host: str) -> tuple[str, str] | None:
+    """Return the (namespace, name) of the Service for a qualified host, or None for a host outside the cluster."""
+    match = _SERVICE_HOST_PATTERN.match(host)
     return (match[2], match[1]) if match else None
 
 
-def splits(virtual: VirtualService) -> Iterator[tuple[str, Sequence[WeightedDestination]]]:
-    """The destinations of each route of a VirtualService, and the field that lists them."""
-    declared = virtual.declared
-    every: Mapping[str, Sequence[StreamRoute] | None] = {
-        "http": declared.http,
-        "tls": declared.tls,
-        "tcp": declared.tcp,
+def route_destinations(virtual_service: VirtualService) -> Iterator[tuple[str, Sequence[WeightedDestination]]]:
+    """Yield the field path and the weighted destinations of each route of a VirtualService."""
+    spec = virtual_service.typed_spec
+    routes_by_protocol: Mapping[str, Sequence[StreamRoute] | None] = {
+        "http": spec.http,
+        "tls": spec.tls,
+        "tcp": spec.tcp,
     }
-    for kind, routes in every.items():
-        for path, each in numbered(f"spec.{kind}", routes):
-            yield f"{path}.route", each.route or ()
+    for protocol, routes in routes_by_protocol.items():
+        for path, route in with_field_paths(f"spec.{protocol}", routes):
+            yield f"{path}.route", route.route or ()
 
 
-def hosts_of(virtual: VirtualService) -> set[str]:
-    """The hosts that its routes lead to."""
-    return {full(each.destination.host, virtual.namespace) for _, split in splits(virtual) for each in split}
+def destination_hosts(virtual_service: VirtualService) -> set[str]:
+    """Return the fully qualified hosts that the routes of a VirtualService lead to."""
+    return {
+        qualified_host(weighted.destination.host, virtual_service.namespace)
+        for _, split in route_destinations(virtual_service)
+        for weighted in split
+    }
 
 
-def _covers(pattern: str, host: str) -> bool:
-    """Whether a host, perhaps with a leading *, means another."""
+def _host_matches(pattern: str, host: str) -> bool:
+    """Return whether `pattern`, which may start with *, matches `host`."""
     return host.endswith(pattern[1:]) if pattern.startswith("*") else pattern == host
 
 
 def _labels_of_namespaces(snapshot: Snapshot) -> dict[str, Mapping[str, str]]:
-    return {each.name: each.labels for each in snapshot.of(Namespace)}
+    return {namespace.name: namespace.labels for namespace in snapshot.list_objects(Namespace)}
 
 
 def _is_istiod(workload: Workload) -> bool:
@@ -199,13 +226,13 @@ def _is_istiod(workload: Workload) -> bool:
     return workload.pod_labels.get("app") == "istiod" or "pilot" in images
 
 
-def _rules(snapshot: Snapshot) -> dict[str, list[DestinationRule]]:
-    """By full host, the oldest first: where two conflict, Istio uses the oldest."""
-    found: dict[str, list[DestinationRule]] = {}
-    for rule in sorted(snapshot.of(DestinationRule), key=lambda r: r.metadata.creation_timestamp or ""):
-        found.setdefault(full(rule.declared.host, rule.namespace), []).append(rule)
-    return found
+def _rules_by_host(snapshot: Snapshot) -> dict[str, list[DestinationRule]]:
+    """Return the DestinationRules by qualified host, oldest first, because the oldest wins a conflict."""
+    by_host: dict[str, list[DestinationRule]] = {}
+    for rule in sorted(snapshot.list_objects(DestinationRule), key=lambda r: r.metadata.creation_timestamp or ""):
+        by_host.setdefault(qualified_host(rule.typed_spec.host, rule.namespace), []).append(rule)
+    return by_host
 
 
-def _wildcards(snapshot: Snapshot) -> list[str]:
-    return [host for host in snapshot.derive(_rules) if host.startswith("*")]
+def _wildcard_hosts(snapshot: Snapshot) -> list[str]:
+    return [host for host in snapshot.derive(_rules_by_host) if host.startswith("*")]

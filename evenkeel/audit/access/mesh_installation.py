@@ -1,4 +1,4 @@
-"""Which parts of Istio an installer runs: IstioOperator, and the Sail operator's Istio."""
+"""Finds the Istio components that an IstioOperator, or the Sail operator's Istio resource, installs."""
 
 from __future__ import annotations
 
@@ -6,59 +6,68 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from evenkeel.kube.loose import at, mapping, mappings
-from evenkeel.kube.objects.base import Custom, numbered
+from evenkeel.kube.objects.base import CustomResource, with_field_paths
 from evenkeel.kube.objects.istio import Istio, IstioOperator
+from evenkeel.kube.unstructured import get_nested, mapping, mappings
 from evenkeel.snapshot.snapshot import Snapshot
 
-WITHOUT_ISTIOD = ("remote", "empty")
-GATEWAYS = {
+PROFILES_WITHOUT_ISTIOD = ("remote", "empty")
+DEFAULT_GATEWAYS = {
     "ingressGateways": ("istio-ingressgateway", ("default", "demo", "preview", "openshift")),
     "egressGateways": ("istio-egressgateway", ("demo",)),
 }
-"""By component: the gateway that Istio brings, and the profiles that run it."""
+"""The default gateway's name and the installation profiles that enable it, by IstioOperator component."""
 
 
 @dataclass(frozen=True)
-class Part:
-    """istiod, or a gateway. `replicas` is the fewest it runs with, None for an invalid number; `stated` the value at
-    `path`, None for the installer's default of 1.
+class IstioComponent:
+    """An installed istiod or gateway.
+
+    `replicas` is its minimum replica count, or None if that is invalid. `configured_value` is the value at `path`, or
+    None for the installer's default of 1. `has_budget` is whether it gets a PodDisruptionBudget.
     """
 
-    subject: Custom
+    subject: CustomResource
     name: str
     replicas: int | None
     path: str
-    stated: Any
-    budget: bool
+    configured_value: Any
+    has_budget: bool
 
 
-def parts(snapshot: Snapshot) -> Iterator[Part]:
-    for operator in snapshot.of(IstioOperator):
+def installed_components(snapshot: Snapshot) -> Iterator[IstioComponent]:
+    """Yield the istiod and gateway components that the installer resources enable."""
+    for operator in snapshot.list_objects(IstioOperator):
         profile = operator.spec.get("profile") or "default"
         pilot = mapping(operator.spec, "components.pilot")
-        if pilot.get("enabled", profile not in WITHOUT_ISTIOD):
-            yield _part(operator, "istiod", "pilot", pilot, "spec.components.pilot")
-        for key, (usual, profiles) in GATEWAYS.items():
-            listed = mappings(operator.spec, f"components.{key}")
-            if all(each.get("name", usual) != usual for each in listed):
-                listed.append({})
-            for path, each in numbered(f"spec.components.{key}", listed):
-                name = str(each.get("name", usual))
-                if each.get("enabled", name == usual and profile in profiles):
-                    yield _part(operator, name, f"gateways.{name}", each, path)
-    for istio in snapshot.of(Istio):
-        yield _part(istio, "istiod", "pilot")
+        if pilot.get("enabled", profile not in PROFILES_WITHOUT_ISTIOD):
+            yield _read_component(operator, "istiod", "pilot", pilot, "spec.components.pilot")
+        for key, (default_name, profiles) in DEFAULT_GATEWAYS.items():
+            gateways = mappings(operator.spec, f"components.{key}")
+            if all(gateway.get("name", default_name) != default_name for gateway in gateways):
+                gateways.append({})
+            for path, gateway in with_field_paths(f"spec.components.{key}", gateways):
+                name = str(gateway.get("name", default_name))
+                if gateway.get("enabled", name == default_name and profile in profiles):
+                    yield _read_component(operator, name, f"gateways.{name}", gateway, path)
+    for istio in snapshot.list_objects(Istio):
+        yield _read_component(istio, "istiod", "pilot")
 
 
-def _part(subject: Custom, name: str, values_at: str, component: Any = None, path: str = "") -> Part:
-    """How many replicas a part of Istio has: its component of an IstioOperator says so, else Helm's values."""
-    values = mapping(subject.spec, f"values.{values_at}")
-    scaled = values.get("autoscaleEnabled", subject.spec.get("profile") != "demo")
-    own, general = ("hpaSpec.minReplicas", "autoscaleMin") if scaled else ("replicaCount", "replicaCount")
-    choices = [(f"{path}.k8s.{own}", at(component, f"k8s.{own}"))] if path else []
-    choices.append((f"spec.values.{values_at}.{general}", values.get(general)))
-    where, stated = next((each for each in choices if each[1] is not None), choices[0])
-    replicas = 1 if stated is None else stated if isinstance(stated, int) else None
-    budget = at(subject.spec, "values.global.defaultPodDisruptionBudget.enabled")
-    return Part(subject, name, replicas, where, stated, budget is not False)
+def _read_component(
+    subject: CustomResource, name: str, values_key: str, component: Any = None, path: str = ""
+) -> IstioComponent:
+    """Return a component, with the replica count from its IstioOperator entry or else from the Helm values."""
+    values = mapping(subject.spec, f"values.{values_key}")
+    autoscaled = values.get("autoscaleEnabled", subject.spec.get("profile") != "demo")
+    component_field, helm_field = (
+        ("hpaSpec.minReplicas", "autoscaleMin") if autoscaled else ("replicaCount", "replicaCount")
+    )
+    candidates = [(f"{path}.k8s.{component_field}", get_nested(component, f"k8s.{component_field}"))] if path else []
+    candidates.append((f"spec.values.{values_key}.{helm_field}", values.get(helm_field)))
+    field_path, configured_value = next(
+        (candidate for candidate in candidates if candidate[1] is not None), candidates[0]
+    )
+    replicas = 1 if configured_value is None else configured_value if isinstance(configured_value, int) else None
+    has_budget = get_nested(subject.spec, "values.global.defaultPodDisruptionBudget.enabled")
+    return IstioComponent(subject, name, replicas, field_path, configured_value, has_budget is not False)

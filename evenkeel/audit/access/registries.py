@@ -1,4 +1,4 @@
-"""Service registries that programs register with by themselves: Consul, ZooKeeper, etcd, Nacos, Eureka."""
+"""Finds service registries (Consul, ZooKeeper, etcd, Nacos, Eureka) and the heartbeat timeouts of their clients."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
-from evenkeel.kube.loose import yaml_in
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.unstructured import parse_embedded_yaml
 from evenkeel.snapshot.snapshot import View
 from evenkeel.snapshot.views.control_plane import duration_s
-from evenkeel.snapshot.views.software import Software, running
+from evenkeel.snapshot.views.software import Software, find_by_image
 from evenkeel.snapshot.views.workloads import Workload, Workloads
 
-IMAGES = {
+PRODUCT_BY_IMAGE = {
     "consul": "Consul",
     "zookeeper": "ZooKeeper",
     "etcd": "etcd",
@@ -28,7 +28,7 @@ IMAGES = {
     "spring-cloud-eureka": "Eureka",
 }
 
-HEARTBEATS = {
+HEARTBEAT_SETTINGS = {
     "leaseexpirationdurationinseconds": ("Eureka", 1.0),
     "consuldiscoveryheartbeatttl": ("Consul", 1.0),
     "consuldiscoveryheartbeatttlvalue": ("Consul", 1.0),
@@ -57,70 +57,72 @@ class Heartbeat:
 
 
 class Registries(View):
-    """Consul, ZooKeeper, etcd, Nacos, Eureka, where applications run them."""
+    """The service registries that run as workloads: Consul, ZooKeeper, etcd, Nacos and Eureka."""
 
     def all(self) -> Iterator[tuple[str, Sequence[Software]]]:
-        """The product of each registry and its members: a workload's pods, or several workloads of one pod each."""
-        found: dict[tuple[str, ...], list[Software]] = defaultdict(list)
-        for each in running(Workloads(self.snapshot, self.profile).all(), IMAGES):
-            workload = each.workload
+        """Yield each registry's product name and members: one replicated workload, or several with one pod each."""
+        groups: dict[tuple[str, ...], list[Software]] = defaultdict(list)
+        for software in find_by_image(Workloads(self.snapshot, self.profile).all(), PRODUCT_BY_IMAGE):
+            workload = software.workload
             if workload.replicated:  # the others are agents on the nodes
                 name = workload.reference if workload.effective_replicas > 1 else ""
-                found[IMAGES[each.name], workload.namespace, name].append(each)
-        return ((product, members) for (product, *_), members in found.items())
+                groups[PRODUCT_BY_IMAGE[software.name], workload.namespace, name].append(software)
+        return ((product, members) for (product, *_), members in groups.items())
 
     def heartbeats(self) -> Iterator[Heartbeat]:
-        """From environment variables and ConfigMaps (properties, YAML, or a key each)."""
+        """Yield the heartbeat timeouts set in environment variables and ConfigMaps (properties, YAML or single
+        keys).
+        """
         for workload in Workloads(self.snapshot, self.profile).all():
-            for place, container in workload.containers:
+            for container_path, container in workload.containers:
                 for variable in container.env or ():
-                    if found := _read(variable.name, variable.value):
-                        yield Heartbeat(workload, f"{place}.env[{variable.name}]", *found)
-        for config in self.of(ConfigMap):
+                    if setting := _parse_heartbeat(variable.name, variable.value):
+                        yield Heartbeat(workload, f"{container_path}.env[{variable.name}]", *setting)
+        for config in self.list_objects(ConfigMap):
             for key, text in (config.data or {}).items():
-                for name, value in _settings(key, text):
-                    if found := _read(name or key, value):
-                        yield Heartbeat(config, f"data[{key}] {name}".rstrip(), *found)
+                for name, value in _config_map_settings(key, text):
+                    if setting := _parse_heartbeat(name or key, value):
+                        yield Heartbeat(config, f"data[{key}] {name}".rstrip(), *setting)
 
 
-def _read(name: str, value: str) -> tuple[str, str, float | None] | None:
-    """Product, value and seconds of a setting about heartbeats; None for any other."""
-    ending = _ending(name)
-    if ending is None:
+def _parse_heartbeat(name: str, value: str) -> tuple[str, str, float | None] | None:
+    """Return the product, raw value and seconds of a heartbeat setting, or None for any other setting."""
+    suffix = _heartbeat_suffix(name)
+    if suffix is None:
         return None
-    product, unit_s = HEARTBEATS[ending]
+    product, unit_s = HEARTBEAT_SETTINGS[suffix]
     text = value.strip()
     return product, text, float(text) * unit_s if re.fullmatch(r"\d+(\.\d+)?", text) else duration_s(text)
 
 
 @lru_cache(maxsize=65_536)
-def _ending(name: str) -> str | None:
-    """Which of `HEARTBEATS` a setting is: the same names come again and again."""
-    plain = re.sub(r"[^a-z0-9]", "", name.lower())
-    return next((ending for ending in HEARTBEATS if plain.endswith(ending)), None)
+def _heartbeat_suffix(name: str) -> str | None:
+    """Return the key of `HEARTBEAT_SETTINGS` that the setting's name ends with, or None."""
+    normalized = re.sub(r"[^a-z0-9]", "", name.lower())
+    return next((suffix for suffix in HEARTBEAT_SETTINGS if normalized.endswith(suffix)), None)
 
 
-_HINT = re.compile(r"lease-?expiration|heart[-_]?beat|health-?check-?interval|session")
-_DEEPEST = 20  # a document may contain itself
-_PROPERTY = re.compile(r"^[ \t]*([\w.\-\[\]]+)[ \t]*[=:][ \t]*(\S.*?)[ \t]*$", re.MULTILINE)
+_HEARTBEAT_HINT = re.compile(r"lease-?expiration|heart[-_]?beat|health-?check-?interval|session")
+_MAX_DEPTH = 20  # a document may contain itself
+_PROPERTY_LINE = re.compile(r"^[ \t]*([\w.\-\[\]]+)[ \t]*[=:][ \t]*(\S.*?)[ \t]*$", re.MULTILINE)
 
 
-def _settings(key: str, text: str) -> Iterator[tuple[str, str]]:
-    """Full names and values of what a ConfigMap's key holds; the name is empty where the key itself is the name."""
-    if not _HINT.search((key + text).lower()):
+def _config_map_settings(key: str, text: str) -> Iterator[tuple[str, str]]:
+    """Yield the (name, value) pairs in one ConfigMap entry. The name is empty if the entry is a single value."""
+    if not _HEARTBEAT_HINT.search((key + text).lower()):
         return  # most configuration: not worth parsing
     if "\n" not in text.strip() and "=" not in text and ": " not in text:
         yield "", text
     elif key.endswith((".yaml", ".yml")):
-        for document in yaml_in(text):
-            yield from _flat(document, "")
+        for document in parse_embedded_yaml(text):
+            yield from _flatten(document, "")
     else:
-        yield from _PROPERTY.findall(text)
+        yield from _PROPERTY_LINE.findall(text)
 
 
-def _flat(value: Any, name: str, depth: int = 0) -> Iterator[tuple[str, str]]:
-    if isinstance(value, dict) and depth < _DEEPEST:
-        for key, inner in value.items():
-            yield from _flat(inner, f"{name}.{key}" if name else str(key), depth + 1)
+def _flatten(value: Any, name: str, depth: int = 0) -> Iterator[tuple[str, str]]:
+    if isinstance(value, dict) and depth < _MAX_DEPTH:
+        for key, child in value.items():
+            yield from _flatten(child, f"{name}.{key}" if name else str(key), depth + 1)
     elif isinstance(value, str | int | float):
         yield name, str(value)

@@ -5,19 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from evenkeel.kube.objects.access import Ingress
-from evenkeel.kube.objects.base import Object, numbered
+from evenkeel.kube.objects.base import Object, with_field_paths
 from evenkeel.kube.objects.gateway_api import ROUTES, BackendReference, Route, RouteRule
+from evenkeel.kube.objects.networking import Ingress
 from evenkeel.snapshot.snapshot import View
 
-BY_ANNOTATION = "use-annotation"  # the port of a backend that the AWS controller reads from an annotation
+ANNOTATION_BACKEND_PORT = "use-annotation"  # the port of a backend that the AWS controller reads from an annotation
 
 
 @dataclass(frozen=True)
-class Target:
-    """A Service that a route names, by namespace and name. `port` is a number, a name, or None where the route needs
-    none.
-    """
+class RouteTarget:
+    """A route's reference to a Service, as (namespace, name). `port` is a number, a name, or None if not given."""
 
     route: Object
     path: str
@@ -28,35 +26,36 @@ class Target:
 class Routes(View):
     """Ingresses and Gateway API routes."""
 
-    def of_gateways(self) -> Iterator[Route]:
-        """HTTPRoutes and the other route kinds of the Gateway API, those of a mesh too."""
+    def gateway_api_routes(self) -> Iterator[Route]:
+        """Yield the HTTPRoutes and other Gateway API routes, including those of a service mesh."""
         for kind in ROUTES:
-            yield from self.of(kind)
+            yield from self.list_objects(kind)
 
-    def targets(self) -> Iterator[Target]:
-        for ingress in self.of(Ingress):
+    def targets(self) -> Iterator[RouteTarget]:
+        """Yield every reference from an Ingress or a Gateway API route to a Service."""
+        for ingress in self.list_objects(Ingress):
             for path, backend in ingress.backends:
                 service = backend.service
-                # by annotation: an action that an annotation describes, under a Service's name
-                if backend.resource is None and (service is None or service.port.name != BY_ANNOTATION):
+                # Such a backend names an action that an annotation defines, not a Service.
+                if backend.resource is None and (service is None or service.port.name != ANNOTATION_BACKEND_PORT):
                     name, port = (service.name, service.port.name or service.port.number) if service else ("", None)
-                    yield Target(ingress, f"{path}.service", (ingress.namespace, name), port)
-        for route in self.of_gateways():
-            for place, rule in numbered("spec.rules", route.spec.rules):
-                for path, reference in _backends(rule, place):
+                    yield RouteTarget(ingress, f"{path}.service", (ingress.namespace, name), port)
+        for route in self.gateway_api_routes():
+            for rule_path, rule in with_field_paths("spec.rules", route.spec.rules):
+                for path, reference in _backends(rule, rule_path):
                     if reference.kind == "Service" and reference.group in ("", "core"):
                         key = reference.namespace or route.namespace, reference.name
-                        yield Target(route, path, key, reference.port)
+                        yield RouteTarget(route, path, key, reference.port)
 
 
-def of_mesh(route: Route) -> bool:
-    """Whether it applies to calls between services, not to traffic through a gateway."""
+def is_mesh_route(route: Route) -> bool:
+    """Return whether the route applies to calls between services, not to traffic through a gateway."""
     parents = route.spec.parent_refs or []
     return bool(parents) and all(p.kind == "Service" for p in parents)
 
 
 def _backends(rule: RouteRule, path: str) -> Iterator[tuple[str, BackendReference]]:
-    yield from numbered(f"{path}.backendRefs", rule.backend_refs)
-    for place, each in numbered(f"{path}.filters", rule.filters):
-        if each.request_mirror is not None:
-            yield f"{place}.requestMirror.backendRef", each.request_mirror.backend_ref
+    yield from with_field_paths(f"{path}.backendRefs", rule.backend_refs)
+    for filter_path, route_filter in with_field_paths(f"{path}.filters", rule.filters):
+        if route_filter.request_mirror is not None:
+            yield f"{filter_path}.requestMirror.backendRef", route_filter.request_mirror.backend_ref

@@ -13,21 +13,21 @@ Autoscaler = HorizontalPodAutoscaler | ScaledObject
 class Autoscalers(View):
     """HorizontalPodAutoscalers and KEDA's ScaledObjects."""
 
-    def written(self) -> list[Autoscaler]:
-        """Those that users wrote: without the HorizontalPodAutoscalers that KEDA makes of ScaledObjects."""
-        by_hand = (each for each in self.of(HorizontalPodAutoscaler) if not _by_keda(each))
-        return [*by_hand, *self.of(ScaledObject)]
+    def user_defined(self) -> list[Autoscaler]:
+        """Return all autoscalers, except the HorizontalPodAutoscalers that KEDA creates for ScaledObjects."""
+        standalone = (scaler for scaler in self.list_objects(HorizontalPodAutoscaler) if not _is_owned_by_keda(scaler))
+        return [*standalone, *self.list_objects(ScaledObject)]
 
     def workload(self, scaler: Autoscaler) -> Workload | None:
-        """The workload that it scales, of the built-in kinds; None when there is no such object."""
+        """Return the built-in workload that the autoscaler scales, or None if there is none."""
         for model in REPLICATED:
             if model.__name__ == scaler.target.kind:
-                found = self.snapshot.named(model, scaler.namespace, scaler.target.name)
-                return None if found is None else self.snapshot.derive(Workload, found)
+                target = self.snapshot.get_object(model, scaler.namespace, scaler.target.name)
+                return None if target is None else self.snapshot.derive(Workload, target)
         return None
 
-    def exists(self, scaler: Autoscaler) -> bool | None:
-        """Whether its target, which is no workload, exists; None for a kind that is not read."""
+    def target_exists(self, scaler: Autoscaler) -> bool | None:
+        """Return whether a target that `workload` did not find exists, or None if that cannot be determined."""
         target = scaler.target
         if any(model.__name__ == target.kind for model in REPLICATED):
             return False
@@ -35,12 +35,12 @@ class Autoscalers(View):
             states = {condition.type: condition.status for condition in scaler.status.conditions or ()}
             if states.get("AbleToScale") == "True":
                 return True
-        known = by_api(target.api_version, target.kind)
-        among = self.snapshot.others if known is None else self.snapshot.of(known.model)
-        names = {(each.kind, each.namespace or "default", each.name) for each in among}
+        kind = by_api(target.api_version, target.kind)
+        candidates = self.snapshot.other_objects if kind is None else self.snapshot.list_objects(kind.model)
+        names = {(candidate.kind, candidate.namespace or "default", candidate.name) for candidate in candidates}
         return (target.kind, scaler.namespace, target.name) in names or None
 
 
-def _by_keda(scaler: HorizontalPodAutoscaler) -> bool:
+def _is_owned_by_keda(scaler: HorizontalPodAutoscaler) -> bool:
     owner = scaler.controller
     return owner is not None and owner.kind == "ScaledObject"

@@ -1,30 +1,31 @@
-"""Controllers: which workloads are one, and whether their replicas elect a leader."""
+"""Detects which workloads are Kubernetes controllers, and whether their replicas elect a leader."""
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass
 
-from evenkeel.audit.application.shutdown import settings
+from evenkeel.audit.application.shutdown import container_settings
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.leases import elections
+from evenkeel.snapshot.views.leases import election_leases
 from evenkeel.snapshot.views.permissions import Permissions, by_account
 from evenkeel.snapshot.views.workloads import Workload
 
-_NAMED = re.compile(
+_CONTROLLER_NAME = re.compile(
     r"(^|[-.])(controller|controller-manager|operator|manager|provisioner|autoscaler|scheduler|reconciler|attacher"
     r"|resizer|snapshotter|descheduler)s?($|[-.])"
 )
-_SERVES = re.compile(r"[-.](webhooks?|api-?server|server|api|gateway|proxy|dashboard|ui)$")
-_NOTHING = Permissions()
-_ELECTION = re.compile(r"leader[-_]?elect", re.IGNORECASE)
+_SERVER_NAME_SUFFIX = re.compile(r"[-.](webhooks?|api-?server|server|api|gateway|proxy|dashboard|ui)$")
+_NO_PERMISSIONS = Permissions()
+_LEADER_ELECTION_SETTING = re.compile(r"leader[-_]?elect", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
-class Switch:
-    """A flag or variable about leader election that does not say that it is on. `value` is None where a variable gets
-    none from its ConfigMap, so that the program decides.
+class ElectionSetting:
+    """A flag or variable that disables leader election, or may do so.
+
+    `value` is None if the variable's ConfigMap does not provide it, so that the program's default applies.
     """
 
     name: str
@@ -35,47 +36,54 @@ class Switch:
 
 
 def permissions(workload: Workload) -> Permissions:
-    """What its service account may do."""
-    found = workload.snapshot.derive(by_account)
-    return found.get((workload.namespace, workload.spec.account), _NOTHING)
+    """Return the RBAC permissions of the workload's service account."""
+    by_service_account = workload.snapshot.derive(by_account)
+    return by_service_account.get((workload.namespace, workload.spec.effective_service_account), _NO_PERMISSIONS)
 
 
-def named(workload: Workload) -> bool:
-    """Whether it is named as a controller, and not as something that serves one, such as `shop-operator-webhook`."""
-    return _NAMED.search(workload.name) is not None and _SERVES.search(workload.name) is None
+def has_controller_name(workload: Workload) -> bool:
+    """Return whether the workload's name suggests a controller, and not a server such as `shop-operator-webhook`."""
+    return _CONTROLLER_NAME.search(workload.name) is not None and _SERVER_NAME_SUFFIX.search(workload.name) is None
 
 
 def is_controller(workload: Workload) -> bool:
-    """Whether its account may watch objects and change some, and it is named as a controller or serves nobody."""
-    return permissions(workload).controls and (named(workload) or not workload.services)
+    """Return whether the workload may watch and change objects, and has a controller's name or no Service."""
+    return permissions(workload).is_controller and (has_controller_name(workload) or not workload.services)
 
 
-def switched_off(workload: Workload) -> Switch | None:
-    """What keeps its replicas from electing a leader, or may do so."""
+def disabled_election_setting(workload: Workload) -> ElectionSetting | None:
+    """Return the setting that disables the workload's leader election, or may do so; None if there is none."""
     for container in workload.spec.running_containers:
-        taken = {each.name: each.value_from.config_map_key_ref for each in container.env or () if each.value_from}
-        for name, value in settings(container):
-            if not _ELECTION.search(name):
+        config_map_refs = {
+            variable.name: variable.value_from.config_map_key_ref
+            for variable in container.env or ()
+            if variable.value_from
+        }
+        for name, value in container_settings(container):
+            if not _LEADER_ELECTION_SETTING.search(name):
                 continue
-            source = taken.get(name)
+            source = config_map_refs.get(name)
             if source is not None:
-                found = workload.snapshot.named(ConfigMap, workload.namespace, source.name)
-                given = (found.data or {}).get(source.key) if found is not None else None
-                if given is None:
-                    return Switch(name, None)
-                value = given
+                config_map = workload.snapshot.get_object(ConfigMap, workload.namespace, source.name)
+                configured = (config_map.data or {}).get(source.key) if config_map is not None else None
+                if configured is None:
+                    return ElectionSetting(name, None)
+                value = configured
             if value.lower() == "false":
-                return Switch(name, value)
+                return ElectionSetting(name, value)
     return None
 
 
-def elects(workload: Workload) -> bool:
-    """Whether its account may update Leases, or one of its pods holds one."""
+def uses_leader_election(workload: Workload) -> bool:
+    """Return whether the workload's service account may update Leases, or one of its pods holds one.
+
+    Source: Kubernetes documentation, "Leases".
+    """
     if permissions(workload).allows(("update", "patch"), "coordination.k8s.io", "leases"):
         return True
-    names = tuple(pod.name for pod in workload.pods)
-    return any(identity.startswith(names) for identity in workload.snapshot.derive(_leaders))
+    pod_names = tuple(pod.name for pod in workload.pods)
+    return any(identity.startswith(pod_names) for identity in workload.snapshot.derive(_lease_holders))
 
 
-def _leaders(snapshot: Snapshot) -> list[str]:
-    return [lease.spec.holder_identity or "" for lease in elections(snapshot)]
+def _lease_holders(snapshot: Snapshot) -> list[str]:
+    return [lease.spec.holder_identity or "" for lease in election_leases(snapshot)]

@@ -1,4 +1,4 @@
-"""How long pods stay bound to a node that stopped answering (pkg/controller/tainteviction)."""
+"""Computes how long pods stay bound to a node that is not ready or unreachable."""
 
 from __future__ import annotations
 
@@ -6,21 +6,27 @@ from collections.abc import Sequence
 
 from evenkeel.kube.objects.cluster import Taint
 from evenkeel.kube.objects.pod import Toleration
-from evenkeel.snapshot.views.placement import tolerates_one
+from evenkeel.snapshot.views.placement import toleration_matches
 
-DEAD = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
-_TAINTS = {key: Taint(key=key, effect="NoExecute") for key in DEAD}
-DEFAULT_S = 300
-"""What the API server's DefaultTolerationSeconds admission adds, unless its flags say otherwise."""
-FOREVER = float("inf")
+NODE_FAILURE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+_TAINTS = {key: Taint(key=key, effect="NoExecute") for key in NODE_FAILURE_TAINTS}
+DEFAULT_TOLERATION_S = 300
+"""The tolerationSeconds that the DefaultTolerationSeconds admission controller adds by default.
+
+Source: Kubernetes documentation, "Taints and Tolerations".
+"""
+INDEFINITE_S = float("inf")
 
 
-def tolerated_s(tolerations: Sequence[Toleration] | None, taint: str, *, admitted: bool) -> float:
-    """Seconds until eviction from a node with this taint, one of `DEAD`. The first toleration that matches decides. If
-    none matches, the pod is evicted at once when admission has already run (`admitted`); otherwise admission will add
-    its default.
+def eviction_delay_s(tolerations: Sequence[Toleration] | None, taint: str, *, admitted: bool) -> float:
+    """Return the seconds until a pod is evicted from a node that gets `taint`, one of `NODE_FAILURE_TAINTS`.
+
+    The first matching toleration decides; one without `tolerationSeconds` gives infinity. Without a match the result is
+    0 if the pod has passed admission (`admitted`), and otherwise the default that admission will add.
+
+    Source: Kubernetes documentation, "Taints and Tolerations", and pkg/controller/tainteviction.
     """
-    for each in tolerations or ():
-        if tolerates_one(each, _TAINTS[taint]):
-            return FOREVER if each.toleration_seconds is None else max(0, each.toleration_seconds)
-    return 0 if admitted else DEFAULT_S
+    for toleration in tolerations or ():
+        if toleration_matches(toleration, _TAINTS[taint]):
+            return INDEFINITE_S if toleration.toleration_seconds is None else max(0, toleration.toleration_seconds)
+    return 0 if admitted else DEFAULT_TOLERATION_S

@@ -1,4 +1,4 @@
-"""What probes check and how long they take. All times in seconds."""
+"""Describes what container probes check and how long they take. All times are in seconds."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from evenkeel.kube.objects.pod import Container, PodSpec, Probe
 
 
-def named(container: Container) -> Iterator[tuple[str, Probe]]:
-    """The probes of a container by field."""
+def probes_by_field(container: Container) -> Iterator[tuple[str, Probe]]:
+    """Yield each probe of the container with its field name, such as "readinessProbe"."""
     for field, probe in (
         ("startupProbe", container.startup_probe),
         ("livenessProbe", container.liveness_probe),
@@ -18,45 +18,64 @@ def named(container: Container) -> Iterator[tuple[str, Probe]]:
             yield field, probe
 
 
-def port_of(probe: Probe) -> int | str | None:
-    """The port of the pod that a probe calls; None for a command, and for a call to some other host."""
+def probe_port(probe: Probe) -> int | str | None:
+    """Return the pod's port that the probe connects to, or None for an exec probe or a request to another host."""
     if probe.http_get is not None and probe.http_get.host:
         return None
-    called = probe.http_get or probe.tcp_socket or probe.grpc
-    return called.port if called is not None else None
+    action = probe.http_get or probe.tcp_socket or probe.grpc
+    return action.port if action is not None else None
 
 
-def check(probe: Probe, container: Container) -> tuple[object, ...]:
-    """What a probe checks, to compare it with another: port names are resolved, timing is left out."""
-    get = probe.http_get
-    called = get or probe.tcp_socket
-    port = called.port if called is not None else None
-    number = next((each.container_port for each in container.ports or () if each.name and each.name == port), port)
-    return number, probe.exec, probe.grpc, get and (get.host, get.path or "/", get.scheme or "HTTP")
+def probe_signature(probe: Probe, container: Container) -> tuple[object, ...]:
+    """Return a comparable description of what the probe checks, with port names resolved and without timing."""
+    http_get = probe.http_get
+    action = http_get or probe.tcp_socket
+    port = action.port if action is not None else None
+    port_number = next(
+        (declared.container_port for declared in container.ports or () if declared.name and declared.name == port), port
+    )
+    return (
+        port_number,
+        probe.exec,
+        probe.grpc,
+        http_get and (http_get.host, http_get.path or "/", http_get.scheme or "HTTP"),
+    )
 
 
 def period_s(probe: Probe) -> int:
+    """Return the probe's periodSeconds, which is 10 by default.
+
+    Source: Kubernetes documentation, "Configure Liveness, Readiness and Startup Probes".
+    """
     return probe.period_seconds or 10  # 0 means the default, as in the API server
 
 
-def failures(probe: Probe) -> int:
+def failure_threshold(probe: Probe) -> int:
+    """Return the probe's failureThreshold, which is 3 by default.
+
+    Source: Kubernetes documentation, "Configure Liveness, Readiness and Startup Probes".
+    """
     return probe.failure_threshold or 3
 
 
 def detection_s(probe: Probe) -> int:
-    """The longest time until a failure is noticed: it begins just after a successful probe, and the last probe times
-    out.
+    """Return the longest time in seconds until the probe detects a failure.
+
+    In the worst case the failure begins just after a successful probe, and the last probe times out (1 s by default).
+
+    Source: Kubernetes documentation, "Configure Liveness, Readiness and Startup Probes".
     """
-    return period_s(probe) * failures(probe) + (probe.timeout_seconds or 1)
+    return period_s(probe) * failure_threshold(probe) + (probe.timeout_seconds or 1)
 
 
-def start_room_s(spec: PodSpec) -> int:
-    """How long the probes let a pod start before it is Ready or restarted, as far as they say so."""
-    room = 0
+def startup_allowance_s(spec: PodSpec) -> int:
+    """Return the seconds that the startup and readiness probes allow for a pod's start, or 0 if they set none."""
+    seconds = 0
     for container in spec.running_containers:
-        startup, readiness = container.startup_probe, container.readiness_probe
+        startup = container.startup_probe
+        readiness = container.readiness_probe
         if startup is not None:
-            room = max(room, startup.initial_delay_seconds + period_s(startup) * failures(startup))
+            seconds = max(seconds, startup.initial_delay_seconds + period_s(startup) * failure_threshold(startup))
         if readiness is not None:
-            room = max(room, readiness.initial_delay_seconds)
-    return room
+            seconds = max(seconds, readiness.initial_delay_seconds)
+    return seconds

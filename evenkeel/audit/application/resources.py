@@ -6,50 +6,59 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from evenkeel.kube.loose import mapping
 from evenkeel.kube.objects.pod import Container, PodSpec, Resources
 from evenkeel.kube.objects.policy import LimitRange
+from evenkeel.kube.unstructured import mapping
 from evenkeel.snapshot.snapshot import Snapshot
 
 Amounts = Mapping[str, str | int | float]
-"""By `requests.cpu`, `limits.memory` and their like."""
-NONE: Amounts = {}
-WANTED = ("requests.cpu", "requests.memory", "limits.memory")
+"""Resource quantities by keys such as `requests.cpu` and `limits.memory`."""
+NO_AMOUNTS: Amounts = {}
+REQUIRED_RESOURCES = ("requests.cpu", "requests.memory", "limits.memory")
 
 
 def _amounts(requests: Mapping[str, Any], limits: Mapping[str, Any]) -> Amounts:
-    """A limit without a request is the request too."""
-    found = {}
+    """Return the requests and limits as one mapping. A limit without a request is also the request.
+
+    Source: Kubernetes documentation, "Resource Management for Pods and Containers".
+    """
+    amounts = {}
     for name, value in limits.items():
-        found[f"limits.{name}"] = found[f"requests.{name}"] = value
+        amounts[f"limits.{name}"] = amounts[f"requests.{name}"] = value
     for name, value in requests.items():
-        found[f"requests.{name}"] = value
-    return found
+        amounts[f"requests.{name}"] = value
+    return amounts
 
 
-def _given(resources: Resources) -> Amounts:
+def _declared_amounts(resources: Resources) -> Amounts:
     return _amounts(resources.requests or {}, resources.limits or {})
 
 
-def defaults(snapshot: Snapshot) -> dict[str, Amounts]:
-    """A namespace's for containers; for `Snapshot.derive`. A maximum is a default limit, a limit a default request, a
-    minimum a default request (SetDefaults_LimitRangeItem).
+def limit_range_defaults(snapshot: Snapshot) -> dict[str, Amounts]:
+    """Return the default requests and limits of containers by namespace. Call this through `Snapshot.derive`.
+
+    In a LimitRange, the default limit falls back to `max`, and the default request to that limit and then to `min`.
+
+    Source: Kubernetes documentation, "Limit Ranges", and SetDefaults_LimitRangeItem.
     """
-    found: dict[str, Amounts] = defaultdict(dict)
-    for limit_range in snapshot.of(LimitRange):
+    by_namespace: dict[str, Amounts] = defaultdict(dict)
+    for limit_range in snapshot.list_objects(LimitRange):
         for item in limit_range.spec.limits or ():
             if item.get("type") == "Container":
                 limits = {**mapping(item, "max"), **mapping(item, "default")}
                 requests = {**mapping(item, "min"), **limits, **mapping(item, "defaultRequest")}
-                found[limit_range.namespace] = {**found[limit_range.namespace], **_amounts(requests, limits)}
-    return dict(found)
+                by_namespace[limit_range.namespace] = {
+                    **by_namespace[limit_range.namespace],
+                    **_amounts(requests, limits),
+                }
+    return dict(by_namespace)
 
 
-def effective(container: Container, defaults: Amounts = NONE) -> Amounts:
-    """Requests and limits as the pod will have them."""
-    return {**defaults, **_given(container.resources)}
+def effective_amounts(container: Container, defaults: Amounts = NO_AMOUNTS) -> Amounts:
+    """Return the container's requests and limits after the namespace's `defaults` are applied."""
+    return {**defaults, **_declared_amounts(container.resources)}
 
 
-def missing(amounts: Amounts, spec: PodSpec, wanted: Sequence[str] = WANTED) -> list[str]:
-    """Which of these a container with such amounts lacks, and its pod as a whole too."""
-    return [each for each in wanted if each not in amounts and each not in _given(spec.resources)]
+def missing_resources(amounts: Amounts, spec: PodSpec, required: Sequence[str] = REQUIRED_RESOURCES) -> list[str]:
+    """Return the keys in `required` that are set neither in the container's `amounts` nor at the pod level."""
+    return [key for key in required if key not in amounts and key not in _declared_amounts(spec.resources)]

@@ -8,39 +8,43 @@ from typing import Any
 from msgspec import Struct
 
 from evenkeel.kube import selectors
-from evenkeel.kube.objects.base import numbered
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.pod import PodAffinityTerm, SpreadConstraint
-from evenkeel.snapshot.views.placement import Placement, Room
+from evenkeel.snapshot.views.placement import Placement, PodCapacity
 from evenkeel.snapshot.views.workloads import Workload
 
 
-class Rule(Struct, frozen=True):
-    """A rule that spreads pods, and its field. `own`: it selects the workload's own pods. `hard`: the scheduler leaves
-    a pod pending rather than break it.
+class SpreadRule(Struct, frozen=True):
+    """A topology spread constraint or pod anti-affinity term, with its field path.
+
+    If it is `required`, the scheduler leaves a pod Pending rather than violate it.
+
+    Source: Kubernetes documentation, "Pod Topology Spread Constraints" and "Assigning Pods to Nodes".
     """
 
     path: str
     term: PodAffinityTerm | SpreadConstraint
-    own: bool
-    hard: bool
+    selects_own_pods: bool
+    required: bool
 
     @property
-    def old_ones(self) -> bool:
-        """Whether the pods that an update replaces count too."""
+    def counts_old_revisions(self) -> bool:
+        """Whether the rule also counts the pods that a rolling update replaces."""
         return "pod-template-hash" not in (self.term.match_label_keys or ())
 
-    def room(self, workload: Workload, placement: Placement) -> Room:
-        """How many pods it allows on given nodes."""
+    def capacity(self, workload: Workload, placement: Placement) -> PodCapacity:
+        """Return how many of the workload's pods the rule allows on the nodes of `placement`."""
         if isinstance(self.term, SpreadConstraint):
-            return placement.spread(workload.spec, self.term)
-        return placement.apart(workload.spec, self.term.topology_key)
+            return placement.spread_capacity(workload.spec, self.term)
+        return placement.anti_affinity_capacity(workload.spec, self.term.topology_key)
 
     @property
     def value(self) -> dict[str, Any]:
-        shown: dict[str, Any] = {"topologyKey": self.term.topology_key}
+        """The rule's main fields, as evidence in a finding."""
+        fields: dict[str, Any] = {"topologyKey": self.term.topology_key}
         if isinstance(self.term, SpreadConstraint):
-            shown |= {"maxSkew": self.term.max_skew, "whenUnsatisfiable": self.term.when_unsatisfiable}
-        return shown
+            fields |= {"maxSkew": self.term.max_skew, "whenUnsatisfiable": self.term.when_unsatisfiable}
+        return fields
 
     def __str__(self) -> str:
         if isinstance(self.term, SpreadConstraint):
@@ -48,31 +52,47 @@ class Rule(Struct, frozen=True):
         return f"an anti-affinity on {self.term.topology_key}"
 
 
-def rules(workload: Workload) -> Iterator[Rule]:
-    """All its topology spread constraints and pod anti-affinity terms."""
-    spec, root = workload.spec, workload.spec_path
-    for path, constraint in numbered(f"{root}.topologySpreadConstraints", spec.topology_spread_constraints):
-        own = selectors.matches(constraint.label_selector, workload.pod_labels)
-        hard = constraint.when_unsatisfiable == "DoNotSchedule"
-        yield Rule(path, constraint, own, hard)
-    anti = spec.affinity.pod_anti_affinity
-    if not anti.required and not anti.preferred:
+def spread_rules(workload: Workload) -> Iterator[SpreadRule]:
+    """Yield the workload's topology spread constraints and pod anti-affinity terms."""
+    spec = workload.spec
+    spec_path = workload.spec_path
+    for path, constraint in with_field_paths(
+        f"{spec_path}.topologySpreadConstraints", spec.topology_spread_constraints
+    ):
+        selects_own_pods = selectors.matches(constraint.label_selector, workload.pod_labels)
+        required = constraint.when_unsatisfiable == "DoNotSchedule"
+        yield SpreadRule(path, constraint, selects_own_pods, required)
+    anti_affinity = spec.affinity.pod_anti_affinity
+    if not anti_affinity.required and not anti_affinity.preferred:
         return
-    terms = numbered("required", anti.required)
-    terms += [(place, each.pod_affinity_term) for place, each in numbered("preferred", anti.preferred)]
-    for place, term in terms:
-        own = _own_namespace(term, workload) and selectors.matches(term.label_selector, workload.pod_labels)
-        yield Rule(f"{root}.affinity.podAntiAffinity.{place}", term, own, place.startswith("required"))
+    terms = with_field_paths("required", anti_affinity.required)
+    terms += [
+        (term_path, weighted.pod_affinity_term)
+        for term_path, weighted in with_field_paths("preferred", anti_affinity.preferred)
+    ]
+    for term_path, term in terms:
+        selects_own_pods = _includes_own_namespace(term, workload) and selectors.matches(
+            term.label_selector, workload.pod_labels
+        )
+        yield SpreadRule(
+            f"{spec_path}.affinity.podAntiAffinity.{term_path}",
+            term,
+            selects_own_pods,
+            term_path.startswith("required"),
+        )
 
 
-def _own_namespace(term: PodAffinityTerm, workload: Workload) -> bool:
-    chosen = term.namespace_selector
-    if chosen is not None and not chosen.match_labels and not chosen.match_expressions:
-        return True  # all of them
-    return workload.namespace in (term.namespaces or ([workload.namespace] if chosen is None else ()))
+def _includes_own_namespace(term: PodAffinityTerm, workload: Workload) -> bool:
+    selector = term.namespace_selector
+    if selector is not None and not selector.match_labels and not selector.match_expressions:
+        return True  # an empty selector matches all namespaces
+    return workload.namespace in (term.namespaces or ([workload.namespace] if selector is None else ()))
 
 
-def one_a_node(workload: Workload) -> bool:
-    """Whether two of its pods can't share a node anyway, because they use the same host port."""
+def uses_host_port(workload: Workload) -> bool:
+    """Return whether the workload uses a host port, so that two of its pods cannot share a node.
+
+    Source: Kubernetes documentation, "Scheduler Configuration" (the NodePorts plugin).
+    """
     ports = [port for container in workload.spec.running_containers for port in container.ports or ()]
     return any(port.host_port for port in ports) or (workload.spec.host_network and bool(ports))

@@ -1,4 +1,4 @@
-"""Software that keeps state: the directory of its data, and whether it needs a quorum."""
+"""Recognizes stateful software: where it stores its data, and whether it needs a quorum."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from evenkeel.kube.objects.pod import Container, Volume, VolumeMount
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload
 
-DATA: Mapping[str, str] = {
+DATA_DIR_BY_IMAGE: Mapping[str, str] = {
     "cassandra": "/var/lib/cassandra",
     "clickhouse-server": "/var/lib/clickhouse",
     "cockroach": "/cockroach/cockroach-data",
@@ -34,49 +34,52 @@ DATA: Mapping[str, str] = {
     "scylla": "/var/lib/scylla",
     "zookeeper": "/data",
 }
-"""By the last part of the image's name: the directory of its files in the usual image."""
-QUORUM = frozenset({"cockroach", "consul", "cp-zookeeper", "etcd", "nacos-server", "rabbitmq", "zookeeper"})
-"""Of which a majority of the members must be running."""
-FORGETFUL = frozenset({"argocd", "kube-state-metrics", "memcached", "redis-sentinel"})
-"""StatefulSets without state: Argo CD's controller and kube-state-metrics only take their shard from it."""
-DATA_PATHS = frozenset(DATA.values()) - {"/data"}
-_HARMLESS = ("/dev", "/sys", "/proc", "/etc/localtime", "/run", "/var/run", "/lib/modules", "/usr/share/zoneinfo")
-_SPECIAL = ("Socket", "CharDevice", "BlockDevice")
+"""The data directory of each product's usual image, by the last part of the image name."""
+QUORUM_IMAGES = frozenset({"cockroach", "consul", "cp-zookeeper", "etcd", "nacos-server", "rabbitmq", "zookeeper"})
+"""The images of systems that need a majority of their members to be running."""
+STATELESS_IMAGES = frozenset({"argocd", "kube-state-metrics", "memcached", "redis-sentinel"})
+"""The images that run as StatefulSets without storing data, for example only to get a shard number."""
+DATA_PATHS = frozenset(DATA_DIR_BY_IMAGE.values()) - {"/data"}
+_SYSTEM_PATHS = ("/dev", "/sys", "/proc", "/etc/localtime", "/run", "/var/run", "/lib/modules", "/usr/share/zoneinfo")
+_SPECIAL_HOST_PATH_TYPES = ("Socket", "CharDevice", "BlockDevice")
 
 
-def systems(workload: Workload) -> Iterator[tuple[str, Container, str]]:
-    """Containers that run such software, with their field path, and its name."""
-    for place, container in workload.containers:
+def stateful_containers(workload: Workload) -> Iterator[tuple[str, Container, str]]:
+    """Yield (field path, container, image name) for each container that runs known stateful software."""
+    for path, container in workload.containers:
         name = image_name(container.image)
-        if name in DATA:
-            yield place, container, name
+        if name in DATA_DIR_BY_IMAGE:
+            yield path, container, name
 
 
-def written(workload: Workload) -> Iterator[tuple[int, Volume, Container, VolumeMount]]:
-    """Volumes that some container may write to, each with its number and the first such mount."""
+def writable_volumes(workload: Workload) -> Iterator[tuple[int, Volume, Container, VolumeMount]]:
+    """Yield (index, volume, container, mount) for the first writable mount of each volume."""
     containers = [*workload.spec.running_containers, *(workload.spec.init_containers or ())]
-    mounts = [(each, mount) for each in containers for mount in each.volume_mounts or () if not mount.read_only]
-    for number, volume in workload.volumes:
+    mounts = [
+        (candidate, mount) for candidate in containers for mount in candidate.volume_mounts or () if not mount.read_only
+    ]
+    for index, volume in workload.volumes:
         for container, mount in mounts:
             if mount.name == volume.name:
-                yield number, volume, container, mount
+                yield index, volume, container, mount
                 break
 
 
-def on_the_node(volume: Volume) -> str:
-    """The directory of the node that the volume writes to; empty for none, and for devices, sockets and system
-    directories.
-    """
-    if volume.host_path is None or volume.host_path.type in _SPECIAL:
+def host_data_path(volume: Volume) -> str:
+    """Return the volume's hostPath directory, or "" for other volumes, devices, sockets and system directories."""
+    if volume.host_path is None or volume.host_path.type in _SPECIAL_HOST_PATH_TYPES:
         return ""
     path = volume.host_path.path.rstrip("/") or "/"
-    return "" if _within(path, _HARMLESS) else path
+    return "" if _is_under(path, _SYSTEM_PATHS) else path
 
 
-def scratch(volume: Volume, mount: VolumeMount) -> bool:
-    """Whether a database's files go into a directory that is deleted with the pod."""
-    return volume.empty_dir is not None and _within(mount.mount_path.rstrip("/"), DATA_PATHS)
+def stores_data_in_empty_dir(volume: Volume, mount: VolumeMount) -> bool:
+    """Return whether a database's data directory is an emptyDir volume, which is deleted with the pod.
+
+    Source: Kubernetes documentation, "Volumes".
+    """
+    return volume.empty_dir is not None and _is_under(mount.mount_path.rstrip("/"), DATA_PATHS)
 
 
-def _within(path: str, directories: Iterable[str]) -> bool:
+def _is_under(path: str, directories: Iterable[str]) -> bool:
     return any(f"{path}/".startswith(f"{directory}/") for directory in directories)

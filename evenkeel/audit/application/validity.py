@@ -1,7 +1,9 @@
-"""What the API server refuses (pkg/apis/*/validation), as far as manifests get it wrong.
+"""Detects common manifest errors that the API server would reject.
 
-There is one check for each type of part that objects are made of, such as a container or a port. It yields the field
-within the part, its value, and what is wrong with it.
+There is one validator for each nested type, such as a container or a port. It yields the field path within that type,
+the value, and a message.
+
+Source: the validation packages of Kubernetes, pkg/apis/*/validation.
 """
 
 from __future__ import annotations
@@ -14,109 +16,124 @@ from typing import Any, get_args
 import msgspec
 
 from evenkeel.kube import selectors
-from evenkeel.kube.objects.access import Ingress, IngressBackend, IngressSpec, Service, ServicePort, ServiceSpec
 from evenkeel.kube.objects.base import Metadata, Model, Object
+from evenkeel.kube.objects.networking import Ingress, IngressBackend, IngressSpec, Service, ServicePort, ServiceSpec
 from evenkeel.kube.objects.pod import Container, ContainerPort, Handler, PodSpec, Probe, Resources, SpreadConstraint
 from evenkeel.kube.objects.policy import BudgetSpec, HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import CronJob, DeploymentSpec, Job, ReplicationController, StatefulSet
-from evenkeel.kube.quantities import Malformed, quantity
+from evenkeel.kube.quantities import InvalidValueError, quantity
 from evenkeel.snapshot.views.workloads import Workload
 
-Mistake = tuple[str, Any, str]
+FieldError = tuple[str, Any, str]
 
-_LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
-_SUBDOMAIN = re.compile(r"(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
-_SERVICE = re.compile(r"[a-z]([-a-z0-9]{0,61}[a-z0-9])?")
-_VALUE = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?")
-_PORT = re.compile(r"(?=.*[a-z])(?!.*--)[a-z0-9]([-a-z0-9]{0,13}[a-z0-9])?")
+_DNS_LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+_DNS_SUBDOMAIN = re.compile(r"(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
+_SERVICE_NAME = re.compile(r"[a-z]([-a-z0-9]{0,61}[a-z0-9])?")
+_LABEL_VALUE = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?")
+_PORT_NAME = re.compile(r"(?=.*[a-z])(?!.*--)[a-z0-9]([-a-z0-9]{0,13}[a-z0-9])?")
 
 
-def mistakes(subject: Object) -> Iterator[Mistake]:
-    """Of an object and all its parts; the field is its whole path."""
+def validate_object(subject: Object) -> Iterator[FieldError]:
+    """Yield (full field path, value, message) for each error in the object."""
     if isinstance(subject, Ingress) and subject.api_version != "networking.k8s.io/v1":
-        return  # which had other fields
-    yield from _name(subject)
-    for path, value, wrong in _within(subject):
-        yield path.rstrip("."), value, wrong
+        return  # older versions had different fields
+    yield from _validate_name(subject)
+    for path, value, message in _validate_recursively(subject):
+        yield path.rstrip("."), value, message
 
 
-def _within(part: Model) -> list[Mistake]:
-    """Of it and everything in it."""
-    check, inner = CHECKS.get(type(part)), _inner(type(part))
-    found = list(check(part)) if check is not None else []
-    for attribute, name in inner:
+def _validate_recursively(part: Model) -> list[FieldError]:
+    """Return the errors of `part` and of everything nested in it."""
+    validator = VALIDATORS.get(type(part))
+    nested_fields = _validated_fields(type(part))
+    errors = list(validator(part)) if validator is not None else []
+    for attribute, name in nested_fields:
         value = getattr(part, attribute)
         if isinstance(value, list):
-            for number, each in enumerate(value):
-                if wrong := _within(each):
-                    found += [(f"{name}[{number}].{path}", *more) for path, *more in wrong]
-        elif value is not None and (wrong := _within(value)):
-            found += [(f"{name}.{path}", *more) for path, *more in wrong]
-    return found
+            for index, item in enumerate(value):
+                if nested_errors := _validate_recursively(item):
+                    errors += [(f"{name}[{index}].{path}", *details) for path, *details in nested_errors]
+        elif value is not None and (nested_errors := _validate_recursively(value)):
+            errors += [(f"{name}.{path}", *details) for path, *details in nested_errors]
+    return errors
 
 
 @cache
-def _inner(model: type[Model]) -> list[tuple[str, str]]:
-    """The fields that hold something to be checked: attribute and name."""
-    return [(f.name, f.encode_name) for f in msgspec.structs.fields(model) if _checked(f.type)]
+def _validated_fields(model: type[Model]) -> list[tuple[str, str]]:
+    """Return the attribute name and the manifest name of each field that contains something to validate."""
+    return [(f.name, f.encode_name) for f in msgspec.structs.fields(model) if _needs_validation(f.type)]
 
 
-def _checked(shape: Any) -> bool:
+def _needs_validation(shape: Any) -> bool:
     if isinstance(shape, type) and issubclass(shape, Model):
-        return shape in CHECKS or bool(_inner(shape))
-    return any(map(_checked, get_args(shape)))
+        return shape in VALIDATORS or bool(_validated_fields(shape))
+    return any(map(_needs_validation, get_args(shape)))
 
 
-def _name(subject: Object) -> Iterator[Mistake]:
+def _validate_name(subject: Object) -> Iterator[FieldError]:
     name = subject.metadata.name
-    pattern = _SERVICE if isinstance(subject, Service) else _SUBDOMAIN
+    pattern = _SERVICE_NAME if isinstance(subject, Service) else _DNS_SUBDOMAIN
     if not name and not subject.metadata.generate_name:
         yield "metadata.name", name, "is missing"
     elif name and (not pattern.fullmatch(name) or (isinstance(subject, CronJob) and len(name) > 52)):
         yield "metadata.name", name, "is not a valid name: use lower-case letters, digits and dashes"
 
 
-def _metadata(given: Metadata) -> Iterator[Mistake]:
-    for key, value in (given.labels or {}).items():
-        if not _VALUE.fullmatch(value):
-            usable = "use at most 63 letters, digits, dashes, dots and underscores"
-            yield f"labels[{key}]", value, f"is not a valid label: {usable}"
+def _validate_metadata(metadata: Metadata) -> Iterator[FieldError]:
+    for key, value in (metadata.labels or {}).items():
+        if not _LABEL_VALUE.fullmatch(value):
+            hint = "use at most 63 letters, digits, dashes, dots and underscores"
+            yield f"labels[{key}]", value, f"is not a valid label: {hint}"
 
 
-def selector(workload: Workload) -> Iterator[Mistake]:
-    """Of what selects its own pods: it is there, and selects what the template makes."""
-    maker, chosen = workload.object, workload.selector
-    if isinstance(maker, Job | CronJob) or (isinstance(maker, ReplicationController) and not maker.spec.selector):
-        return  # made by the API server
-    if chosen is None or not (chosen.match_labels or chosen.match_expressions):
-        yield "spec.selector", msgspec.to_builtins(chosen), "selects nothing: it must name labels of the template"
-    elif not selectors.matches(chosen, workload.pod_labels):
-        wrong = f"does not match the template's labels {workload.pod_labels}"
-        yield "spec.selector", msgspec.to_builtins(chosen), wrong
+def validate_selector(workload: Workload) -> Iterator[FieldError]:
+    """Yield an error if the workload's selector is empty or does not match its pod template.
+
+    Source: Kubernetes documentation, "Deployments".
+    """
+    resource = workload.object
+    label_selector = workload.selector
+    if isinstance(resource, Job | CronJob) or (
+        isinstance(resource, ReplicationController) and not resource.spec.selector
+    ):
+        return  # the API server generates the selector
+    if label_selector is None or not (label_selector.match_labels or label_selector.match_expressions):
+        yield (
+            "spec.selector",
+            msgspec.to_builtins(label_selector),
+            "selects nothing: it must name labels of the template",
+        )
+    elif not selectors.matches(label_selector, workload.pod_labels):
+        message = f"does not match the template's labels {workload.pod_labels}"
+        yield "spec.selector", msgspec.to_builtins(label_selector), message
 
 
-def workload(subject: Workload) -> Iterator[Mistake]:
-    """What its kind demands of its pods."""
+def validate_workload(subject: Workload) -> Iterator[FieldError]:
+    """Yield the errors in the workload's replica count, restart policy and volume mounts.
+
+    Source: Kubernetes documentation, "Deployments" and "Jobs".
+    """
     if subject.replicated and subject.replicas < 0:
         yield "spec.replicas", subject.replicas, "is negative"
-    policy, path = subject.spec.restart_policy, subject.spec_path
+    policy = subject.spec.restart_policy
+    path = subject.spec_path
     allowed = ("Never", "OnFailure") if isinstance(subject.object, Job | CronJob) else ("Always",)
     if policy not in allowed:
         yield f"{path}.restartPolicy", policy, f"must be {' or '.join(allowed)} for a {subject.kind}"
     claims = subject.object.spec.volume_claim_templates if isinstance(subject.object, StatefulSet) else None
-    yield from mounts(subject.spec, f"{path}.", {claim.name for claim in claims or ()})
+    yield from validate_mounts(subject.spec, f"{path}.", {claim.name for claim in claims or ()})
 
 
-def mounts(spec: PodSpec, path: str, claims: set[str]) -> Iterator[Mistake]:
-    """Of volumes that a pod doesn't have; `claims` are those that a StatefulSet makes."""
+def validate_mounts(spec: PodSpec, path: str, claims: set[str]) -> Iterator[FieldError]:
+    """Yield an error for each mount of an undefined volume. `claims` names a StatefulSet's volumeClaimTemplates."""
     volumes = claims.union(volume.name for volume in spec.volumes or ())
-    for place, container in spec.all_containers:
-        for number, mount in enumerate(container.volume_mounts or ()):
+    for container_path, container in spec.all_containers:
+        for index, mount in enumerate(container.volume_mounts or ()):
             if mount.name not in volumes:
-                yield f"{path}{place}.volumeMounts[{number}].name", mount.name, "is not a volume of the pod"
+                yield f"{path}{container_path}.volumeMounts[{index}].name", mount.name, "is not a volume of the pod"
 
 
-def _deployment(spec: DeploymentSpec) -> Iterator[Mistake]:
+def _validate_deployment(spec: DeploymentSpec) -> Iterator[FieldError]:
     if spec.strategy.type == "Recreate" and spec.strategy.rolling_update is not None:
         yield "strategy.rollingUpdate", "Recreate", "may not be given for the strategy Recreate"
     deadline = 600 if spec.progress_deadline_seconds is None else spec.progress_deadline_seconds
@@ -124,17 +141,17 @@ def _deployment(spec: DeploymentSpec) -> Iterator[Mistake]:
         yield "progressDeadlineSeconds", deadline, f"must be more than minReadySeconds, {spec.min_ready_seconds}"
 
 
-def _pod(spec: PodSpec) -> Iterator[Mistake]:
+def _validate_pod_spec(spec: PodSpec) -> Iterator[FieldError]:
     if not spec.containers:
         yield "containers", None, "is missing: a pod needs a container"
-    seen: set[str] = set()
-    for place, container in spec.all_containers:
-        if container.name in seen:
-            yield f"{place}.name", container.name, "is used by another container too"
-        seen.add(container.name)
+    container_names: set[str] = set()
+    for path, container in spec.all_containers:
+        if container.name in container_names:
+            yield f"{path}.name", container.name, "is used by another container too"
+        container_names.add(container.name)
 
 
-def _spread(constraint: SpreadConstraint) -> Iterator[Mistake]:
+def _validate_spread_constraint(constraint: SpreadConstraint) -> Iterator[FieldError]:
     if constraint.max_skew < 1:
         yield "maxSkew", constraint.max_skew, "must be 1 or more"
     if not constraint.topology_key:
@@ -143,15 +160,15 @@ def _spread(constraint: SpreadConstraint) -> Iterator[Mistake]:
         yield "whenUnsatisfiable", constraint.when_unsatisfiable, "must be DoNotSchedule or ScheduleAnyway"
 
 
-def _container(container: Container) -> Iterator[Mistake]:
-    if not _LABEL.fullmatch(container.name):
+def _validate_container(container: Container) -> Iterator[FieldError]:
+    if not _DNS_LABEL.fullmatch(container.name):
         yield "name", container.name, "is not a valid container name"
     if not container.image.strip():
         yield "image", container.image, "is missing"
     mounted: set[str] = set()
-    for number, mount in enumerate(container.volume_mounts or ()):
+    for index, mount in enumerate(container.volume_mounts or ()):
         if not mount.mount_path or mount.mount_path in mounted:
-            yield f"volumeMounts[{number}].mountPath", mount.mount_path, "is missing, or mounted twice"
+            yield f"volumeMounts[{index}].mountPath", mount.mount_path, "is missing, or mounted twice"
         mounted.add(mount.mount_path)
     for field, probe in (("livenessProbe", container.liveness_probe), ("startupProbe", container.startup_probe)):
         if probe is not None and probe.success_threshold not in (0, 1):
@@ -159,74 +176,75 @@ def _container(container: Container) -> Iterator[Mistake]:
 
 
 @lru_cache(maxsize=4096)
-def _port(given: int | str) -> bool:
-    """Whether it can be the number or the name of a container's port."""
-    return _PORT.fullmatch(given) is not None if isinstance(given, str) else 0 < given < 65536
+def _is_valid_port(port: int | str) -> bool:
+    """Return whether the value is a valid container port number or name."""
+    return _PORT_NAME.fullmatch(port) is not None if isinstance(port, str) else 0 < port < 65536
 
 
-def _container_port(port: ContainerPort) -> Iterator[Mistake]:
-    if not _port(port.container_port):
+def _validate_container_port(port: ContainerPort) -> Iterator[FieldError]:
+    if not _is_valid_port(port.container_port):
         yield "containerPort", port.container_port, "is not a valid port: use 1 to 65535"
-    if port.name and not _port(port.name):
+    if port.name and not _is_valid_port(port.name):
         yield "name", port.name, "is not a valid port name: use at most 15 of a-z, 0-9 and dashes"
 
 
-def _probe(probe: Probe) -> Iterator[Mistake]:
+def _validate_probe(probe: Probe) -> Iterator[FieldError]:
     handlers = sum(map(bool, (probe.exec, probe.http_get, probe.tcp_socket, probe.grpc)))
     if handlers != 1:
         yield "", handlers, "needs exactly one of exec, httpGet, tcpSocket, grpc"
-    least = min(probe.initial_delay_seconds, probe.period_seconds, probe.timeout_seconds, probe.failure_threshold)
-    if least < 0:
-        yield "", least, "has a negative number"
+    smallest = min(probe.initial_delay_seconds, probe.period_seconds, probe.timeout_seconds, probe.failure_threshold)
+    if smallest < 0:
+        yield "", smallest, "has a negative number"
 
 
-def _hook(hook: Handler) -> Iterator[Mistake]:
+def _validate_hook(hook: Handler) -> Iterator[FieldError]:
     handlers = sum(map(bool, (hook.exec, hook.http_get, hook.tcp_socket, hook.sleep)))
     if handlers != 1:
         yield "", handlers, "needs exactly one of exec, httpGet, sleep"
 
 
-def _resources(given: Resources) -> Iterator[Mistake]:
-    requests, limits = given.requests or {}, given.limits or {}
+def _validate_resources(resources: Resources) -> Iterator[FieldError]:
+    requests = resources.requests or {}
+    limits = resources.limits or {}
     amounts = {}
-    for part, values in (("limits", limits), ("requests", requests)):
+    for section, values in (("limits", limits), ("requests", requests)):
         for resource, value in values.items():
             try:
-                amounts[part, resource] = quantity(value)
-            except Malformed as error:
-                yield f"{part}.{resource}", value, str(error)
+                amounts[section, resource] = quantity(value)
+            except InvalidValueError as error:
+                yield f"{section}.{resource}", value, str(error)
     for resource, value in requests.items():
         limit = amounts.get(("limits", resource))
         if limit is not None and amounts.get(("requests", resource), 0) > limit:
             yield f"requests.{resource}", value, f"is more than its limit, {limits[resource]}"
 
 
-def _service(spec: ServiceSpec) -> Iterator[Mistake]:
+def _validate_service(spec: ServiceSpec) -> Iterator[FieldError]:
     if not spec.ports and spec.type != "ExternalName" and spec.cluster_ip != "None":
         yield "ports", None, "is missing"
     names = [port.name for port in spec.ports or ()]
-    for number, name in enumerate(names):
+    for index, name in enumerate(names):
         if len(names) > 1 and (not name or names.count(name) > 1):
-            wrong = "is missing or used twice: each of several ports needs a name of its own"
-            yield f"ports[{number}].name", name, wrong
+            message = "is missing or used twice: each of several ports needs a name of its own"
+            yield f"ports[{index}].name", name, message
 
 
-def _service_port(port: ServicePort) -> Iterator[Mistake]:
-    if not _port(port.port):
+def _validate_service_port(port: ServicePort) -> Iterator[FieldError]:
+    if not _is_valid_port(port.port):
         yield "port", port.port, "is not a valid port: use 1 to 65535"
-    elif port.target_port not in (None, 0, "") and not _port(port.target):
-        wrong = "is not a valid port: use 1 to 65535, or the name of a container's port"
-        yield "targetPort", port.target_port, wrong
+    elif port.target_port not in (None, 0, "") and not _is_valid_port(port.target):
+        message = "is not a valid port: use 1 to 65535, or the name of a container's port"
+        yield "targetPort", port.target_port, message
 
 
-def _ingress(spec: IngressSpec) -> Iterator[Mistake]:
+def _validate_ingress(spec: IngressSpec) -> Iterator[FieldError]:
     if spec.default_backend is None and not spec.rules:
         yield "rules", None, "is missing: give rules or a defaultBackend"
 
 
-def _backend(given: IngressBackend) -> Iterator[Mistake]:
-    service = given.service
-    if (service is None) == (given.resource is None):
+def _validate_ingress_backend(backend: IngressBackend) -> Iterator[FieldError]:
+    service = backend.service
+    if (service is None) == (backend.resource is None):
         yield "", None, "needs either service (with name and port) or resource"
     elif service is not None:
         port = service.port.name or service.port.number
@@ -234,34 +252,34 @@ def _backend(given: IngressBackend) -> Iterator[Mistake]:
             yield "service.name", service.name, "is missing"
         elif bool(service.port.name) == bool(service.port.number):
             yield "service.port", service.port.number or None, "needs either name or number"
-        elif not _port(port):
+        elif not _is_valid_port(port):
             yield "service.port", port, "is not a valid port"
 
 
-def _budget(spec: BudgetSpec) -> Iterator[Mistake]:
+def _validate_budget(spec: BudgetSpec) -> Iterator[FieldError]:
     if spec.min_available is not None and spec.max_unavailable is not None:
         yield "maxUnavailable", spec.max_unavailable, "can't be set together with minAvailable"
 
 
-def _autoscaler(subject: HorizontalPodAutoscaler) -> Iterator[Mistake]:
-    if subject.ceiling < max(1, subject.floor):
-        yield "spec.maxReplicas", subject.ceiling, f"must be at least 1 and minReplicas, {subject.floor}"
+def _validate_autoscaler(subject: HorizontalPodAutoscaler) -> Iterator[FieldError]:
+    if subject.max_replicas < max(1, subject.min_replicas):
+        yield "spec.maxReplicas", subject.max_replicas, f"must be at least 1 and minReplicas, {subject.min_replicas}"
 
 
-CHECKS: Mapping[type[Model], Callable[[Any], Iterator[Mistake]]] = {
-    Metadata: _metadata,
-    DeploymentSpec: _deployment,
-    PodSpec: _pod,
-    SpreadConstraint: _spread,
-    Container: _container,
-    ContainerPort: _container_port,
-    Probe: _probe,
-    Handler: _hook,
-    Resources: _resources,
-    ServiceSpec: _service,
-    ServicePort: _service_port,
-    IngressSpec: _ingress,
-    IngressBackend: _backend,
-    BudgetSpec: _budget,
-    HorizontalPodAutoscaler: _autoscaler,
+VALIDATORS: Mapping[type[Model], Callable[[Any], Iterator[FieldError]]] = {
+    Metadata: _validate_metadata,
+    DeploymentSpec: _validate_deployment,
+    PodSpec: _validate_pod_spec,
+    SpreadConstraint: _validate_spread_constraint,
+    Container: _validate_container,
+    ContainerPort: _validate_container_port,
+    Probe: _validate_probe,
+    Handler: _validate_hook,
+    Resources: _validate_resources,
+    ServiceSpec: _validate_service,
+    ServicePort: _validate_service_port,
+    IngressSpec: _validate_ingress,
+    IngressBackend: _validate_ingress_backend,
+    BudgetSpec: _validate_budget,
+    HorizontalPodAutoscaler: _validate_autoscaler,
 }

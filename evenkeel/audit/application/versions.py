@@ -1,5 +1,6 @@
-"""API versions that Kubernetes doesn't serve: it no longer does (Kubernetes: Deprecated API Migration Guide), or never
-did.
+"""Detects API versions that Kubernetes has removed or has never served.
+
+Source: Kubernetes documentation, "Deprecated API Migration Guide".
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from functools import cache
 
 from evenkeel.kube.kinds import ALL, by_api
 
-_GONE = {
+_REMOVED_IN = {
     "apiextensions.k8s.io/v1beta1": "1.22",
     "apiregistration.k8s.io/v1beta1": "1.22",
     "apps/v1beta1": "1.16",
@@ -28,7 +29,7 @@ _GONE = {
     "policy/v1beta1": "1.25",
     "rbac.authorization.k8s.io/v1alpha1": "1.22",
     "rbac.authorization.k8s.io/v1beta1": "1.22",
-    # of these only some kinds
+    # only some kinds of these versions were removed
     "admissionregistration.k8s.io/v1beta1 MutatingWebhookConfiguration": "1.22",
     "admissionregistration.k8s.io/v1beta1 ValidatingWebhookConfiguration": "1.22",
     "certificates.k8s.io/v1beta1 CertificateSigningRequest": "1.22",
@@ -42,21 +43,21 @@ _GONE = {
     "storage.k8s.io/v1beta1 StorageClass": "1.22",
     "storage.k8s.io/v1beta1 VolumeAttachment": "1.22",
 }
-"""By API version, with or without a kind, the version of Kubernetes that stopped serving it."""
+"""The Kubernetes version that removed each API version. A key may be limited to one kind."""
 
-_SERVED = {
+_SERVED_VERSIONS = {
     kind.name: [f"{kind.group}/{version}".lstrip("/") for version in kind.versions] for kind in ALL if not kind.optional
 }
-_GROUPS = {version.rpartition("/")[0] for versions in _SERVED.values() for version in versions}
+_BUILT_IN_GROUPS = {version.rpartition("/")[0] for versions in _SERVED_VERSIONS.values() for version in versions}
 
 
 @cache
-def wrong(version: str, kind: str) -> str:
-    """What is wrong with the API version of an object; empty if Kubernetes serves it, or if the kind is not its own."""
-    if since := _GONE.get(f"{version} {kind}") or _GONE.get(version):
-        return f"is not served since Kubernetes {since}"
-    served = _SERVED.get(kind, [])
-    if version.rpartition("/")[0] not in _GROUPS or not served or version in served:
+def api_version_problem(version: str, kind: str) -> str:
+    """Return why Kubernetes does not serve `kind` at `version`, or "" if it does or the kind is not built in."""
+    if removed_in := _REMOVED_IN.get(f"{version} {kind}") or _REMOVED_IN.get(version):
+        return f"is not served since Kubernetes {removed_in}"
+    served = _SERVED_VERSIONS.get(kind, [])
+    if version.rpartition("/")[0] not in _BUILT_IN_GROUPS or not served or version in served:
         return ""
-    missing = "is no version that Kubernetes serves" if by_api(version, kind) else f"does not include {kind}"
-    return f"{missing}: use {served[0]}"
+    problem = "is not a version that Kubernetes serves" if by_api(version, kind) else f"does not include {kind}"
+    return f"{problem}: use {served[0]}"

@@ -10,32 +10,45 @@ from fnmatch import fnmatchcase
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.snapshot.snapshot import View
 
-TOKEN_OF = "kubernetes.io/service-account.name"
+SERVICE_ACCOUNT_ANNOTATION = "kubernetes.io/service-account.name"
 TOKEN_TYPE = "kubernetes.io/service-account-token"
-LABELS = {
+CLUSTER_CREDENTIAL_LABELS = {
     "argocd.argoproj.io/secret-type": ("cluster",),
     "cluster.core.oam.dev/cluster-credential-type": (),
 }
-"""Labels of Argo CD's and KubeVela's credentials of clusters; with no values every one counts."""
-ROTATED = "authentication.open-cluster-management.io/is-managed-serviceaccount"
-PROVISIONED = "cluster.x-k8s.io/cluster-name"
-AGENTS = ("hub-kubeconfig", "bootstrap-hub-kubeconfig")  # how a spoke's agent reaches the hub, and rotated by it
+"""The labels, with their values, that mark Argo CD's and KubeVela's cluster credentials. No values means any."""
+ROTATED_TOKEN_LABEL = "authentication.open-cluster-management.io/is-managed-serviceaccount"
+CLUSTER_API_LABEL = "cluster.x-k8s.io/cluster-name"
+OCM_AGENT_SECRETS = ("hub-kubeconfig", "bootstrap-hub-kubeconfig")  # the agent rotates these itself
 
 
-def tokens(view: View) -> list[Secret]:
-    """Service account tokens in Secrets, which never expire."""
-    every = [each for each in view.of(Secret) if each.labels.get(ROTATED) != "true"]
-    return [each for each in every if TOKEN_OF in each.annotations or each.type == TOKEN_TYPE]
+def long_lived_tokens(view: View) -> list[Secret]:
+    """Return the Secrets that hold service account tokens, which never expire, except those that are rotated.
 
-
-def of_clusters(view: View) -> Iterator[tuple[Secret, str]]:
-    """Secrets of any namespace with a cluster's credentials, and the label or name that shows it. Those that their
-    creator rotates are left out.
+    Source: Kubernetes documentation, "Service Accounts".
     """
-    for secret in view.snapshot.of(Secret):
-        if secret.labels.get(ROTATED) == "true" or secret.name.startswith(AGENTS):
+    secrets = [secret for secret in view.list_objects(Secret) if secret.labels.get(ROTATED_TOKEN_LABEL) != "true"]
+    return [
+        secret for secret in secrets if SERVICE_ACCOUNT_ANNOTATION in secret.annotations or secret.type == TOKEN_TYPE
+    ]
+
+
+def cluster_credentials(view: View) -> Iterator[tuple[Secret, str]]:
+    """Yield each Secret, of any namespace, that holds a cluster's credentials, and the field path that shows this.
+
+    Secrets that their creator rotates are excluded.
+    """
+    for secret in view.snapshot.list_objects(Secret):
+        if secret.labels.get(ROTATED_TOKEN_LABEL) == "true" or secret.name.startswith(OCM_AGENT_SECRETS):
             continue
-        label = next((k for k, v in LABELS.items() if k in secret.labels and (not v or secret.labels[k] in v)), "")
+        label = next(
+            (
+                key
+                for key, values in CLUSTER_CREDENTIAL_LABELS.items()
+                if key in secret.labels and (not values or secret.labels[key] in values)
+            ),
+            "",
+        )
         if label:
             yield secret, f"metadata.labels[{label}]"
         elif any(fnmatchcase(secret.name, glob) for glob in view.profile.lifecycle.cluster_keys):

@@ -1,4 +1,4 @@
-"""Which service accounts may do everything."""
+"""Finds service accounts with unrestricted RBAC permissions."""
 
 from __future__ import annotations
 
@@ -6,63 +6,75 @@ from typing import NamedTuple
 
 from evenkeel.kube.objects.rbac import ClusterRoleBinding, PolicyRule, RoleBinding
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.permissions import WRITES, Account, Grant, grants
+from evenkeel.snapshot.views.permissions import WRITE_VERBS, Account, Grant, grants
 from evenkeel.snapshot.views.workloads import Workload
 
-ADMIN = "cluster-admin"
-BUILT_IN = frozenset({"admin", "edit", "view", "extension-apiserver-authentication-reader"})
-"""Kubernetes' own roles besides `system:…`: some are wide, but none has wildcards."""
-ENOUGH = frozenset({"", "apps", "batch", "extensions", "rbac.authorization.k8s.io", "admissionregistration.k8s.io"})
-"""API groups that lead to all others: with pods of any service account, with roles, or with everybody's requests."""
+CLUSTER_ADMIN_ROLE = "cluster-admin"
+BUILT_IN_ROLES = frozenset({"admin", "edit", "view", "extension-apiserver-authentication-reader"})
+"""The default roles of Kubernetes without the `system:` prefix that have no wildcards.
+
+Source: Kubernetes documentation, "Using RBAC Authorization".
+"""
+ESCALATING_API_GROUPS = frozenset(
+    {"", "apps", "batch", "extensions", "rbac.authorization.k8s.io", "admissionregistration.k8s.io"}
+)
+"""The API groups that allow privilege escalation: through pods of any service account, roles or admission webhooks."""
 
 
-class Wide(NamedTuple):
-    """A binding that allows everything, or enough for it: `extent` says what, "" if its role was not found. `path` and
-    `value` are the field.
+class UnrestrictedBinding(NamedTuple):
+    """A role binding that grants everything, or enough to escalate to it.
+
+    `extent` says what it grants, and is empty if its role was not found. `path` and `value` are the evidence.
     """
 
     binding: RoleBinding | ClusterRoleBinding
     path: str
     value: str
-    extent: str = "everything"
+    unrestricted_extent: str = "everything"
 
 
-def extent(rule: PolicyRule) -> str:
-    """What a rule allows to write without a limit: everything, or everything of API groups that lead to all others; ""
-    for less. An operator may do everything in its own API group, an adapter in that of its metrics.
+def unrestricted_extent(rule: PolicyRule) -> str:
+    """Describe the wildcard write access that a rule grants, or return "" if it cannot be used to escalate.
+
+    A wildcard within an operator's own API group, or within a metrics API, is acceptable.
     """
     groups = set(rule.api_groups or ())
-    if "*" not in (rule.resources or ()) or not WRITES.intersection(rule.verbs or ()):
+    if "*" not in (rule.resources or ()) or not WRITE_VERBS.intersection(rule.verbs or ()):
         return ""
     if "*" in groups:
         return "everything"
-    found = ", ".join(group or "core" for group in sorted(groups & ENOUGH))
-    return f"everything of API group {found}" if found else ""
+    group_names = ", ".join(group or "core" for group in sorted(groups & ESCALATING_API_GROUPS))
+    return f"everything of API group {group_names}" if group_names else ""
 
 
-def _wide(grant: Grant, live: bool) -> Wide | None:
+def _check_grant(grant: Grant, live: bool) -> UnrestrictedBinding | None:
     binding, role = grant
-    kind, name = binding.role_ref.kind, binding.role_ref.name
-    if kind == "ClusterRole" and name == ADMIN:
-        return Wide(binding, "roleRef.name", ADMIN)
+    kind = binding.role_ref.kind
+    name = binding.role_ref.name
+    if kind == "ClusterRole" and name == CLUSTER_ADMIN_ROLE:
+        return UnrestrictedBinding(binding, "roleRef.name", CLUSTER_ADMIN_ROLE)
     if role is None:
-        known = live or name in BUILT_IN or name.startswith("system:")
-        return None if known else Wide(binding, "roleRef.name", f"{kind} {name}", "")
-    for number, rule in enumerate(role.rules or ()):
-        if given := extent(rule):
-            return Wide(binding, f"{role.reference} rules[{number}]", f"{rule.verbs} on {rule.resources}", given)
+        is_harmless = live or name in BUILT_IN_ROLES or name.startswith("system:")
+        return None if is_harmless else UnrestrictedBinding(binding, "roleRef.name", f"{kind} {name}", "")
+    for index, rule in enumerate(role.rules or ()):
+        if extent := unrestricted_extent(rule):
+            return UnrestrictedBinding(
+                binding, f"{role.reference} rules[{index}]", f"{rule.verbs} on {rule.resources}", extent
+            )
     return None
 
 
-def _by_account(snapshot: Snapshot) -> dict[Account | str, list[Wide]]:
-    found = {}
-    for account, given in snapshot.derive(grants).items():
-        found[account] = [wide for grant in given if (wide := _wide(grant, snapshot.live))]
-    return found
+def _bindings_by_account(snapshot: Snapshot) -> dict[Account | str, list[UnrestrictedBinding]]:
+    bindings = {}
+    for account, account_grants in snapshot.derive(grants).items():
+        bindings[account] = [binding for grant in account_grants if (binding := _check_grant(grant, snapshot.live))]
+    return bindings
 
 
-def of(workload: Workload) -> list[Wide]:
-    """By which bindings its service account may do everything, in its namespace or in all."""
-    known = workload.snapshot.derive(_by_account)
-    names = ((workload.namespace, workload.spec.account), workload.namespace, "")
-    return [wide for name in names for wide in known.get(name, ())]
+def unrestricted_bindings(workload: Workload) -> list[UnrestrictedBinding]:
+    """Return the bindings that give the workload's service account unrestricted access to a namespace or the
+    cluster.
+    """
+    by_account = workload.snapshot.derive(_bindings_by_account)
+    subjects = ((workload.namespace, workload.spec.effective_service_account), workload.namespace, "")
+    return [binding for subject in subjects for binding in by_account.get(subject, ())]

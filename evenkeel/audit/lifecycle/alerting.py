@@ -8,19 +8,21 @@ from typing import Any
 
 from promql_parser import Expr
 
-from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, read
-from evenkeel.kube.loose import mappings, text, yaml_in
+from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, parse_expression
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.observability import PrometheusRule
+from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
-SYNTHETIC = frozenset({"up", "ALERTS", "ALERTS_FOR_STATE"})  # Prometheus makes them itself
+SYNTHETIC_METRICS = frozenset({"up", "ALERTS", "ALERTS_FOR_STATE"})  # Prometheus makes them itself
 
 
 @dataclass(frozen=True)
-class Rule:
-    """A rule and the object that contains it. Without a `tree`, `error` says why Prometheus would refuse its expression
-    (`InvalidExpression`), or why it could not be read here.
+class ParsedRule:
+    """An alerting or recording rule, and the object that contains it.
+
+    `text` is its expression and `tree` the syntax tree. If there is no tree, `error` is an `InvalidExpression` if
+    Prometheus would reject the rule, or an `Unreadable` if the parser failed.
     """
 
     object: PrometheusRule | ConfigMap
@@ -33,26 +35,31 @@ class Rule:
 
     @property
     def name(self) -> str:
+        """The name of the alert, or of the recorded metric."""
         return self.alert or self.record
 
 
-def rules(snapshot: Snapshot) -> list[Rule]:
-    """Those of PrometheusRules, and of rule files in ConfigMaps."""
-    found = [rule for each in snapshot.of(PrometheusRule) for rule in _of_groups(each, each.spec, "spec")]
-    for config in snapshot.of(ConfigMap):
+def all_rules(snapshot: Snapshot) -> list[ParsedRule]:
+    """Return the rules of all PrometheusRules and of the rule files in ConfigMaps."""
+    parsed = [
+        rule
+        for resource in snapshot.list_objects(PrometheusRule)
+        for rule in _parse_groups(resource, resource.spec, "spec")
+    ]
+    for config in snapshot.list_objects(ConfigMap):
         for key, content in (config.data or {}).items():
             if "groups:" in content and "expr:" in content:
-                for document in yaml_in(content):
-                    found.extend(_of_groups(config, document, f"data[{key}]"))
-    return found
+                for document in parse_embedded_yaml(content):
+                    parsed.extend(_parse_groups(config, document, f"data[{key}]"))
+    return parsed
 
 
-def _of_groups(subject: PrometheusRule | ConfigMap, holder: Any, path: str) -> Iterator[Rule]:
-    for group in mappings(holder, "groups"):
-        for number, each in enumerate(mappings(group, "rules")):
-            here = f"{path}.groups[{text(group, 'name')}].rules[{number}].expr"
-            rule = Rule(subject, here, text(each, "alert"), text(each, "record"), text(each, "expr"))
+def _parse_groups(subject: PrometheusRule | ConfigMap, document: Any, path: str) -> Iterator[ParsedRule]:
+    for group in mappings(document, "groups"):
+        for index, entry in enumerate(mappings(group, "rules")):
+            expr_path = f"{path}.groups[{text(group, 'name')}].rules[{index}].expr"
+            rule = ParsedRule(subject, expr_path, text(entry, "alert"), text(entry, "record"), text(entry, "expr"))
             try:
-                yield replace(rule, tree=read(rule.text))
+                yield replace(rule, tree=parse_expression(rule.text))
             except (InvalidExpression, Unreadable) as error:
                 yield replace(rule, error=error)

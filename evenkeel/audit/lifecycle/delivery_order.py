@@ -1,4 +1,4 @@
-"""The order of delivery: declared dependencies, sync waves, and init containers that wait."""
+"""Checks the order of deployment: declared dependencies, sync waves, and init containers that wait for Services."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from graphlib import CycleError, TopologicalSorter
 from typing import Any, TypeVar
 
 from evenkeel.audit.expect import Expect
-from evenkeel.kube.loose import mapping, mappings, text, texts
 from evenkeel.kube.objects.delivery import VelaApplication
-from evenkeel.snapshot.views.workloads import HELMS_HOOK, Workload
+from evenkeel.kube.unstructured import mapping, mappings, text, texts
+from evenkeel.snapshot.views.workloads import HELM_HOOK_ANNOTATION, Workload
 
 K = TypeVar("K")
-WAVE = "argocd.argoproj.io/sync-wave"
-HOOK = "argocd.argoproj.io/hook"
-PHASES = {"PreSync": -1, "pre-install": -1, "PostSync": 1, "post-install": 1, "SyncFail": 1}
-NUMBER = re.compile(r"[+-]?\d+")
-LABELS = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
-_FULL = re.compile(rf"\b(?P<name>{LABELS})\.(?P<namespace>{LABELS})\.svc\b")
-_WAITS = re.compile(
+SYNC_WAVE_ANNOTATION = "argocd.argoproj.io/sync-wave"
+ARGO_HOOK_ANNOTATION = "argocd.argoproj.io/hook"
+HOOK_PHASE_ORDER = {"PreSync": -1, "pre-install": -1, "PostSync": 1, "post-install": 1, "SyncFail": 1}
+INTEGER_PATTERN = re.compile(r"[+-]?\d+")
+DNS_LABEL_PATTERN = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
+_SERVICE_DNS_NAME = re.compile(rf"\b(?P<name>{DNS_LABEL_PATTERN})\.(?P<namespace>{DNS_LABEL_PATTERN})\.svc\b")
+_WAIT_COMMAND = re.compile(
     rf"\b(?:nc\s+(?:-\w+\s+(?:\d+\s+)?)*|nslookup\s+|getent\s+(?:a?hosts(?:v4)?)\s+|wait-for(?:-it)?(?:\.sh)?\s+"
-    rf"|(?:pg_isready|mysqladmin|redis-cli)\b[^;&|\n]{{0,200}}?-h[\s=]*)(?P<host>{LABELS}(?:\.{LABELS})*)"
+    rf"|(?:pg_isready|mysqladmin|redis-cli)\b[^;&|\n]{{0,200}}?-h[\s=]*)(?P<host>{DNS_LABEL_PATTERN}(?:\.{DNS_LABEL_PATTERN})*)"
 )
 
 
-def cycle(graph: Mapping[K, Iterable[K]]) -> list[K]:
-    """A circular dependency, each before what it depends on, with the first one again at the end; [] for none."""
+def find_cycle(graph: Mapping[K, Iterable[K]]) -> list[K]:
+    """Return a dependency cycle, each node before its dependency and the first repeated at the end, or []."""
     try:
         TopologicalSorter(graph).prepare()
     except CycleError as error:
@@ -34,60 +34,65 @@ def cycle(graph: Mapping[K, Iterable[K]]) -> list[K]:
     return []
 
 
-def _depend(application: VelaApplication, entries: Sequence[Mapping[str, Any]], path: str, expect: Expect) -> None:
-    """dependsOn names existing entries, without cycles."""
-    graph = {text(each, "name"): texts(each, "dependsOn") for each in entries}
-    for number, each in enumerate(entries):
-        for name in texts(each, "dependsOn"):
+def _check_depends_on(
+    application: VelaApplication, entries: Sequence[Mapping[str, Any]], path: str, expect: Expect
+) -> None:
+    """Expect each dependsOn to name an existing entry, without cycles."""
+    graph = {text(entry, "name"): texts(entry, "dependsOn") for entry in entries}
+    for index, entry in enumerate(entries):
+        for name in texts(entry, "dependsOn"):
             message = f"depends on {name}, which does not exist"
-            expect(application, name in graph, message, path=f"{path}[{number}].dependsOn", value=name)
-    circle = cycle(graph)
-    message = f"circular dependency: {' → '.join(circle)}"
-    expect(application, not circle, message, path=f"{path}[].dependsOn", value=circle)
+            expect(application, name in graph, message, path=f"{path}[{index}].dependsOn", value=name)
+    cycle = find_cycle(graph)
+    message = f"circular dependency: {' → '.join(cycle)}"
+    expect(application, not cycle, message, path=f"{path}[].dependsOn", value=cycle)
 
 
-def steps(application: VelaApplication) -> list[dict[str, Any]]:
-    """A workflow's steps with their sub-steps, in the order they are written."""
-    written = mappings(application.spec, "workflow.steps")
-    return [each for step in written for each in (step, *mappings(step, "subSteps"))]
+def workflow_steps(application: VelaApplication) -> list[dict[str, Any]]:
+    """Return the workflow's steps and their sub-steps, in manifest order."""
+    top_level = mappings(application.spec, "workflow.steps")
+    return [entry for step in top_level for entry in (step, *mappings(step, "subSteps"))]
 
 
-def vela(application: VelaApplication, expect: Expect) -> None:
-    """KubeVela: components, workflow steps, the policies that steps name, and what they pass on."""
-    entries = {"spec.components": mappings(application.spec, "components"), "spec.workflow.steps": steps(application)}
-    policies = {text(each, "name") for each in mappings(application.spec, "policies")}
-    outputs = {text(o, "name") for every in entries.values() for each in every for o in mappings(each, "outputs")}
-    for place, every in entries.items():
-        _depend(application, every, place, expect)
-        for number, each in enumerate(every):
-            for name in texts(each, "properties.policies") if each.get("type") == "deploy" else ():
+def check_vela_application(application: VelaApplication, expect: Expect) -> None:
+    """Check that a KubeVela Application's dependencies, policies and inputs exist, and that steps ran in order."""
+    entries = {
+        "spec.components": mappings(application.spec, "components"),
+        "spec.workflow.steps": workflow_steps(application),
+    }
+    policies = {text(entry, "name") for entry in mappings(application.spec, "policies")}
+    outputs = {text(o, "name") for section in entries.values() for entry in section for o in mappings(entry, "outputs")}
+    for section_path, section in entries.items():
+        _check_depends_on(application, section, section_path, expect)
+        for index, entry in enumerate(section):
+            for name in texts(entry, "properties.policies") if entry.get("type") == "deploy" else ():
                 message = f"deploys with policy {name}, which does not exist"
-                path = f"{place}[{number}].properties.policies"
+                path = f"{section_path}[{index}].properties.policies"
                 expect(application, name in policies, message, path=path, value=name)
-            for source in (text(taken, "from") for taken in mappings(each, "inputs")):
+            for source in (text(step_input, "from") for step_input in mappings(entry, "inputs")):
                 message = f"uses input {source}, which no step has as an output"
-                there = not source or "." in source or source in outputs
-                expect(application, there, message, path=f"{place}[{number}].inputs[].from", value=source)
-    _kept(application, expect)
+                resolves = not source or "." in source or source in outputs
+                expect(application, resolves, message, path=f"{section_path}[{index}].inputs[].from", value=source)
+    _check_executed_order(application, expect)
 
 
-def _kept(application: VelaApplication, expect: Expect) -> None:
-    """On a cluster: no step ran before one that it depends on."""
-    seen = mappings(application.status, "workflow.steps")
-    phases = {text(s, "name"): text(s, "phase") for step in seen for s in (step, *mappings(step, "subStepsStatus"))}
-    for step in steps(application):
+def _check_executed_order(application: VelaApplication, expect: Expect) -> None:
+    """Expect that no workflow step of a live Application ran before a step that it depends on."""
+    statuses = mappings(application.status, "workflow.steps")
+    phases = {text(s, "name"): text(s, "phase") for step in statuses for s in (step, *mappings(step, "subStepsStatus"))}
+    for step in workflow_steps(application):
         name = text(step, "name")
-        for before in texts(step, "dependsOn") if phases.get(name) in ("running", "succeeded") else ():
-            there = phases.get(before, "")
-            message = f"step {name} ran before {before}, which is {there or 'not started'}"
+        for dependency in texts(step, "dependsOn") if phases.get(name) in ("running", "succeeded") else ():
+            dependency_phase = phases.get(dependency, "")
+            message = f"step {name} ran before {dependency}, which is {dependency_phase or 'not started'}"
             path = f"status.workflow.steps[{name}].phase"
-            expect(application, there in ("succeeded", "skipped"), message, path=path, value=phases[name])
+            expect(application, dependency_phase in ("succeeded", "skipped"), message, path=path, value=phases[name])
 
 
-def asks(application: VelaApplication) -> bool:
-    """Whether its workflow waits for an approval before it deploys."""
+def requires_approval(application: VelaApplication) -> bool:
+    """Return whether the Application's workflow waits for an approval before it deploys."""
     waiting = False
-    for step in steps(application):
+    for step in workflow_steps(application):
         kind = text(step, "type")
         if kind == "suspend" or (kind == "deploy" and mapping(step, "properties").get("auto") is False):
             waiting = True
@@ -96,29 +101,33 @@ def asks(application: VelaApplication) -> bool:
     return False
 
 
-def timed(annotations: Mapping[str, str]) -> bool:
-    """Whether its annotations set a sync wave or phase."""
-    return bool(annotations) and not annotations.keys().isdisjoint((WAVE, HOOK, HELMS_HOOK))
+def has_sync_order(annotations: Mapping[str, str]) -> bool:
+    """Return whether the annotations set a sync wave or a hook phase."""
+    return bool(annotations) and not annotations.keys().isdisjoint(
+        (SYNC_WAVE_ANNOTATION, ARGO_HOOK_ANNOTATION, HELM_HOOK_ANNOTATION)
+    )
 
 
-def turn(annotations: Mapping[str, str]) -> tuple[int, int]:
-    """When something is delivered: its phase (before, with or after everything), and its wave."""
-    hooks = f"{annotations.get(HOOK, '')},{annotations.get(HELMS_HOOK, '')}".split(",")
-    phase = next((PHASES[hook.strip()] for hook in hooks if hook.strip() in PHASES), 0)
-    wave = annotations.get(WAVE, "0")
-    return phase, int(wave) if NUMBER.fullmatch(wave) else 0
+def sync_order(annotations: Mapping[str, str]) -> tuple[int, int]:
+    """Return the (phase, wave) in which an object is applied. The phase is -1, 0 or 1: before, in or after the sync."""
+    hooks = f"{annotations.get(ARGO_HOOK_ANNOTATION, '')},{annotations.get(HELM_HOOK_ANNOTATION, '')}".split(",")
+    phase = next((HOOK_PHASE_ORDER[hook.strip()] for hook in hooks if hook.strip() in HOOK_PHASE_ORDER), 0)
+    wave = annotations.get(SYNC_WAVE_ANNOTATION, "0")
+    return phase, int(wave) if INTEGER_PATTERN.fullmatch(wave) else 0
 
 
-def awaited(workload: Workload) -> Iterator[tuple[str, str, str]]:
-    """The Services that its init containers wait for: namespace, name, field path."""
-    for number, container in enumerate(workload.spec.init_containers or ()):
+def awaited_services(workload: Workload) -> Iterator[tuple[str, str, str]]:
+    """Yield (namespace, name, field path) for each Service that the workload's init containers wait for."""
+    for index, container in enumerate(workload.spec.init_containers or ()):
         script = " ".join([*(container.command or ()), *(container.args or ())])
-        path = f"{workload.spec_path}.initContainers[{number}].command"
-        found: set[tuple[str, str]] = {(match["namespace"], match["name"]) for match in _FULL.finditer(script)}
-        for match in _WAITS.finditer(script):
+        path = f"{workload.spec_path}.initContainers[{index}].command"
+        services: set[tuple[str, str]] = {
+            (match["namespace"], match["name"]) for match in _SERVICE_DNS_NAME.finditer(script)
+        }
+        for match in _WAIT_COMMAND.finditer(script):
             parts = match["host"].split(".")
             if len(parts) <= 2 or parts[2] == "svc":
-                found.add((parts[1] if len(parts) > 1 else workload.namespace, parts[0]))
-        for namespace, name in sorted(found):
+                services.add((parts[1] if len(parts) > 1 else workload.namespace, parts[0]))
+        for namespace, name in sorted(services):
             if name not in ("localhost", "kubernetes") and not name.isdigit():
                 yield namespace, name, path

@@ -9,7 +9,6 @@ from functools import lru_cache
 from typing import Any
 
 from evenkeel.kube import selectors
-from evenkeel.kube.loose import mapping, mappings, text, texts
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.policy import (
     CiliumClusterwideNetworkPolicy,
@@ -18,27 +17,28 @@ from evenkeel.kube.objects.policy import (
     NetworkPolicy,
 )
 from evenkeel.kube.objects.rbac import ServiceAccount
+from evenkeel.kube.unstructured import mapping, mappings, text, texts
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.workloads import Workload
 
-SHARED = "default"
-STAGES = {
+DEFAULT_SERVICE_ACCOUNT = "default"
+ENVIRONMENT_ALIASES = {
     "development": ("dev", "devel", "develop", "development", "local"),
     "test": ("test", "testing", "qa", "uat"),
     "staging": ("stage", "staging", "stg", "preprod", "pre-production", "preproduction"),
     "production": ("prod", "production", "live"),
 }
-_STAGE = {word: stage for stage, words in STAGES.items() for word in words}
-KEYS = frozenset(
+_ENVIRONMENT_BY_ALIAS = {word: environment for environment, words in ENVIRONMENT_ALIASES.items() for word in words}
+ENVIRONMENT_KEYS = frozenset(
     {"env", "environment", "app_env", "node_env", "rails_env", "spring_profiles_active", "aspnetcore_environment"}
 )
-LABELS = frozenset({"env", "environment", "app_kubernetes_io/environment"})
+ENVIRONMENT_LABELS = frozenset({"env", "environment", "app_kubernetes_io/environment"})
 """Configuration keys and labels that name the environment, in lower case with underscores."""
 
 
 @dataclass(frozen=True)
-class Stage:
-    """An environment that an object names, and the field that names it."""
+class EnvironmentMarker:
+    """A label, variable or ConfigMap key that assigns an object to an environment, such as production."""
 
     object: ConfigMap | Workload
     name: str
@@ -47,73 +47,86 @@ class Stage:
 
 
 @lru_cache(maxsize=65_536)
-def _plain(key: str) -> str:
+def _normalize_key(key: str) -> str:
     return key.lower().replace("-", "_").replace(".", "_")
 
 
-def _named(
+def _find_markers(
     subject: ConfigMap | Workload, values: Mapping[str, str] | None, keys: frozenset[str], path: str
-) -> Iterator[Stage]:
+) -> Iterator[EnvironmentMarker]:
     for key, value in (values or {}).items():
-        if _plain(key) in keys and (stage := _STAGE.get(value.strip().lower())):
-            yield Stage(subject, stage, f"{path}[{key}]", value)
+        if _normalize_key(key) in keys and (environment := _ENVIRONMENT_BY_ALIAS.get(value.strip().lower())):
+            yield EnvironmentMarker(subject, environment, f"{path}[{key}]", value)
 
 
-def stages(snapshot: Snapshot, workloads: Iterable[Workload]) -> dict[str, list[Stage]]:
-    """By namespace, the environments that its ConfigMaps and workloads name."""
-    found: dict[str, list[Stage]] = defaultdict(list)
-    for each in snapshot.of(ConfigMap):
-        found[each.namespace] += _named(each, each.data, KEYS, "data")
+def environment_markers(snapshot: Snapshot, workloads: Iterable[Workload]) -> dict[str, list[EnvironmentMarker]]:
+    """Return the environment markers of ConfigMaps and workloads, by namespace."""
+    markers: dict[str, list[EnvironmentMarker]] = defaultdict(list)
+    for config_map in snapshot.list_objects(ConfigMap):
+        markers[config_map.namespace] += _find_markers(config_map, config_map.data, ENVIRONMENT_KEYS, "data")
     for workload in workloads:
-        found[workload.namespace] += _named(workload, workload.labels, LABELS, "metadata.labels")
+        markers[workload.namespace] += _find_markers(workload, workload.labels, ENVIRONMENT_LABELS, "metadata.labels")
         for container in workload.spec.containers or ():
             path = f"{workload.spec_path}.containers[{container.name}].env"
             values = {variable.name: variable.value for variable in container.env or ()}
-            found[workload.namespace] += _named(workload, values, KEYS, path)
-    return found
+            markers[workload.namespace] += _find_markers(workload, values, ENVIRONMENT_KEYS, path)
+    return markers
 
 
-def open_to_all(snapshot: Snapshot, namespace: str, workloads: Sequence[Workload]) -> Sequence[Workload]:
-    """The workloads of a namespace that no NetworkPolicy selects for ingress (also when policyTypes is absent); all of
-    them where one that selects every pod allows everything.
+def workloads_without_ingress_policy(
+    snapshot: Snapshot, namespace: str, workloads: Sequence[Workload]
+) -> Sequence[Workload]:
+    """Return the workloads of a namespace that no NetworkPolicy isolates for ingress.
+
+    A policy without policyTypes applies to ingress. If a policy for all pods allows all traffic, no workload is
+    isolated.
+
+    Source: Kubernetes documentation, "Network Policies".
     """
-    chosen = []
-    for policy in snapshot.within(NetworkPolicy, namespace):
+    pod_selectors = []
+    for policy in snapshot.list_in_namespace(NetworkPolicy, namespace):
         if "Ingress" in (texts(policy.spec, "policyTypes") or ["Ingress"]):
             selector = mapping(policy.spec, "podSelector")
-            if not any(selector.values()) and any(map(_open, mappings(policy.spec, "ingress"))):
+            if not any(selector.values()) and any(map(_allows_all_traffic, mappings(policy.spec, "ingress"))):
                 return workloads
-            chosen.append(selectors.label_selector(selector))
-    return [w for w in workloads if not any(selectors.matches(each, w.pod_labels) for each in chosen)]
+            pod_selectors.append(selectors.label_selector(selector))
+    return [
+        w for w in workloads if not any(selectors.matches(pod_selector, w.pod_labels) for pod_selector in pod_selectors)
+    ]
 
 
-def _open(rule: dict[str, Any]) -> bool:
-    """Whether a rule allows everyone on every port."""
+def _allows_all_traffic(rule: dict[str, Any]) -> bool:
+    """Return whether an ingress rule allows every peer on every port."""
     peers = mappings(rule, "from")
-    return not mappings(rule, "ports") and (not peers or any(map(_everyone, peers)))
+    return not mappings(rule, "ports") and (not peers or any(map(_matches_all_peers, peers)))
 
 
-def _everyone(peer: dict[str, Any]) -> bool:
+def _matches_all_peers(peer: dict[str, Any]) -> bool:
     if "ipBlock" in peer:
         return text(peer, "ipBlock.cidr") in ("0.0.0.0/0", "::/0") and not texts(peer, "ipBlock.except")
     return peer.get("namespaceSelector") == {} and not peer.get("podSelector")
 
 
-def other_policies(snapshot: Snapshot, namespace: str) -> str:
-    """A policy of the network plugin's own kind that may do the same; "" when there is none."""
-    found = [
-        *snapshot.within(CiliumNetworkPolicy, namespace),
-        *snapshot.of(CiliumClusterwideNetworkPolicy),
-        *snapshot.of(GlobalNetworkPolicy),
+def network_plugin_policy(snapshot: Snapshot, namespace: str) -> str:
+    """Return the reference of a Cilium or Calico policy that may isolate the namespace, or "" if there is none."""
+    policies = [
+        *snapshot.list_in_namespace(CiliumNetworkPolicy, namespace),
+        *snapshot.list_objects(CiliumClusterwideNetworkPolicy),
+        *snapshot.list_objects(GlobalNetworkPolicy),
     ]
-    return found[0].reference if found else ""
+    return policies[0].reference if policies else ""
 
 
-def shares_identity(workload: Workload) -> bool:
-    """Whether its pods mount a token of the namespace's `default` service account."""
-    if workload.spec.account != SHARED:
+def mounts_default_token(workload: Workload) -> bool:
+    """Return whether the workload's pods mount a token of the namespace's `default` service account.
+
+    Source: Kubernetes documentation, "Configure Service Accounts for Pods".
+    """
+    if workload.spec.effective_service_account != DEFAULT_SERVICE_ACCOUNT:
         return False
     mounted = workload.spec.automount_service_account_token
-    if mounted is None and (account := workload.snapshot.named(ServiceAccount, workload.namespace, SHARED)):
+    if mounted is None and (
+        account := workload.snapshot.get_object(ServiceAccount, workload.namespace, DEFAULT_SERVICE_ACCOUNT)
+    ):
         mounted = account.automount_service_account_token
     return mounted is not False

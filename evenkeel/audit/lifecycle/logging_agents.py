@@ -4,70 +4,89 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from evenkeel.audit.lifecycle.logging_configs import Pipeline, fluent_bit, fluentd
+from evenkeel.audit.lifecycle.logging_configs import Pipeline, parse_fluent_bit, parse_fluentd
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.workload import DaemonSet
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.software import Software, image_name, running, setting, texts
+from evenkeel.snapshot.views.software import Software, config_map_entries, find_by_image, image_name, setting
 from evenkeel.snapshot.views.workloads import Workload
 
-FLUENTD = frozenset({"fluentd", "fluentd-kubernetes-daemonset", "fluentd-elasticsearch"})
-FLUENT_BIT = frozenset({"fluent-bit", "fluentbit"})
-POSITIONS = {
+FLUENTD_IMAGES = frozenset({"fluentd", "fluentd-kubernetes-daemonset", "fluentd-elasticsearch"})
+FLUENT_BIT_IMAGES = frozenset({"fluent-bit", "fluentbit"})
+POSITION_FILE_SETTINGS = {
     "filebeat": ("path.data", "/usr/share/filebeat/data"),
     "promtail": ("filename", ""),
     "vector": ("data_dir", "/vector-data-dir"),
     "vlagent": ("tmpDataPath", "/vlagent-remotewrite-data"),
 }
-"""Agents that always keep their read positions: the setting for the path, and its default."""
-COLLECTORS = frozenset(
-    {*FLUENTD, *FLUENT_BIT, *POSITIONS, "alloy", "logstash", "ilogtail", "logtail", "loongcollector", "log-pilot"}
+"""For each agent that always stores its read positions: the setting for their path, and its default."""
+COLLECTOR_IMAGES = frozenset(
+    {
+        *FLUENTD_IMAGES,
+        *FLUENT_BIT_IMAGES,
+        *POSITION_FILE_SETTINGS,
+        "alloy",
+        "logstash",
+        "ilogtail",
+        "logtail",
+        "loongcollector",
+        "log-pilot",
+    }
 )
-LOGS = "/var/log"
-CONTAINERS = ("/var/log/containers", "/var/log/pods")
+HOST_LOG_DIR = "/var/log"
+CONTAINER_LOG_DIRS = ("/var/log/containers", "/var/log/pods")
 
 
-def agents(workloads: Sequence[Workload]) -> list[Workload]:
-    """DaemonSets that read the nodes' logs: known software with the host's /var/log, or anything with its containers'
-    logs. Others, such as problem detectors, mount /var/log for other reasons.
+def log_agents(workloads: Sequence[Workload]) -> list[Workload]:
+    """Return the DaemonSets that collect node logs.
+
+    These mount the container log directories, or are known collectors that mount /var/log. Others, such as problem
+    detectors, mount /var/log for different reasons.
     """
-    found = []
+    agents = []
     for workload in workloads:
         if isinstance(workload.object, DaemonSet):
-            known = any(image_name(c.image) in COLLECTORS for c in workload.spec.running_containers)
+            is_collector = any(image_name(c.image) in COLLECTOR_IMAGES for c in workload.spec.running_containers)
             paths = [v.host_path.path.rstrip("/") for v in workload.spec.volumes or () if v.host_path]
-            if any(p in CONTAINERS or (known and (p == LOGS or p.startswith(f"{LOGS}/"))) for p in paths):
-                found.append(workload)
-    return found
+            if any(
+                p in CONTAINER_LOG_DIRS or (is_collector and (p == HOST_LOG_DIR or p.startswith(f"{HOST_LOG_DIR}/")))
+                for p in paths
+            ):
+                agents.append(workload)
+    return agents
 
 
-def pipelines(
+def log_pipelines(
     snapshot: Snapshot, workloads: Sequence[Workload]
 ) -> Iterator[tuple[Pipeline, ConfigMap, Software | None]]:
-    """The pipelines of Fluentd and Fluent Bit: each workload's, merged from all its ConfigMaps; then those in
-    ConfigMaps that no workload uses.
+    """Yield (pipeline, ConfigMap, software) for each Fluentd and Fluent Bit configuration.
+
+    A workload's ConfigMaps are merged. For a Fluentd configuration that no workload uses, the software is None.
     """
     used: set[tuple[str, str]] = set()
-    for software in running(workloads, FLUENTD | FLUENT_BIT):
-        parts = list(texts(software.workload))
-        used |= {config.key for config, _, _ in parts}
-        read = fluentd if software.name in FLUENTD else fluent_bit
-        # YAML can't be put together by appending
-        whole = next(filter(None, map(read, [software.files, *(part for _, _, part in parts)])), None)
-        if whole:
-            yield whole, parts[0][0], software
-    for config in snapshot.of(ConfigMap):
+    for software in find_by_image(workloads, FLUENTD_IMAGES | FLUENT_BIT_IMAGES):
+        entries = list(config_map_entries(software.workload))
+        used |= {config.key for config, _, _ in entries}
+        parse = parse_fluentd if software.name in FLUENTD_IMAGES else parse_fluent_bit
+        # Try each file alone too, because YAML files cannot be concatenated.
+        pipeline = next(filter(None, map(parse, [software.files, *(content for _, _, content in entries)])), None)
+        if pipeline:
+            yield pipeline, entries[0][0], software
+    for config in snapshot.list_objects(ConfigMap):
         contents = list((config.data or {}).values())
-        if config.key not in used and any("<source>" in each for each in contents):
-            alone = fluentd("\n".join(contents))
-            if alone:
-                yield alone, config, None
+        if config.key not in used and any("<source>" in entry_text for entry_text in contents):
+            unused_pipeline = parse_fluentd("\n".join(contents))
+            if unused_pipeline:
+                yield unused_pipeline, config, None
 
 
 def position_path(software: Software) -> str:
-    """Where an agent that always keeps its read positions has them; "" if its configuration isn't found and there is no
+    """Return the path at which the agent stores its read positions, or "" if it is not configured and has no
     default.
     """
-    name, default = POSITIONS.get(software.name, ("", ""))
-    told = [software.container.flags.get(name), *(setting(part, name) for _, _, part in texts(software.workload))]
-    return next((path for path in told if path and path.startswith("/")), default) if name else ""
+    name, default = POSITION_FILE_SETTINGS.get(software.name, ("", ""))
+    candidates = [
+        software.container.flags.get(name),
+        *(setting(content, name) for _, _, content in config_map_entries(software.workload)),
+    ]
+    return next((path for path in candidates if path and path.startswith("/")), default) if name else ""

@@ -1,4 +1,4 @@
-"""The configuration of Fluentd and Fluent Bit: a small reader of their three formats, and what it must have."""
+"""Parses Fluentd and Fluent Bit configurations, and checks that they survive a restart without losing logs."""
 
 from __future__ import annotations
 
@@ -6,128 +6,150 @@ import re
 from dataclasses import dataclass, field
 
 from evenkeel.audit.expect import Expect
-from evenkeel.kube.loose import mapping, mappings, text, yaml_in
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text
 
-IDLE = frozenset({"null", "stdout", "counter"})
+NON_STORING_OUTPUTS = frozenset({"null", "stdout", "counter"})
 """Outputs that store nothing."""
-ROUTING = frozenset({"relabel", "rewrite_tag_filter", "route", "label_router", "detect_exceptions", "retag"})
+ROUTING_OUTPUTS = frozenset({"relabel", "rewrite_tag_filter", "route", "label_router", "detect_exceptions", "retag"})
 """Outputs that only pass records on within Fluentd."""
 
 
-FLUENTD, FLUENT_BIT = "pos_file", "db"
-"""What their inputs call the file in which they note how far they have read."""
-_OPEN = re.compile(r"^<(\w+)(?:\s+(.*?))?>$")
-_CLOSE = re.compile(r"^</(\w+)>$")
+FLUENTD_POSITION_KEY = "pos_file"
+FLUENT_BIT_POSITION_KEY = "db"
+"""The parameters with which a tail input names the file that stores its read position."""
+_OPENING_TAG = re.compile(r"^<(\w+)(?:\s+(.*?))?>$")
+_CLOSING_TAG = re.compile(r"^</(\w+)>$")
 
 
 @dataclass
 class Section:
-    """`<match tag>…</match>` of Fluentd, `[OUTPUT]` of Fluent Bit. Parameter names are in lower case."""
+    """A configuration section, such as Fluentd's `<match>` or Fluent Bit's `[OUTPUT]`. Keys are in lower case."""
 
     name: str
     argument: str = ""
     values: dict[str, str] = field(default_factory=dict)
-    inner: list[Section] = field(default_factory=list)
+    children: list[Section] = field(default_factory=list)
 
     @property
     def type(self) -> str:
+        """The name of the section's plugin, in lower case."""
         return self.values.get("@type", self.values.get("type", self.values.get("name", ""))).lower()
 
     @property
     def buffer(self) -> Section:
-        """An output's `<buffer>`, or what older versions wrote beside its other parameters."""
-        older = {"@type": self.values.get("buffer_type", ""), "path": self.values.get("buffer_path", "")}
-        return next((each for each in self.inner if each.name == "buffer"), Section("buffer", values=older))
+        """The output's `<buffer>` section, or its equivalent built from the legacy `buffer_*` parameters."""
+        legacy = {"@type": self.values.get("buffer_type", ""), "path": self.values.get("buffer_path", "")}
+        return next((child for child in self.children if child.name == "buffer"), Section("buffer", values=legacy))
 
-    def named(self, name: str) -> list[Section]:
-        """The sections of this name in it, also those within a label."""
-        labels = [each for each in self.inner if each.name == "label"]
-        return [each for each in self.inner if each.name == name] + [one for each in labels for one in each.named(name)]
+    def find_all(self, name: str) -> list[Section]:
+        """Return the child sections called `name`, including those inside a `<label>`."""
+        labels = [section for section in self.children if section.name == "label"]
+        return [section for section in self.children if section.name == name] + [
+            nested for section in labels for nested in section.find_all(name)
+        ]
 
 
 @dataclass(frozen=True)
 class Pipeline:
-    """Inputs that read files, outputs, and the settings for all of them; `position` is `FLUENTD` or `FLUENT_BIT`."""
+    """A log pipeline: its tail inputs, outputs and global settings. `position_key` identifies the product."""
 
-    position: str
-    tails: list[Section]
+    position_key: str
+    tail_inputs: list[Section]
     outputs: list[Section]
     service: Section
 
-    def judge(self, config: ConfigMap, expect: Expect) -> None:
-        """Expects the settings without which it loses records in a restart."""
-        for number, tail in enumerate(self.tails):
-            message = f"tail without {self.position}: after a restart it reads logs twice or skips some"
-            expect(config, tail.values.get(self.position), message, path=f"data: tail[{number}].{self.position}")
-        real = [each for each in self.outputs if each.type not in IDLE]
-        names = ", ".join(each.type for each in self.outputs) or "none"
-        if not expect(config, real, "no output: records are sent nowhere", path="data: outputs", value=names):
+    def check_durability(self, config: ConfigMap, expect: Expect) -> None:
+        """Expect position files, an output and file buffers, without which a restart loses log records."""
+        for index, tail in enumerate(self.tail_inputs):
+            message = f"tail without {self.position_key}: after a restart it reads logs twice or skips some"
+            expect(config, tail.values.get(self.position_key), message, path=f"data: tail[{index}].{self.position_key}")
+        storing_outputs = [output for output in self.outputs if output.type not in NON_STORING_OUTPUTS]
+        names = ", ".join(output.type for output in self.outputs) or "none"
+        if not expect(
+            config, storing_outputs, "no output: records are sent nowhere", path="data: outputs", value=names
+        ):
             return
-        for each in real if self.position == FLUENTD else ():
-            kind = each.buffer.type
-            message = f"output {each.type} buffers in memory: a restart loses unsent records"
-            path = f"data: match {each.argument or '**'} buffer.@type"
-            expect(config, kind.startswith("file") or each.type == "file", message, path=path, value=kind)
-        for number, tail in enumerate(self.tails if self.position == FLUENT_BIT else ()):
-            kind = tail.values.get("storage.type", "")
+        for output in storing_outputs if self.position_key == FLUENTD_POSITION_KEY else ():
+            buffer_type = output.buffer.type
+            message = f"output {output.type} buffers in memory: a restart loses unsent records"
+            path = f"data: match {output.argument or '**'} buffer.@type"
+            expect(
+                config, buffer_type.startswith("file") or output.type == "file", message, path=path, value=buffer_type
+            )
+        for index, tail in enumerate(self.tail_inputs if self.position_key == FLUENT_BIT_POSITION_KEY else ()):
+            buffer_type = tail.values.get("storage.type", "")
             message = "tail buffers in memory: a restart loses unsent records"
-            if expect(config, kind == "filesystem", message, path=f"data: tail[{number}].storage.type", value=kind):
+            if expect(
+                config,
+                buffer_type == "filesystem",
+                message,
+                path=f"data: tail[{index}].storage.type",
+                value=buffer_type,
+            ):
                 message = "storage.type is filesystem, but storage.path is not set"
                 expect(config, self.service.values.get("storage.path"), message, path="data: service.storage.path")
 
     @property
-    def kept(self) -> list[str]:
+    def persistent_paths(self) -> list[str]:
         """The files and directories that must outlive the pod."""
-        found = [each.values.get(self.position, "") for each in self.tails]
-        found += [each.buffer.values.get("path", "") for each in self.outputs]
-        found.append(self.service.values.get("storage.path", ""))
-        return [path for path in dict.fromkeys(found) if path.startswith("/")]
+        paths = [section.values.get(self.position_key, "") for section in self.tail_inputs]
+        paths += [section.buffer.values.get("path", "") for section in self.outputs]
+        paths.append(self.service.values.get("storage.path", ""))
+        return [path for path in dict.fromkeys(paths) if path.startswith("/")]
 
 
-def _pipeline(position: str, inputs: list[Section], outputs: list[Section], service: Section) -> Pipeline | None:
-    """None for the text of something else."""
-    if not any(each.type for each in (*inputs, *outputs)):
+def _build_pipeline(
+    position_key: str, inputs: list[Section], outputs: list[Section], service: Section
+) -> Pipeline | None:
+    """Return a pipeline, or None if no input or output names a plugin."""
+    if not any(section.type for section in (*inputs, *outputs)):
         return None
-    return Pipeline(position, [each for each in inputs if each.type == "tail"], outputs, service)
+    return Pipeline(position_key, [section for section in inputs if section.type == "tail"], outputs, service)
 
 
-def fluentd(content: str) -> Pipeline | None:
-    """The pipeline of a Fluentd configuration; None for any other text."""
+def parse_fluentd(content: str) -> Pipeline | None:
+    """Return the pipeline of a Fluentd configuration, or None for any other text."""
     stack = [Section("root")]
     for line in map(str.strip, content.splitlines()):
-        if opened := _OPEN.match(line):
+        if opened := _OPENING_TAG.match(line):
             section = Section(opened[1], opened[2] or "")
-            stack[-1].inner.append(section)
+            stack[-1].children.append(section)
             stack.append(section)
-        elif _CLOSE.match(line):
+        elif _CLOSING_TAG.match(line):
             stack = stack[:-1] or stack
         elif line and not line.startswith("#"):
             key, _, value = line.partition(" ")
             stack[-1].values[key.lower()] = value.strip().strip("\"'")
-    root, outputs = stack[0], []
-    for match in root.named("match"):
-        stores = [each for each in match.inner if each.name == "store"]
+    root = stack[0]
+    outputs = []
+    for match in root.find_all("match"):
+        stores = [child for child in match.children if child.name == "store"]
         outputs += stores if match.type in ("copy", "roundrobin") else [match]
-    return _pipeline(FLUENTD, root.named("source"), [each for each in outputs if each.type not in ROUTING], root)
+    return _build_pipeline(
+        FLUENTD_POSITION_KEY,
+        root.find_all("source"),
+        [child for child in outputs if child.type not in ROUTING_OUTPUTS],
+        root,
+    )
 
 
-def fluent_bit(content: str) -> Pipeline | None:
-    """The pipeline of a Fluent Bit configuration, classic or YAML; None for any other text."""
+def parse_fluent_bit(content: str) -> Pipeline | None:
+    """Return the pipeline of a classic or YAML Fluent Bit configuration, or None for any other text."""
     root = Section("root")
     for line in map(str.strip, content.splitlines()):
         if line.startswith("[") and line.endswith("]"):
-            root.inner.append(Section(line[1:-1].lower()))
-        elif line and not line.startswith(("#", "@")) and root.inner:
+            root.children.append(Section(line[1:-1].lower()))
+        elif line and not line.startswith(("#", "@")) and root.children:
             key, _, value = line.partition(" ")
-            root.inner[-1].values[key.lower()] = value.strip()
-    if not root.inner and "pipeline:" in content:
-        read = next(iter(yaml_in(content)), None)
-        for name, given in (
-            ("service", [mapping(read, "service")]),
-            ("input", mappings(read, "pipeline.inputs")),
-            ("output", mappings(read, "pipeline.outputs")),
+            root.children[-1].values[key.lower()] = value.strip()
+    if not root.children and "pipeline:" in content:
+        document = next(iter(parse_embedded_yaml(content)), None)
+        for name, entries in (
+            ("service", [mapping(document, "service")]),
+            ("input", mappings(document, "pipeline.inputs")),
+            ("output", mappings(document, "pipeline.outputs")),
         ):
-            root.inner += [Section(name, values={k.lower(): text(v) for k, v in each.items()}) for each in given]
-    service = next(iter(root.named("service")), Section("service"))
-    return _pipeline(FLUENT_BIT, root.named("input"), root.named("output"), service)
+            root.children += [Section(name, values={k.lower(): text(v) for k, v in entry.items()}) for entry in entries]
+    service = next(iter(root.find_all("service")), Section("service"))
+    return _build_pipeline(FLUENT_BIT_POSITION_KEY, root.find_all("input"), root.find_all("output"), service)

@@ -1,54 +1,67 @@
-"""Whether software has enough members to survive the loss of one and, where they vote, an odd number."""
+"""Checks that a replicated system has enough members to survive a failure, and an odd number if they vote."""
 
 from __future__ import annotations
 
-from evenkeel.audit.expect import Expect, Named
-from evenkeel.kube.loose import whole
-from evenkeel.kube.objects.base import Custom
+from evenkeel.audit.expect import Expect, Subject
+from evenkeel.kube.objects.base import CustomResource
+from evenkeel.kube.unstructured import integer
 from evenkeel.snapshot.views.workloads import Workload
 
-PAIR = 2
+MIN_REDUNDANT_MEMBERS = 2
 
 
-def enough(
-    subject: Named,
+def check_count(
+    subject: Subject,
     count: int,
-    wanted: int,
+    minimum: int,
     evidence: tuple[str, int | None],
     expect: Expect,
     *,
-    what: str = "member",
-    votes: bool = False,
+    role: str = "member",
+    needs_quorum: bool = False,
 ) -> None:
-    """`evidence`: path and value of the field with the number."""
+    """Expect at least `minimum` members, and an odd number if they need a quorum.
+
+    `evidence` is the path and value of the field that sets the count. `role` names a member in messages.
+    """
     path, value = evidence
-    if expect.enough(subject, count, wanted, f"{what}(s)", path=path, value=value) and votes:
-        message = f"{count} {what}s: use an odd number, since half of an even one has no majority"
+    if expect.at_least(subject, count, minimum, f"{role}(s)", path=path, value=value) and needs_quorum:
+        message = f"{count} {role}s: use an odd number, since half of an even one has no majority"
         expect(subject, count % 2 == 1, message, path=path, value=value)
 
 
-def in_spec(
-    custom: Custom,
+def check_spec_field(
+    resource: CustomResource,
     field: str,
-    wanted: int,
+    minimum: int,
     expect: Expect,
     *,
     default: int = 0,
-    what: str = "member",
-    votes: bool = False,
+    role: str = "member",
+    needs_quorum: bool = False,
 ) -> int:
-    """The same of a field in the spec of an operator's object. Returns the number."""
-    count = whole(custom.spec, field, default)
-    enough(custom, count, wanted, (f"spec.{field}", count), expect, what=what, votes=votes)
+    """Apply `check_count` to the member count in `field` of a custom resource's spec, and return that count."""
+    count = integer(resource.spec, field, default)
+    check_count(resource, count, minimum, (f"spec.{field}", count), expect, role=role, needs_quorum=needs_quorum)
     return count
 
 
-def pods(workload: Workload, wanted: int, expect: Expect, *, what: str = "replica", votes: bool = False) -> None:
-    """The same of a workload's replicas."""
-    enough(workload, workload.effective_replicas, wanted, workload.replicas_evidence, expect, what=what, votes=votes)
+def check_replicas(
+    workload: Workload, minimum: int, expect: Expect, *, role: str = "replica", needs_quorum: bool = False
+) -> None:
+    """Apply `check_count` to the replica count of a workload."""
+    check_count(
+        workload,
+        workload.effective_replicas,
+        minimum,
+        workload.replicas_evidence,
+        expect,
+        role=role,
+        needs_quorum=needs_quorum,
+    )
 
 
-def ready(workload: Workload, wanted: int, expect: Expect) -> None:
-    """On a cluster: so many of its pods are Ready."""
-    count = workload.observed.ready_replicas if workload.observed else 0
-    expect.enough(workload, count, wanted, "Ready pod(s)", path="status.readyReplicas", value=count)
+def check_ready_replicas(workload: Workload, minimum: int, expect: Expect) -> None:
+    """Expect at least `minimum` Ready replicas in the status of a live workload."""
+    count = workload.observed_status.ready_replicas if workload.observed_status else 0
+    expect.at_least(workload, count, minimum, "Ready pod(s)", path="status.readyReplicas", value=count)

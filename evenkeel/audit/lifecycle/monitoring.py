@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager, as operator's objects or plain workloads: their monitors, receivers and targets."""
+"""Reads the setup of Prometheus and Alertmanager: monitors, alert receivers and scrape targets."""
 
 from __future__ import annotations
 
@@ -8,42 +8,42 @@ from typing import Any, TypeVar
 import msgspec
 
 from evenkeel.kube import selectors
-from evenkeel.kube.loose import mapping, mappings, text, texts, yaml_in
-from evenkeel.kube.objects.access import Service, ServicePort, ServiceSpec
 from evenkeel.kube.objects.base import Metadata, Object
 from evenkeel.kube.objects.cluster import Namespace
+from evenkeel.kube.objects.networking import Service, ServicePort, ServiceSpec
 from evenkeel.kube.objects.observability import Alertmanager, PodMonitor, Prometheus, ServiceMonitor
 from evenkeel.kube.objects.pod import Pod, PodSpec
+from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text, texts
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER
-from evenkeel.snapshot.views.software import Software, plain
-from evenkeel.snapshot.views.software import texts as config_texts
+from evenkeel.snapshot.views.software import Software, find_without_operator
+from evenkeel.snapshot.views.software import config_map_entries as config_texts
 from evenkeel.snapshot.views.workloads import all_workloads
 
 Monitor = ServiceMonitor | PodMonitor
 T = TypeVar("T", bound=Object)
-OPERATED = "alertmanager-operated"  # the operator's own Service, in no manifest
-METADATA_NAME = "kubernetes.io/metadata.name"  # every namespace gets it
-OF_THE_API_SERVER = Service(
+ALERTMANAGER_OPERATED_SERVICE = "alertmanager-operated"  # the operator's own Service, in no manifest
+NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"  # every namespace gets it
+KUBERNETES_SERVICE = Service(
     kind="Service",
     metadata=Metadata(
         name="kubernetes", namespace="default", labels={"component": "apiserver", "provider": "kubernetes"}
     ),
     spec=ServiceSpec(ports=[ServicePort(name="https", port=443, target_port=6443)]),
 )
-"""Every cluster has this Service, hardly any manifest."""
-JOBS = {
+"""The `kubernetes` Service, which every cluster has but manifests rarely contain."""
+JOB_NAMES = {
     "apiserver": (API_SERVER, "apiserver", "kubernetes-apiservers"),
     "etcd": (ETCD, "kube-etcd"),
     "controller-manager": (CONTROLLER_MANAGER, "controller-manager"),
     "scheduler": (SCHEDULER, "scheduler"),
     "kubelet": ("kubelet", "kubernetes-nodes", "kubernetes-kubelet"),
 }
-"""The usual job names of each component; the first is also that of its pods."""
+"""The usual Prometheus job names of each component. The first is also the name of its pods."""
 
 
-class Target(msgspec.Struct, frozen=True):
-    """`health` is up, down or unknown (not scraped yet); `pool` names what configured it."""
+class ScrapeTarget(msgspec.Struct, frozen=True):
+    """A Prometheus target. `health` is "up", "down" or "unknown" (not scraped yet); `pool` is its scrape pool."""
 
     job: str = ""
     instance: str = ""
@@ -52,106 +52,124 @@ class Target(msgspec.Struct, frozen=True):
     pool: str = ""
 
 
-class Scraped(msgspec.Struct):
-    """What Prometheus says of itself."""
+class ScrapeStatus(msgspec.Struct):
+    """The targets and the metric names that Prometheus reports."""
 
-    targets: list[Target] = []
+    targets: list[ScrapeTarget] = []
     metrics: list[str] = []
 
 
-def scraped(view: View) -> Scraped:
-    """Raises `Unreadable`, or `NoCluster` for manifests."""
+def scrape_status(view: View) -> ScrapeStatus:
+    """Return the targets and metric names of the cluster's Prometheus.
+
+    Raises:
+        Unreadable: Prometheus could not be queried, or its response is invalid.
+        NoCluster: The snapshot consists of manifests.
+    """
     config = view.profile.prometheus
     configured = config.url and view.snapshot.source == "live"
-    said = view.snapshot.ask("prometheus", config) if configured else view.snapshot.ask("prometheus")
+    response = view.snapshot.evidence("prometheus", config) if configured else view.snapshot.evidence("prometheus")
     try:
-        return msgspec.convert(said, Scraped)
+        return msgspec.convert(response, ScrapeStatus)
     except msgspec.ValidationError as error:
-        raise Unreadable(f"Prometheus' answer was not understood: {error}") from error
+        raise Unreadable(f"the response of Prometheus could not be decoded: {error}") from error
 
 
-def present(snapshot: Snapshot) -> bool:
-    """Whether there is a Prometheus, or something of its operator."""
-    operated = any(map(snapshot.of, (Prometheus, Alertmanager)))
-    return bool(operated or plain(snapshot.derive(all_workloads), {"prometheus"}))
+def is_installed(snapshot: Snapshot) -> bool:
+    """Return whether there is a Prometheus workload, or a Prometheus or Alertmanager custom resource."""
+    has_custom_resources = any(map(snapshot.list_objects, (Prometheus, Alertmanager)))
+    return bool(has_custom_resources or find_without_operator(snapshot.derive(all_workloads), {"prometheus"}))
 
 
-def configurations(software: Software) -> list[dict[str, Any]]:
-    """prometheus.yml from the workload's ConfigMaps; none when they aren't found."""
-    found = [
-        c for _, _, content in config_texts(software.workload) if "scrape_configs" in content for c in yaml_in(content)
+def prometheus_configs(software: Software) -> list[dict[str, Any]]:
+    """Return the parsed prometheus.yml files in the workload's ConfigMaps."""
+    documents = [
+        document
+        for _, _, content in config_texts(software.workload)
+        if "scrape_configs" in content
+        for document in parse_embedded_yaml(content)
     ]
-    return [each for each in found if isinstance(each, dict) and "scrape_configs" in each]
+    return [config for config in documents if isinstance(config, dict) and "scrape_configs" in config]
 
 
-def receivers(configuration: Mapping[str, Any]) -> list[str] | None:
-    """The addresses that alerts are sent to; None where discovery finds them."""
+def alertmanager_addresses(configuration: Mapping[str, Any]) -> list[str] | None:
+    """Return the static Alertmanager addresses of a Prometheus configuration, or None if it uses service discovery."""
     entries = mappings(configuration, "alerting.alertmanagers")
     if any(key.endswith("_sd_configs") and value for entry in entries for key, value in entry.items()):
         return None
-    fixed = [t for entry in entries for group in mappings(entry, "static_configs") for t in texts(group, "targets")]
-    return list(dict.fromkeys(fixed))
+    static_targets = [
+        t for entry in entries for group in mappings(entry, "static_configs") for t in texts(group, "targets")
+    ]
+    return list(dict.fromkeys(static_targets))
 
 
-def monitors(view: View) -> list[Monitor]:
-    return [*view.of(ServiceMonitor), *view.of(PodMonitor)]
+def all_monitors(view: View) -> list[Monitor]:
+    """Return the ServiceMonitors and PodMonitors in scope."""
+    return [*view.list_objects(ServiceMonitor), *view.list_objects(PodMonitor)]
 
 
-def kind(monitor: Monitor) -> str:
-    """As Prometheus objects and Prometheus' targets write it."""
+def monitor_kind(monitor: Monitor) -> str:
+    """Return "serviceMonitor" or "podMonitor", as used in Prometheus resources and scrape pool names."""
     return "serviceMonitor" if isinstance(monitor, ServiceMonitor) else "podMonitor"
 
 
-def selected(snapshot: Snapshot, monitor: Monitor) -> bool:
-    """Whether a Prometheus object selects a monitor. An absent selector selects none, an absent namespace selector only
-    its own namespace.
+def is_selected(snapshot: Snapshot, monitor: Monitor) -> bool:
+    """Return whether a Prometheus resource selects the monitor.
+
+    A missing selector selects nothing, and a missing namespace selector only the resource's own namespace.
+
+    Source: Prometheus Operator API reference.
     """
-    space = snapshot.named(Namespace, "", monitor.namespace)
-    labels = {**(space.labels if space else {}), METADATA_NAME: monitor.namespace}
-    for prometheus in snapshot.of(Prometheus):
-        chosen = selectors.label_selector(prometheus.spec.get(f"{kind(monitor)}Selector"))
-        where = prometheus.spec.get(f"{kind(monitor)}NamespaceSelector")
-        near = selectors.matches(selectors.label_selector(where), labels)
-        if where is None:
-            near = monitor.namespace == prometheus.namespace
-        if near and selectors.matches(chosen, monitor.labels):
+    namespace = snapshot.get_object(Namespace, "", monitor.namespace)
+    labels = {**(namespace.labels if namespace else {}), NAMESPACE_NAME_LABEL: monitor.namespace}
+    for prometheus in snapshot.list_objects(Prometheus):
+        selector = selectors.label_selector(prometheus.spec.get(f"{monitor_kind(monitor)}Selector"))
+        namespace_selector = prometheus.spec.get(f"{monitor_kind(monitor)}NamespaceSelector")
+        namespace_matches = selectors.matches(selectors.label_selector(namespace_selector), labels)
+        if namespace_selector is None:
+            namespace_matches = monitor.namespace == prometheus.namespace
+        if namespace_matches and selectors.matches(selector, monitor.labels):
             return True
     return False
 
 
-def namespaces(monitor: Monitor) -> set[str] | None:
-    """The namespaces that a monitor selects; None for all."""
-    chosen = mapping(monitor.spec, "namespaceSelector")
-    return None if chosen.get("any") is True else set(texts(chosen, "matchNames")) or {monitor.namespace}
+def selected_namespaces(monitor: Monitor) -> set[str] | None:
+    """Return the namespaces that the monitor selects, or None for all."""
+    selector = mapping(monitor.spec, "namespaceSelector")
+    return None if selector.get("any") is True else set(texts(selector, "matchNames")) or {monitor.namespace}
 
 
-def services(snapshot: Snapshot, monitor: ServiceMonitor) -> list[Service]:
-    """The Services that it selects."""
-    where, selector = namespaces(monitor), selectors.label_selector(monitor.spec.get("selector"))
-    found = _within(snapshot, Service, where)
-    if not snapshot.live and (where is None or "default" in where):
-        found = [*found, OF_THE_API_SERVER]
-    return [each for each in found if selectors.matches(selector, each.labels)]
+def selected_services(snapshot: Snapshot, monitor: ServiceMonitor) -> list[Service]:
+    """Return the Services that the ServiceMonitor selects."""
+    scope = selected_namespaces(monitor)
+    selector = selectors.label_selector(monitor.spec.get("selector"))
+    candidates = _list_in_namespaces(snapshot, Service, scope)
+    if not snapshot.live and (scope is None or "default" in scope):
+        candidates = [*candidates, KUBERNETES_SERVICE]
+    return [service for service in candidates if selectors.matches(selector, service.labels)]
 
 
-def pods(snapshot: Snapshot, monitor: PodMonitor) -> list[PodSpec]:
-    """The pod templates that it selects, and the bare pods."""
-    where, selector = namespaces(monitor), selectors.label_selector(monitor.spec.get("selector"))
-    makers = [w for w in snapshot.derive(all_workloads) if where is None or w.namespace in where]
-    bare = [pod for pod in _within(snapshot, Pod, where) if pod.controller is None]
-    found = [each.spec for each in makers if selectors.matches(selector, each.pod_labels)]
-    return found + [pod.spec for pod in bare if selectors.matches(selector, pod.labels)]
+def selected_pod_specs(snapshot: Snapshot, monitor: PodMonitor) -> list[PodSpec]:
+    """Return the specs of the pod templates and bare pods that the PodMonitor selects."""
+    scope = selected_namespaces(monitor)
+    selector = selectors.label_selector(monitor.spec.get("selector"))
+    workloads = [w for w in snapshot.derive(all_workloads) if scope is None or w.namespace in scope]
+    bare_pods = [pod for pod in _list_in_namespaces(snapshot, Pod, scope) if pod.controller is None]
+    templates = [workload.spec for workload in workloads if selectors.matches(selector, workload.pod_labels)]
+    return templates + [pod.spec for pod in bare_pods if selectors.matches(selector, pod.labels)]
 
 
-def _within(snapshot: Snapshot, model: type[T], where: set[str] | None) -> Sequence[T]:
-    """The objects in these namespaces; None for all namespaces."""
-    if where is None:
-        return snapshot.of(model)
-    return [each for namespace in where for each in snapshot.within(model, namespace)]
+def _list_in_namespaces(snapshot: Snapshot, model: type[T], scope: set[str] | None) -> Sequence[T]:
+    """Return the objects in the namespaces of `scope`, or in all namespaces if it is None."""
+    if scope is None:
+        return snapshot.list_objects(model)
+    return [resource for namespace in scope for resource in snapshot.list_in_namespace(model, namespace)]
 
 
-def port(endpoint: Mapping[str, Any]) -> tuple[str, str]:
-    """The field with which an endpoint names its port, and the name; `targetPort` is a container's port."""
-    given = (key for key in ("port", "targetPort", "portNumber") if endpoint.get(key) not in (None, ""))
-    field = next(given, "port")
+def endpoint_port(endpoint: Mapping[str, Any]) -> tuple[str, str]:
+    """Return the field by which a monitor's endpoint names its port, and its value. `targetPort` is a container
+    port.
+    """
+    present_keys = (key for key in ("port", "targetPort", "portNumber") if endpoint.get(key) not in (None, ""))
+    field = next(present_keys, "port")
     return field, text(endpoint, field)

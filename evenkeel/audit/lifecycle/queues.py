@@ -1,152 +1,184 @@
-"""Message queues: members, copies of each message, and the behaviour in a network partition."""
+"""Checks message queues for member count, replication, persistence and network partition handling."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
-from evenkeel.audit.expect import Expect, Named
+from evenkeel.audit.expect import Expect, Subject
 from evenkeel.audit.lifecycle import members
-from evenkeel.kube.loose import mapping, mappings, text, texts, whole
-from evenkeel.kube.objects.base import Custom
+from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.objects.stateful import Kafka, KafkaNodePool, KafkaTopic, RabbitmqCluster
-from evenkeel.kube.quantities import Malformed, quantity
+from evenkeel.kube.quantities import InvalidValueError, quantity
+from evenkeel.kube.unstructured import integer, mapping, mappings, text, texts
 from evenkeel.profile import Profile
 from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.mounts import persistent
-from evenkeel.snapshot.views.references import mounted
-from evenkeel.snapshot.views.software import Software, plain, setting
+from evenkeel.snapshot.views.mounts import has_persistent_mount
+from evenkeel.snapshot.views.references import mounted_references
+from evenkeel.snapshot.views.software import Software, find_without_operator, setting
 from evenkeel.snapshot.views.workloads import Workloads
 
-POOL_OF = "strimzi.io/cluster"
-KAFKA = frozenset({"kafka", "cp-kafka", "kafka-native", "cp-server"})
-RABBITMQ = frozenset({"rabbitmq"})
-NSQ = frozenset({"nsq", "nsqd", "nsqlookupd"})
-NATS = frozenset({"nats", "nats-streaming"})
-SAFE = ("pause_minority", "pause_if_all_down")
-COPIES = "default.replication.factor"
-IN_SYNC = "min.insync.replicas"
-NOT_KEPT = "has no persistent volume: its messages are lost with its pods"
+STRIMZI_CLUSTER_LABEL = "strimzi.io/cluster"
+KAFKA_IMAGES = frozenset({"kafka", "cp-kafka", "kafka-native", "cp-server"})
+RABBITMQ_IMAGES = frozenset({"rabbitmq"})
+NSQ_IMAGES = frozenset({"nsq", "nsqd", "nsqlookupd"})
+NATS_IMAGES = frozenset({"nats", "nats-streaming"})
+SAFE_PARTITION_MODES = ("pause_minority", "pause_if_all_down")
+REPLICATION_FACTOR = "default.replication.factor"
+MIN_IN_SYNC = "min.insync.replicas"
+NO_VOLUME_MESSAGE = "has no persistent volume: its messages are lost with its pods"
 
 
-def _copies(subject: Named, given: Mapping[str, tuple[str, str]], profile: Profile, expect: Expect) -> None:
-    """Kafka's settings by name: the value, and where it stands. "" is Kafka's own value, 1."""
-    found = {name: whole(value, default=1) for name, (value, _) in given.items()}
-    for name, wanted in ((COPIES, profile.lifecycle.min_replication), (IN_SYNC, profile.lifecycle.min_in_sync)):
-        value, path = given[name]
-        message = f"{name} is {found[name]}, wanted {wanted}"
-        expect(subject, found[name] >= wanted, message, path=path, value=value or None)
-    if found[IN_SYNC] >= found[COPIES] > 1:
-        message = f"all {found[COPIES]} copies must acknowledge: writes fail as soon as one member is down"
-        expect(subject, False, message, path=IN_SYNC, value=found[IN_SYNC])
+def _check_replication(
+    subject: Subject, settings: Mapping[str, tuple[str, str]], profile: Profile, expect: Expect
+) -> None:
+    """Check Kafka's replication settings, given as (value, field path) by name. An empty value is the default, 1."""
+    numbers = {name: integer(value, default=1) for name, (value, _) in settings.items()}
+    for name, minimum in (
+        (REPLICATION_FACTOR, profile.lifecycle.min_replication),
+        (MIN_IN_SYNC, profile.lifecycle.min_in_sync),
+    ):
+        value, path = settings[name]
+        message = f"{name} is {numbers[name]}, wanted {minimum}"
+        expect(subject, numbers[name] >= minimum, message, path=path, value=value or None)
+    if numbers[MIN_IN_SYNC] >= numbers[REPLICATION_FACTOR] > 1:
+        message = (
+            f"all {numbers[REPLICATION_FACTOR]} copies must acknowledge: writes fail as soon as one member is down"
+        )
+        expect(subject, False, message, path=MIN_IN_SYNC, value=numbers[MIN_IN_SYNC])
 
 
-def strimzi(view: View, expect: Expect) -> None:
-    """Kafka and its topics as Strimzi's objects describe them."""
+def check_strimzi(view: View, expect: Expect) -> None:
+    """Check Strimzi's Kafka clusters and topics for brokers, replication and storage."""
     pools: dict[tuple[str, str], list[KafkaNodePool]] = defaultdict(list)
-    for pool in view.of(KafkaNodePool):
-        pools[pool.namespace, pool.labels.get(POOL_OF, "")].append(pool)
-    for kafka in view.of(Kafka):
-        _brokers(kafka, pools[kafka.key], view.profile.lifecycle.min_quorum, expect)
+    for pool in view.list_objects(KafkaNodePool):
+        pools[pool.namespace, pool.labels.get(STRIMZI_CLUSTER_LABEL, "")].append(pool)
+    for kafka in view.list_objects(Kafka):
+        _check_brokers(kafka, pools[kafka.key], view.profile.lifecycle.min_quorum, expect)
         config = mapping(kafka.spec, "kafka.config")
-        given = {name: (text(config.get(name)), f"spec.kafka.config[{name}]") for name in (COPIES, IN_SYNC)}
-        _copies(kafka, given, view.profile, expect)
-    for topic in view.of(KafkaTopic):
-        if whole(topic.spec, "replicas") > 0:  # absent or -1: the broker's default, judged above
-            members.in_spec(topic, "replicas", view.profile.lifecycle.min_replication, expect, what="replica")
-        least, bound = mapping(topic.spec, "config").get(IN_SYNC), view.profile.lifecycle.min_in_sync
-        message = f"{IN_SYNC} is {text(least)}, wanted {bound}"
-        expect(topic, least is None or whole(least) >= bound, message, path=f"spec.config[{IN_SYNC}]", value=least)
+        settings = {
+            name: (text(config.get(name)), f"spec.kafka.config[{name}]") for name in (REPLICATION_FACTOR, MIN_IN_SYNC)
+        }
+        _check_replication(kafka, settings, view.profile, expect)
+    for topic in view.list_objects(KafkaTopic):
+        if integer(topic.spec, "replicas") > 0:  # absent or -1: the broker's default, checked above
+            members.check_spec_field(topic, "replicas", view.profile.lifecycle.min_replication, expect, role="replica")
+        in_sync = mapping(topic.spec, "config").get(MIN_IN_SYNC)
+        minimum = view.profile.lifecycle.min_in_sync
+        message = f"{MIN_IN_SYNC} is {text(in_sync)}, wanted {minimum}"
+        expect(
+            topic,
+            in_sync is None or integer(in_sync) >= minimum,
+            message,
+            path=f"spec.config[{MIN_IN_SYNC}]",
+            value=in_sync,
+        )
 
 
-def _brokers(kafka: Kafka, pools: Sequence[KafkaNodePool], wanted: int, expect: Expect) -> None:
+def _check_brokers(kafka: Kafka, pools: Sequence[KafkaNodePool], minimum: int, expect: Expect) -> None:
     if not pools:
-        members.in_spec(kafka, "kafka.replicas", wanted, expect, what="broker")
+        members.check_spec_field(kafka, "kafka.replicas", minimum, expect, role="broker")
         if "zookeeper" in kafka.spec:
-            members.in_spec(kafka, "zookeeper.replicas", wanted, expect, what="ZooKeeper", votes=True)
-        _stored(kafka, "kafka.storage", expect)
+            members.check_spec_field(kafka, "zookeeper.replicas", minimum, expect, role="ZooKeeper", needs_quorum=True)
+        _check_storage(kafka, "kafka.storage", expect)
     for pool in pools:
-        _stored(pool, "storage", expect)
+        _check_storage(pool, "storage", expect)
     for role in ("broker", "controller"):
         with_role = [pool for pool in pools if role in texts(pool.spec, "roles")]
         if with_role:
-            count = sum(whole(pool.spec, "replicas") for pool in with_role)
+            count = sum(integer(pool.spec, "replicas") for pool in with_role)
             path = f"KafkaNodePool {', '.join(pool.name for pool in with_role)} spec.replicas"
-            members.enough(kafka, count, wanted, (path, count), expect, what=role, votes=role == "controller")
+            members.check_count(
+                kafka, count, minimum, (path, count), expect, role=role, needs_quorum=role == "controller"
+            )
 
 
-def _stored(custom: Custom, field: str, expect: Expect) -> None:
-    storage = mapping(custom.spec, field)
-    kinds = [text(each, "type") for each in (storage, *mappings(storage, "volumes"))]
-    expect(custom, "ephemeral" not in kinds, NOT_KEPT, path=f"spec.{field}.type", value=text(storage, "type"))
+def _check_storage(resource: CustomResource, field: str, expect: Expect) -> None:
+    storage = mapping(resource.spec, field)
+    kinds = [text(volume, "type") for volume in (storage, *mappings(storage, "volumes"))]
+    expect(
+        resource, "ephemeral" not in kinds, NO_VOLUME_MESSAGE, path=f"spec.{field}.type", value=text(storage, "type")
+    )
 
 
-def rabbitmq_clusters(view: View, expect: Expect) -> None:
-    """RabbitMQ as its operator's objects describe it. By default the operator sets pause_minority and a volume of 10
-    GiB.
-    """
-    for cluster in view.of(RabbitmqCluster):
-        members.in_spec(cluster, "replicas", view.profile.lifecycle.min_quorum, expect, default=1, votes=True)
-        told = setting(text(cluster.spec, "rabbitmq.additionalConfig"), "cluster_partition_handling") or SAFE[0]
-        _partition(cluster, told, "spec.rabbitmq.additionalConfig", expect)
+def check_rabbitmq_clusters(view: View, expect: Expect) -> None:
+    """Check RabbitmqCluster resources. The operator's defaults are pause_minority and a volume of 10 GiB."""
+    for cluster in view.list_objects(RabbitmqCluster):
+        members.check_spec_field(
+            cluster, "replicas", view.profile.lifecycle.min_quorum, expect, default=1, needs_quorum=True
+        )
+        mode = (
+            setting(text(cluster.spec, "rabbitmq.additionalConfig"), "cluster_partition_handling")
+            or SAFE_PARTITION_MODES[0]
+        )
+        _check_partition_handling(cluster, mode, "spec.rabbitmq.additionalConfig", expect)
         storage = text(cluster.spec, "persistence.storage") or "10Gi"
         try:
-            kept = quantity(storage) > 0
-        except Malformed:
-            kept = False
-        expect(cluster, kept, NOT_KEPT, path="spec.persistence.storage", value=storage)
+            persistent = quantity(storage) > 0
+        except InvalidValueError:
+            persistent = False
+        expect(cluster, persistent, NO_VOLUME_MESSAGE, path="spec.persistence.storage", value=storage)
 
 
-def _partition(subject: Named, told: str, path: str, expect: Expect) -> None:
+def _check_partition_handling(subject: Subject, mode: str, path: str, expect: Expect) -> None:
     message = (
-        f"cluster_partition_handling {told}: after a network partition messages are lost or members hold different "
+        f"cluster_partition_handling {mode}: after a network partition messages are lost or members hold different "
         "ones; use pause_minority"
     )
-    expect(subject, told in SAFE, message, path=path, value=told)
+    expect(subject, mode in SAFE_PARTITION_MODES, message, path=path, value=mode)
 
 
-def unmanaged(workloads: Workloads, expect: Expect) -> None:
-    """Queues as plain workloads. Those that an operator made are judged by the operator's object."""
+def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
+    """Check Kafka, RabbitMQ, NSQ and NATS workloads that no operator manages."""
     profile = workloads.profile
-    for software in plain(workloads.all(), KAFKA | RABBITMQ | NSQ | NATS):
-        workload, name = software.workload, software.name
-        if name in NSQ:  # has neither a quorum nor copies: several daemons, several directories, and messages on disk
-            members.pods(workload, profile.min_replicas, expect, what="member")
-            if "nsqlookupd" in (name, *(word.rpartition("/")[2] for word in software.container.words)):
-                continue  # keeps nothing
+    for software in find_without_operator(workloads.all(), KAFKA_IMAGES | RABBITMQ_IMAGES | NSQ_IMAGES | NATS_IMAGES):
+        workload = software.workload
+        name = software.name
+        if name in NSQ_IMAGES:  # no quorum or replication: it needs several daemons, and messages on disk
+            members.check_replicas(workload, profile.min_replicas, expect, role="member")
+            if "nsqlookupd" in (name, *(word.rpartition("/")[2] for word in software.container.command_words)):
+                continue  # nsqlookupd stores no messages
         else:
             roles = software.env("KAFKA_PROCESS_ROLES", "KAFKA_CFG_PROCESS_ROLES") or ""
-            votes = name not in KAFKA or "controller" in roles
-            what = "broker" if name in KAFKA else "member"
-            members.pods(workload, profile.lifecycle.min_quorum, expect, what=what, votes=votes)
-        kept = persistent(workload, software.container)
-        expect(workload, kept, NOT_KEPT, path=f"{software.path}.volumeMounts", value=software.container.image)
-        if name in KAFKA:
-            _kafka(software, profile, expect)
-        elif name in RABBITMQ and workload.effective_replicas > 1:  # one alone can't be parted
-            _rabbitmq(software, expect)
+            needs_quorum = name not in KAFKA_IMAGES or "controller" in roles
+            role = "broker" if name in KAFKA_IMAGES else "member"
+            members.check_replicas(workload, profile.lifecycle.min_quorum, expect, role=role, needs_quorum=needs_quorum)
+        persistent = has_persistent_mount(workload, software.container)
+        expect(
+            workload,
+            persistent,
+            NO_VOLUME_MESSAGE,
+            path=f"{software.path}.volumeMounts",
+            value=software.container.image,
+        )
+        if name in KAFKA_IMAGES:
+            _check_kafka(software, profile, expect)
+        elif name in RABBITMQ_IMAGES and workload.effective_replicas > 1:  # a single member has no partitions
+            _check_rabbitmq(software, expect)
 
 
-def _kafka(software: Software, profile: Profile, expect: Expect) -> None:
-    variables = any(v.name.startswith("KAFKA_") for v in software.container.env or ())
-    if not variables and "broker" not in software.files and "listeners" not in software.files:
+def _check_kafka(software: Software, profile: Profile, expect: Expect) -> None:
+    has_variables = any(v.name.startswith("KAFKA_") for v in software.container.env or ())
+    if not has_variables and "broker" not in software.files and "listeners" not in software.files:
         expect.uncertain(software.workload, "Kafka's configuration was not found")
         return
-    given = {}
-    for name in (COPIES, IN_SYNC):
+    settings = {}
+    for name in (REPLICATION_FACTOR, MIN_IN_SYNC):
         variable = name.upper().replace(".", "_")
-        told = software.env(f"KAFKA_{variable}", f"KAFKA_CFG_{variable}") or setting(software.files, name) or ""
-        given[name] = told, f"{software.path}.env[KAFKA_{variable}]"
-    _copies(software.workload, given, profile, expect)
+        value = software.env(f"KAFKA_{variable}", f"KAFKA_CFG_{variable}") or setting(software.files, name) or ""
+        settings[name] = value, f"{software.path}.env[KAFKA_{variable}]"
+    _check_replication(software.workload, settings, profile, expect)
 
 
-def _rabbitmq(software: Software, expect: Expect) -> None:
+def _check_rabbitmq(software: Software, expect: Expect) -> None:
     variable = "RABBITMQ_CLUSTER_PARTITION_HANDLING"
     in_file = setting(software.files, "cluster_partition_handling")
-    told = in_file or software.env(variable)
-    if not told and any(named.kind is Secret for _, _, named in mounted(software.container, software.workload.spec)):
+    mode = in_file or software.env(variable)
+    if not mode and any(
+        reference.kind is Secret for _, _, reference in mounted_references(software.container, software.workload.spec)
+    ):
         expect.uncertain(software.workload, "its configuration may be in a Secret")
         return
-    path = f"{software.path}.env[{variable}]" if told and not in_file else "rabbitmq.conf: cluster_partition_handling"
-    _partition(software.workload, told or "ignore (RabbitMQ's own default)", path, expect)
+    path = f"{software.path}.env[{variable}]" if mode and not in_file else "rabbitmq.conf: cluster_partition_handling"
+    _check_partition_handling(software.workload, mode or "ignore (RabbitMQ's own default)", path, expect)

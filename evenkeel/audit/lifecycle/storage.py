@@ -10,11 +10,17 @@ from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.workloads import Workload
 
-DEFAULT = ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")
-CLASS = "volume.beta.kubernetes.io/storage-class"
-SHARED = frozenset({"ReadWriteMany", "ReadOnlyMany"})
-"""Access modes with which several nodes can mount a claim."""
-NODE = frozenset(
+DEFAULT_CLASS_ANNOTATIONS = (
+    "storageclass.kubernetes.io/is-default-class",
+    "storageclass.beta.kubernetes.io/is-default-class",
+)
+LEGACY_CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class"
+MULTI_NODE_ACCESS_MODES = frozenset({"ReadWriteMany", "ReadOnlyMany"})
+"""The access modes with which several nodes can mount a claim.
+
+Source: Kubernetes documentation, "Persistent Volumes".
+"""
+NODE_LOCAL_PROVISIONERS = frozenset(
     {
         "kubernetes.io/no-provisioner",
         "rancher.io/local-path",
@@ -31,7 +37,7 @@ NODE = frozenset(
     }
 )
 """Provisioners whose volumes are on one node, and are lost with it."""
-ZONE = frozenset(
+ZONAL_PROVISIONERS = frozenset(
     {
         "ebs.csi.aws.com",
         "kubernetes.io/aws-ebs",
@@ -51,47 +57,59 @@ ZONE = frozenset(
 """Provisioners whose volumes are in one zone, and can't follow a pod to another."""
 
 
-def class_of(snapshot: Snapshot, claim: PersistentVolumeClaim) -> StorageClass | None:
-    """The storage class of a claim; the default one if it names none. "" means none."""
-    name = claim.spec.storage_class_name
-    name = claim.annotations.get(CLASS) if name is None else name
-    if name is not None:
-        return snapshot.named(StorageClass, "", name)
-    defaults = [c for c in snapshot.of(StorageClass) if any(c.annotations.get(key) == "true" for key in DEFAULT)]
-    return max(defaults, key=lambda each: each.metadata.creation_timestamp or "", default=None)
+def storage_class_of(snapshot: Snapshot, claim: PersistentVolumeClaim) -> StorageClass | None:
+    """Return the claim's StorageClass, or None. A claim that names none gets the newest default class.
 
+    An empty storageClassName means no class.
 
-def on_one_node(snapshot: Snapshot, claim: PersistentVolumeClaim) -> str:
-    """What ties a claim's data to one node: its volume's or its provisioner's kind; "" if it is not tied to a node, as
-    far as known.
+    Source: Kubernetes documentation, "Storage Classes".
     """
-    volume = snapshot.named(PersistentVolume, "", claim.spec.volume_name)
+    name = claim.spec.storage_class_name
+    name = claim.annotations.get(LEGACY_CLASS_ANNOTATION) if name is None else name
+    if name is not None:
+        return snapshot.get_object(StorageClass, "", name)
+    defaults = [
+        c
+        for c in snapshot.list_objects(StorageClass)
+        if any(c.annotations.get(key) == "true" for key in DEFAULT_CLASS_ANNOTATIONS)
+    ]
+    return max(defaults, key=lambda storage_class: storage_class.metadata.creation_timestamp or "", default=None)
+
+
+def node_local_backing(snapshot: Snapshot, claim: PersistentVolumeClaim) -> str:
+    """Return the hostPath, local volume or provisioner that ties the claim's data to one node, or "" if none is
+    known.
+    """
+    volume = snapshot.get_object(PersistentVolume, "", claim.spec.volume_name)
     if volume is not None and volume.spec.host_path:
         return f"hostPath {volume.spec.host_path.path}"
     if volume is not None and volume.spec.local:
         return f"local {volume.spec.local.path}"
-    found = class_of(snapshot, claim)
-    return found.provisioner if found and found.provisioner in NODE else ""
+    storage_class = storage_class_of(snapshot, claim)
+    return storage_class.provisioner if storage_class and storage_class.provisioner in NODE_LOCAL_PROVISIONERS else ""
 
 
-class Use(NamedTuple):
-    """A workload's claim: one of its own name, or a StatefulSet's template. `path` is the field that names it."""
+class ClaimUse(NamedTuple):
+    """A workload's use of a claim, by name or through a volumeClaimTemplate. `path` is the field that names it."""
 
     workload: Workload
     claim: PersistentVolumeClaim
     path: str
 
 
-def uses(workloads: Iterable[Workload]) -> Iterator[Use]:
-    """The claims that workloads use, as far as they were found."""
+def claim_uses(workloads: Iterable[Workload]) -> Iterator[ClaimUse]:
+    """Yield the claims that the workloads use. References to missing claims are skipped."""
     for workload in workloads:
-        snapshot, namespace = workload.snapshot, workload.namespace
-        for number, volume in workload.volumes:
+        snapshot = workload.snapshot
+        namespace = workload.namespace
+        for index, volume in workload.volumes:
             if volume.persistent_volume_claim:
-                claim = snapshot.named(PersistentVolumeClaim, namespace, volume.persistent_volume_claim.claim_name)
+                claim = snapshot.get_object(PersistentVolumeClaim, namespace, volume.persistent_volume_claim.claim_name)
                 if claim is not None:
-                    yield Use(workload, claim, f"{workload.spec_path}.volumes[{number}]")
+                    yield ClaimUse(workload, claim, f"{workload.spec_path}.volumes[{index}]")
         if isinstance(workload.object, StatefulSet):
-            for number, template in enumerate(workload.object.spec.volume_claim_templates or ()):
-                made = snapshot.named(PersistentVolumeClaim, namespace, f"{template.name}-{workload.name}-0")
-                yield Use(workload, made or template, f"spec.volumeClaimTemplates[{number}]")
+            for index, template in enumerate(workload.object.spec.volume_claim_templates or ()):
+                first_claim = snapshot.get_object(
+                    PersistentVolumeClaim, namespace, f"{template.name}-{workload.name}-0"
+                )
+                yield ClaimUse(workload, first_claim or template, f"spec.volumeClaimTemplates[{index}]")

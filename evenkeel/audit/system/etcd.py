@@ -1,4 +1,4 @@
-"""etcd's members and their own view of the cluster, as `etcdctl --write-out=json` gives them."""
+"""The members of etcd and their status, as reported by `etcdctl --write-out=json`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 class Member(msgspec.Struct, frozen=True, kw_only=True):
-    """A member of the cluster. `name` is empty until it has started for the first time."""
+    """A member of the etcd cluster. `name` is empty until it has started for the first time."""
 
     id: int = msgspec.field(name="ID")
     name: str = ""
@@ -21,25 +21,29 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
     peers: list[str] = msgspec.field(default_factory=list, name="peerURLs")
 
     @property
-    def hex(self) -> str:
-        """Its id as etcdctl wants it."""
+    def hex_id(self) -> str:
+        """The member's id in hexadecimal, as etcdctl expects it."""
         return format(self.id, "x")
 
     @property
-    def votes(self) -> bool:
+    def is_voter(self) -> bool:
+        """Whether the member has started and is not a learner."""
         return bool(self.name) and not self.learner
 
     @property
     def reference(self) -> str:
-        return f"etcd {self.name or self.hex}"
+        """The name of the member in findings."""
+        return f"etcd {self.name or self.hex_id}"
 
 
 class Header(msgspec.Struct):
+    """The header of an etcd response, which identifies the responding member."""
+
     member_id: int = 0
 
 
 class Status(msgspec.Struct, kw_only=True, rename="camel"):
-    """One member's view. Sizes in bytes; `leader` is a member's id, 0 when it knows none."""
+    """The status that one member reports. Sizes are in bytes; `leader` is a member id, or 0 for no leader."""
 
     header: Header = msgspec.field(default_factory=Header)
     leader: int = 0
@@ -53,56 +57,71 @@ class Status(msgspec.Struct, kw_only=True, rename="camel"):
 
 
 class Endpoint(msgspec.Struct, rename="pascal"):
+    """One entry in the output of `etcdctl endpoint status`."""
+
     status: Status = msgspec.field(default_factory=Status)
 
 
 class Alarm(msgspec.Struct, kw_only=True):
+    """An active alarm of an etcd member, such as NOSPACE."""
+
     member_id: int = msgspec.field(default=0, name="memberID")
     alarm: int | str = 0
 
 
-class Answer(msgspec.Struct):
+class EtcdReport(msgspec.Struct):
+    """The combined output of etcdctl's member, status and alarm queries."""
+
     members: list[Member] = []
     statuses: list[Endpoint] = []
     alarms: list[Alarm] = []
 
 
 class Etcd(View):
-    """What etcd reports. It is queried when a property is first used; raises `Unreadable` if it can't be queried."""
+    """The state that etcd reports. It is queried when a property is first used.
 
-    def _told(self, evidence: str, shape: type[T]) -> T:
+    Raises:
+        Unreadable: etcd could not be queried.
+        NotApplicable: The provider manages etcd.
+    """
+
+    def _query(self, evidence: str, shape: type[T]) -> T:
         if self.profile.control_plane == "hidden":
             raise NotApplicable(f"profile {self.profile.name}: the provider runs etcd")
         try:
-            return msgspec.convert(self.snapshot.ask(evidence), shape)
+            return msgspec.convert(self.snapshot.evidence(evidence), shape)
         except msgspec.ValidationError as error:
-            raise Unreadable(f"what {evidence} said was not understood: {error}") from error
+            raise Unreadable(f"the output of {evidence} could not be decoded: {error}") from error
 
     @cached_property
-    def _answer(self) -> Answer:
-        return self._told("etcd", Answer)
+    def _report(self) -> EtcdReport:
+        return self._query("etcd", EtcdReport)
 
     @property
     def members(self) -> list[Member]:
-        return self._answer.members
+        """All members, including learners and those that have not started."""
+        return self._report.members
 
     @property
     def alarms(self) -> list[Alarm]:
-        return self._answer.alarms
+        """The active alarms of all members."""
+        return self._report.alarms
 
     @cached_property
     def statuses(self) -> dict[int, Status]:
-        """By member's id, its own view; a member that did not answer has none."""
-        return {each.status.header.member_id: each.status for each in self._answer.statuses}
+        """The status of each member that responded, by member id."""
+        return {endpoint.status.header.member_id: endpoint.status for endpoint in self._report.statuses}
 
     @property
-    def answering(self) -> list[tuple[Member, Status]]:
+    def responding(self) -> list[tuple[Member, Status]]:
+        """The members that responded, each with its status."""
         return [(member, self.statuses[member.id]) for member in self.members if member.id in self.statuses]
 
     @cached_property
     def metrics(self) -> dict[str, dict[str, float]]:
-        """Samples by pod and series (`evenkeel.snapshot.evidence.etcd.metrics`)."""
-        return self._told("etcd-metrics", dict[str, dict[str, float]])
+        """The values of etcd's Prometheus metrics, by pod and series."""
+        return self._query("etcd-metrics", dict[str, dict[str, float]])
 
     def name(self, member_id: int) -> str:
+        """Return the name of a member, or its hexadecimal id if it has none."""
         return next((m.name for m in self.members if m.id == member_id and m.name), format(member_id, "x"))

@@ -1,9 +1,9 @@
-"""Every admission webhook, validating and mutating."""
+"""Finds validating and mutating admission webhooks, and the objects that they apply to."""
 
 from __future__ import annotations
 
 from evenkeel.kube import selectors
-from evenkeel.kube.objects.base import numbered
+from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.extension import (
     MutatingWebhookConfiguration,
@@ -14,47 +14,54 @@ from evenkeel.kube.objects.extension import (
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.snapshot import Snapshot
 
-NAME_LABEL = "kubernetes.io/metadata.name"
+NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"
 
 
-def webhooks(snapshot: Snapshot) -> list[tuple[WebhookConfiguration, str, Webhook]]:
-    """The configuration, the webhook's field, and the webhook."""
+def all_webhooks(snapshot: Snapshot) -> list[tuple[WebhookConfiguration, str, Webhook]]:
+    """Return each admission webhook as (configuration, field path, webhook)."""
     return [
         (configuration, path, webhook)
         for kind in (ValidatingWebhookConfiguration, MutatingWebhookConfiguration)
-        for configuration in snapshot.of(kind)
-        for path, webhook in numbered("webhooks", configuration.webhooks)
+        for configuration in snapshot.list_objects(kind)
+        for path, webhook in with_field_paths("webhooks", configuration.webhooks)
     ]
 
 
-def asked_in(webhook: Webhook, namespace: str, snapshot: Snapshot) -> bool:
-    """Whether its namespaceSelector lets it judge objects of this namespace."""
-    known = snapshot.named(Namespace, "", namespace)
-    labels = known.labels if known is not None else {}
-    return selectors.matches_all(webhook.namespace_selector, {NAME_LABEL: namespace, **labels})
+def selects_namespace(webhook: Webhook, namespace: str, snapshot: Snapshot) -> bool:
+    """Return whether the webhook's namespaceSelector matches the namespace.
 
-
-def asked_about_pods(webhook: Webhook, namespace: str, snapshot: Snapshot) -> bool | None:
-    """Whether its objectSelector selects a pod of this namespace. None where no pod is known: then it can't be told."""
-    pods = snapshot.within(Pod, namespace)
-    return any(selectors.matches_all(webhook.object_selector, pod.labels) for pod in pods) if pods else None
-
-
-def blocks_its_own_pods(snapshot: Snapshot) -> dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]]:
-    """By namespace and name of the Service behind them, webhooks without whose answer no pod of their own can be made
-    that their objectSelector selects. For `Snapshot.derive`.
+    Source: Kubernetes documentation, "Dynamic Admission Control".
     """
-    found: dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]] = {}
-    for configuration, _, webhook in snapshot.derive(webhooks):
+    namespace_object = snapshot.get_object(Namespace, "", namespace)
+    labels = namespace_object.labels if namespace_object is not None else {}
+    return selectors.matches_or_absent(webhook.namespace_selector, {NAMESPACE_NAME_LABEL: namespace, **labels})
+
+
+def selects_any_pod(webhook: Webhook, namespace: str, snapshot: Snapshot) -> bool | None:
+    """Return whether the webhook's objectSelector matches a pod of the namespace, or None if no pod is known there."""
+    pods = snapshot.list_in_namespace(Pod, namespace)
+    return any(selectors.matches_or_absent(webhook.object_selector, pod.labels) for pod in pods) if pods else None
+
+
+def self_blocking_webhooks(snapshot: Snapshot) -> dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]]:
+    """Return the webhooks with failurePolicy Fail that intercept pod creation in their own namespace.
+
+    The keys are the (namespace, name) of each webhook's Service. The caller must still check the objectSelector. Call
+    this through `Snapshot.derive`.
+
+    Source: Kubernetes documentation, "Dynamic Admission Control".
+    """
+    by_service: dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]] = {}
+    for configuration, _, webhook in snapshot.derive(all_webhooks):
         service = webhook.client_config.service
         if service is None or webhook.failure_policy != "Fail" or webhook.match_conditions:
             continue
-        about_pods = any(
+        intercepts_pods = any(
             {"pods", "*", "*/*"}.intersection(rule.resources or ())
             and {"", "*"}.intersection(rule.api_groups or ())
             and {"CREATE", "*"}.intersection(rule.operations or ())
             for rule in webhook.rules or ()
         )
-        if about_pods and asked_in(webhook, service.namespace, snapshot):
-            found[service.key] = configuration, webhook
-    return found
+        if intercepts_pods and selects_namespace(webhook, service.namespace, snapshot):
+            by_service[service.key] = configuration, webhook
+    return by_service

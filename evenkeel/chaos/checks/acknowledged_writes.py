@@ -14,21 +14,22 @@ from itertools import accumulate
 import msgspec
 
 from evenkeel.chaos.result import Check, checked
-from evenkeel.kube.objects.base import Items
+from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.prober.outage import Interval
 from evenkeel.prober.sample import Sample
 from evenkeel.safety import lease
-from evenkeel.safety.ground import CONFIG_MAPS, NAMESPACE, RUN_LABEL
-from evenkeel.wording import few
+from evenkeel.safety.run_namespace import CONFIG_MAPS, NAMESPACE, RUN_LABEL
+from evenkeel.wording import join_truncated
 
 NAME = "acknowledged-writes"
-PAGE = 500
-MOST_PAGES, READ_WITHIN_S = 200, 60.0  # a hundred thousand writes: nearly three hours of them
+PAGE_SIZE = 500
+MAX_PAGES = 200  # a hundred thousand writes: nearly three hours of them
+READ_TIMEOUT_S = 60.0
 
 
-class Written(msgspec.Struct, frozen=True):
-    """One write as it was found: its key (the probe's number) and the version etcd gave it."""
+class StoredWrite(msgspec.Struct, frozen=True):
+    """A write that exists in the cluster: its key (the probe's sequence number) and its resourceVersion."""
 
     key: int
     version: int
@@ -44,68 +45,82 @@ class _ConfigMap(msgspec.Struct):
     data: dict[str, str] = {}
 
 
-def found(rest: Rest, run: str) -> list[Written]:
-    """All writes of a run, read with a quorum. Raises `RestError`, also when the list does not end."""
-    written: list[Written] = []
-    query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE}
-    deadline = time.monotonic() + READ_WITHIN_S
-    for _ in range(MOST_PAGES):
-        page = rest.get(CONFIG_MAPS, Items[_ConfigMap], query, timeout_s=15.0)
-        ours = [c for c in page.items if c.metadata.labels.get(RUN_LABEL) == run]  # whatever the server selected
-        written += [Written(int(c.data["key"]), int(c.metadata.resource_version)) for c in ours]
+def read_writes(rest: Rest, run: str) -> list[StoredWrite]:
+    """Return all writes of a run, from a quorum read.
+
+    Raises:
+        RestError: A request failed, or the list did not end within `READ_TIMEOUT_S` or `MAX_PAGES`.
+    """
+    written: list[StoredWrite] = []
+    query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE_SIZE}
+    deadline = time.monotonic() + READ_TIMEOUT_S
+    for _ in range(MAX_PAGES):
+        page = rest.get(CONFIG_MAPS, ObjectList[_ConfigMap], query, timeout_s=15.0)
+        own_items = [
+            config_map for config_map in page.items if config_map.metadata.labels.get(RUN_LABEL) == run
+        ]  # do not trust the selector
+        written += [
+            StoredWrite(int(config_map.data["key"]), int(config_map.metadata.resource_version))
+            for config_map in own_items
+        ]
         if not page.metadata.continue_:
-            return list(dict.fromkeys(written))  # a page that came twice is no write made twice
+            return list(dict.fromkeys(written))  # a repeated page is not a duplicate write
         if time.monotonic() > deadline:
-            raise RestError(f"GET {CONFIG_MAPS}: the list did not end within {READ_WITHIN_S:.0f} s")
+            raise RestError(f"GET {CONFIG_MAPS}: the list did not end within {READ_TIMEOUT_S:.0f} s")
         query["continue"] = page.metadata.continue_
-    raise RestError(f"GET {CONFIG_MAPS}: the list did not end after {MOST_PAGES} pages of {PAGE}")
+    raise RestError(f"GET {CONFIG_MAPS}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")
 
 
-def judge(
+def evaluate(
     samples: Sequence[Sample],
-    written: Sequence[Written],
+    written: Sequence[StoredWrite],
     *,
     injected: float,
     healed: float,
     forgotten: Interval | None = None,
 ) -> Check:
-    """A write acknowledged before another began must have the lower version. Pure.
+    """Check the acknowledged `samples` against the `written` objects.
 
-    `injected`: when the first fault began, `healed`: when the last one was over, as the samples' times. What was
-    acknowledged within `forgotten` may be gone, and is counted: a restore goes back to its snapshot.
+    A write that was acknowledged before another began must have the lower version. `injected` is the start of the first
+    fault and `healed` the end of the last, on the samples' clock. Writes acknowledged within `forgotten` may be
+    missing, and are only counted: a restore returns etcd to its snapshot.
     """
-    version = {w.key: w.version for w in written}
+    version = {write.key: write.version for write in written}
     acknowledged = [s for s in samples if s.ok]
-    there = [s for s in acknowledged if s.seq in version]
+    present = [s for s in acknowledged if s.seq in version]
     during = {s.seq for s in acknowledged if forgotten is not None and forgotten.start <= s.finished <= forgotten.end}
-    gone = {s.seq for s in acknowledged if s.seq not in version}
-    wrong = {
-        "acknowledged but lost": sorted(gone - during),
-        "made twice": [key for key, count in Counter(w.key for w in written).items() if count > 1],
-        "with a lower version than an earlier write": _went_back(there, version),
+    missing = {s.seq for s in acknowledged if s.seq not in version}
+    violations = {
+        "acknowledged but lost": sorted(missing - during),
+        "made twice": [key for key, count in Counter(write.key for write in written).items() if count > 1],
+        "with a lower version than an earlier write": _out_of_order(present, version),
     }
-    if any(wrong.values()):
-        told = [f"{len(keys)} {what} (keys {few(list(map(str, keys)), 5)})" for what, keys in wrong.items() if keys]
-        return checked(NAME, False, f"of {len(acknowledged)} acknowledged writes: {'; '.join(told)}")
-    if untested := _untested(acknowledged, injected, healed):
-        return checked(NAME, None, untested)
+    if any(violations.values()):
+        details = [
+            f"{len(keys)} {violation} (keys {join_truncated(list(map(str, keys)), 5)})"
+            for violation, keys in violations.items()
+            if keys
+        ]
+        return checked(NAME, False, f"of {len(acknowledged)} acknowledged writes: {'; '.join(details)}")
+    if reason := _why_inconclusive(acknowledged, injected, healed):
+        return checked(NAME, None, reason)
     if forgotten is None:
-        unheard = len(version) - len(acknowledged)
-        said = (
+        unacknowledged = len(version) - len(acknowledged)
+        message = (
             f"all {len(acknowledged)} acknowledged writes are there, none twice, in order; "
-            f"{unheard} more were made, but their acknowledgement did not reach the client"
+            f"{unacknowledged} more were made, but their acknowledgement did not reach the client"
         )
     else:
-        said = (
+        message = (
             f"all {len(acknowledged) - len(during)} writes acknowledged before the snapshot or after the restore are "
             f"there, none twice, in order; of {len(during)} acknowledged between the snapshot and the loss, "
-            f"{len(gone)} are gone"
+            f"{len(missing)} are gone"
         )
-    return checked(NAME, True, said)
+    return checked(NAME, True, message)
 
 
-def _untested(acknowledged: Sequence[Sample], injected: float, healed: float) -> str:
-    """Why these writes say nothing about the fault; empty when they do."""
+def _why_inconclusive(acknowledged: Sequence[Sample], injected: float, healed: float) -> str:
+    """Return why these writes prove nothing about the fault, or an empty string if they do."""
     if not any(s.finished <= injected for s in acknowledged):
         return "no write was acknowledged before the fault, so none could be lost"
     if any(s.started >= healed for s in acknowledged):
@@ -117,8 +132,8 @@ def _untested(acknowledged: Sequence[Sample], injected: float, healed: float) ->
     )
 
 
-def _went_back(acknowledged: Sequence[Sample], version: dict[int, int]) -> list[int]:
-    """Keys whose version is lower than that of a write that had been acknowledged before they were sent."""
+def _out_of_order(acknowledged: Sequence[Sample], version: dict[int, int]) -> list[int]:
+    """Return the keys whose version is lower than that of a write acknowledged before they were sent."""
     by_end = sorted(acknowledged, key=lambda s: s.finished)
     highest = [0, *accumulate((version[s.seq] for s in by_end), max)]
     ends = [s.finished for s in by_end]
@@ -134,15 +149,18 @@ def check(
     healed: float,
     forgotten: Interval | None = None,
 ) -> Check:
-    """Read what is there and judge it; `unknown` when it can't be read, or is not the place that was written to."""
+    """Read the run's writes back and evaluate them.
+
+    The check is unknown if they can't be read, or if the run's Lease has disappeared together with all of them.
+    """
     try:
-        written = found(rest, run)
+        written = read_writes(rest, run)
         acknowledged = {s.seq for s in samples if s.ok}
-        if acknowledged - {w.key for w in written}:  # the list may have been answered in part
-            written = list(dict.fromkeys([*written, *found(rest, run)]))
-        if acknowledged and not written and not lease.held(rest, run):
-            said = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
-            return checked(NAME, None, f"{said} {NAMESPACE}, or another cluster answers")
+        if acknowledged - {write.key for write in written}:  # the list may have been incomplete
+            written = list(dict.fromkeys([*written, *read_writes(rest, run)]))
+        if acknowledged and not written and not lease.is_held_by(rest, run):
+            message = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
+            return checked(NAME, None, f"{message} {NAMESPACE}, or another cluster answers")
     except (RestError, KeyError, ValueError) as error:
         return checked(NAME, None, f"the writes could not be read back: {error}")
-    return judge(samples, written, injected=injected, healed=healed, forgotten=forgotten)
+    return evaluate(samples, written, injected=injected, healed=healed, forgotten=forgotten)

@@ -1,12 +1,12 @@
 """Check that the audits find nothing new after a fault. A new finding is something that the fault left behind.
 
-The audits' controls judge one snapshot before the first fault and one after each. Objects are compared by what stays
-when pods are replaced: a pod counts as its controller. New findings get some seconds to disappear. Evidence other than
-objects (etcd's status, certificates, metrics) is left out: it costs seconds, and rates differ.
+The audit controls evaluate one snapshot before the first fault and one after each. A pod is identified by its
+controller, so that replaced pods compare as equal. New findings get some seconds to disappear. Evidence other than
+objects (etcd's status, certificates, metrics) is left out, because it takes seconds to collect and rates vary.
 
-The check is unknown where one of the two snapshots is incomplete: a kind of object that the API did not list after the
-fault may contain anything, and a finding of a control that could not be judged before may be older than the fault.
-Kinds that this account may not list, neither before nor after, are no part of the audits; the message names them.
+The check is unknown if either snapshot is incomplete: a kind that could not be listed after the fault may contain
+anything, and a finding of a control that could not be evaluated before may be older than the fault. Kinds that this
+account may not list, both before and after, are excluded and named in the message.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ import msgspec
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.nouns import NOUNS, given
-from evenkeel.audit.suites import AUDITS
+from evenkeel.audit.fixtures import VIEW_FIXTURES, fixture_values
+from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.chaos.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
-from evenkeel.clusters import reach
+from evenkeel.clusters import discovery
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube import raw
 from evenkeel.kube.client import connect
@@ -34,24 +34,25 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.profile import Profile
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.snapshot import live
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.timing.waiting import attempts
-from evenkeel.wording import few
+from evenkeel.wording import join_truncated
 
 NAME = "audits"
-SETTLES_WITHIN_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes
-PAUSE_S = 0.5
-SHOWN = 5
+SETTLE_TIMEOUT_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes
+POLL_S = 0.5
+MAX_SHOWN = 5
 
-MEANT = ("APP-30", "restartCount")
-"""Control and last part of the path of findings that faults may leave: they restart containers on purpose, and the
-count of restarts never goes back."""
+EXPECTED_FINDING = ("APP-30", "restartCount")
+"""The control and last path segment of findings that are ignored: faults restart containers on purpose, and restart
+counts never decrease.
+"""
 
 
-class Said(msgspec.Struct, frozen=True):
-    """A finding, without what differs from one reading to the next: values, messages and names of pods."""
+class FindingKey(msgspec.Struct, frozen=True):
+    """The identity of a finding, without the values, messages and pod names that vary between snapshots."""
 
     control: str
     object: str
@@ -61,55 +62,66 @@ class Said(msgspec.Struct, frozen=True):
         return f"{self.control} {self.object}" + (f" ({self.path})" if self.path else "")
 
 
-class Opinion(msgspec.Struct, frozen=True, kw_only=True):
+class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
     """The audits' findings on a cluster at one moment."""
 
-    findings: frozenset[Said]
-    unknown: frozenset[str]  # controls that could not be judged
-    judged: int  # controls that could
+    findings: frozenset[FindingKey]
+    unknown: frozenset[str]  # controls that could not be evaluated
+    evaluated: int  # controls that could
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
     nodes: Sequence[Node] = ()
     crashing: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
 
     @property
     def complete(self) -> bool:
-        """Whether every kind was read that this account may list: another look would show no more."""
-        return all(map(raw.has_no_right, self.unread.values()))
+        """Whether every kind that this account may list was read, so that another snapshot would add nothing."""
+        return all(map(raw.is_list_forbidden, self.unread.values()))
 
 
-def of(snapshot: Snapshot, profile: Profile) -> Opinion:
-    """Judge a snapshot by every control of the audits that needs nothing else."""
-    values = given(snapshot, profile)
-    outcomes = [verdict.judge(control, snapshot, values) for control in controls()]
-    unknown = {o.control.id for o in outcomes if o.verdict == UNKNOWN}
-    findings = {_said(o.control, finding) for o in outcomes for finding in o.findings if not _ours(finding)}
-    pods = () if Pod in snapshot.unreadable else snapshot.of(Pod)
-    return Opinion(
+def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
+    """Evaluate the audit controls on `snapshot` and return their findings."""
+    values = fixture_values(snapshot, profile)
+    outcomes = [verdict.evaluate_control(control, snapshot, values) for control in controls()]
+    unknown = {outcome.control.id for outcome in outcomes if outcome.verdict == UNKNOWN}
+    findings = {
+        _finding_key(outcome.control, finding)
+        for outcome in outcomes
+        for finding in outcome.findings
+        if not _is_in_run_namespace(finding)
+    }
+    pods = () if Pod in snapshot.unreadable else snapshot.list_objects(Pod)
+    return AuditSummary(
         findings=frozenset(findings),
         unknown=frozenset(unknown),
-        judged=sum(o.verdict != UNKNOWN for o in outcomes),
+        evaluated=sum(outcome.verdict != UNKNOWN for outcome in outcomes),
         unread={by_model(model).plural: why for model, why in snapshot.unreadable.items()},
-        nodes=() if Node in snapshot.unreadable else snapshot.of(Node),
+        nodes=() if Node in snapshot.unreadable else snapshot.list_objects(Node),
         crashing=frozenset(_stable_name(pod) for pod in pods if pod.restarts and not pod.ready),
     )
 
 
 def controls() -> list[Control]:
-    """The audits' controls that judge a snapshot; the one about waivers judges the run."""
-    known = {"snapshot", "profile", "expect", *NOUNS}
-    every = catalogue.controls().values()
-    return [c for c in every if c.layer in AUDITS and known.issuperset(signature(c.function).parameters)]
+    """Return the audit controls that need only a snapshot. This excludes the control on waivers, which evaluates the
+    run.
+    """
+    available = {"snapshot", "profile", "expect", *VIEW_FIXTURES}
+    all_controls = catalogue.all_controls().values()
+    return [
+        control
+        for control in all_controls
+        if control.layer in READ_ONLY_SUITES and available.issuperset(signature(control.function).parameters)
+    ]
 
 
-def _ours(finding: Finding) -> bool:
-    """About the namespace that the run has made for itself, and takes away at its end."""
+def _is_in_run_namespace(finding: Finding) -> bool:
+    """Return whether the finding is about the namespace that the run creates and later deletes."""
     return finding.object == f"Namespace {NAMESPACE}" or f" {NAMESPACE}/" in finding.object
 
 
-def _said(control: Control, finding: Finding) -> Said:
+def _finding_key(control: Control, finding: Finding) -> FindingKey:
     subject = finding.subject
     owned = isinstance(subject, Object) and subject.controller is not None
-    return Said(control.id, _stable_name(subject) if owned else finding.object, finding.path)
+    return FindingKey(control.id, _stable_name(subject) if owned else finding.object, finding.path)
 
 
 def _stable_name(subject: Object) -> str:
@@ -117,27 +129,31 @@ def _stable_name(subject: Object) -> str:
     return f"{subject.kind} of {owner.kind} {subject.namespace}/{owner.name}" if owner else subject.reference
 
 
-def left(before: Opinion, after: Opinion) -> list[str]:
-    """What is said now and was not before, in words. Pure."""
-    new = [str(said) for said in _new(before, after) if said.control not in before.unknown]
-    blind = sorted(after.unknown - before.unknown)
-    return new + [f"{control} could be judged before the fault, but not after it" for control in blind]
+def new_findings(before: AuditSummary, after: AuditSummary) -> list[str]:
+    """Describe the findings that are new in `after`, and the controls that can no longer be evaluated."""
+    new = [str(finding) for finding in _added_findings(before, after) if finding.control not in before.unknown]
+    unevaluable = sorted(after.unknown - before.unknown)
+    return new + [f"{control} could be evaluated before the fault, but not after it" for control in unevaluable]
 
 
-def undated(before: Opinion, after: Opinion) -> list[str]:
-    """What is said now by controls that could not judge before: it may be older than the fault. In words. Pure."""
-    old = [said for said in _new(before, after) if said.control in before.unknown]
-    return [f"{said} may be older than the fault: {said.control} could not be judged before it" for said in old]
+def possibly_older_findings(before: AuditSummary, after: AuditSummary) -> list[str]:
+    """Describe the findings of controls that could not be evaluated in `before`, which may predate the fault."""
+    old = [finding for finding in _added_findings(before, after) if finding.control in before.unknown]
+    return [
+        f"{finding} may be older than the fault: {finding.control} could not be evaluated before it" for finding in old
+    ]
 
 
-def _new(before: Opinion, after: Opinion) -> list[Said]:
-    found = sorted((one for one in after.findings - before.findings if not _inherited(one, before, after)), key=str)
+def _added_findings(before: AuditSummary, after: AuditSummary) -> list[FindingKey]:
+    added = sorted(
+        (finding for finding in after.findings - before.findings if not _inherited(finding, before, after)), key=str
+    )
     # A crash loop alternates between states that have different findings.
-    found = [one for one in found if one.object not in before.crashing]
-    return [said for said in found if (said.control, said.path.rpartition(".")[2]) != MEANT]
+    added = [finding for finding in added if finding.object not in before.crashing]
+    return [key for key in added if (key.control, key.path.rpartition(".")[2]) != EXPECTED_FINDING]
 
 
-def _inherited(finding: Said, before: Opinion, after: Opinion) -> bool:
+def _inherited(finding: FindingKey, before: AuditSummary, after: AuditSummary) -> bool:
     """Return whether the finding is about a node that has joined, and a node of its pool had it before the fault."""
     names = {node.name for node in before.nodes}
     return any(
@@ -149,9 +165,9 @@ def _inherited(finding: Said, before: Opinion, after: Opinion) -> bool:
     )
 
 
-def _renamed(finding: Said, name: str, other: str) -> Said:
+def _renamed(finding: FindingKey, name: str, other: str) -> FindingKey:
     pattern = re.compile(rf"\b{re.escape(name)}\b")
-    return Said(finding.control, pattern.sub(other, finding.object), pattern.sub(other, finding.path))
+    return FindingKey(finding.control, pattern.sub(other, finding.object), pattern.sub(other, finding.path))
 
 
 class Audits:
@@ -159,66 +175,70 @@ class Audits:
 
     def __init__(
         self,
-        look: Callable[[], Opinion],
+        audit: Callable[[], AuditSummary],
         clock: Callable[[], float] = time.monotonic,
         sleep: Callable[[float], None] = time.sleep,
     ) -> None:
-        self._look, self._clock, self._sleep = look, clock, sleep
-        self._before: Opinion | None = None
-        self._trouble = ""
+        self._audit = audit
+        self._clock = clock
+        self._sleep = sleep
+        self._before: AuditSummary | None = None
+        self._error = ""
 
     def before(self) -> None:
-        """Look before a fault; the look after the one before it will do if it was complete. Never raises: see
-        `after`."""
+        """Audit before a fault, unless the audit after the previous fault was complete. `after` reports any error."""
         if self._before is None or not self._before.complete:
-            self._before = self._seen()
+            self._before = self._try_audit()
 
     def after(self) -> Check:
         """Audit after a fault, repeatedly until there are no new findings or the time to settle is over."""
-        began = self._clock()
-        before, self._before = self._before, None
-        seen = None
-        for _ in attempts(SETTLES_WITHIN_S, PAUSE_S, self._clock, self._sleep):
-            seen = self._seen()
-            if before is None or seen is None or not seen.judged:
+        started = self._clock()
+        before = self._before
+        self._before = None
+        current = None
+        for _ in attempts(SETTLE_TIMEOUT_S, POLL_S, self._clock, self._sleep):
+            current = self._try_audit()
+            if before is None or current is None or not current.evaluated:
                 break
-            new, unsure = left(before, seen), undated(before, seen)
-            if not new and not unsure and seen.unread.keys() <= before.unread.keys():
+            new = new_findings(before, current)
+            uncertainties = possibly_older_findings(before, current)
+            if not new and not uncertainties and current.unread.keys() <= before.unread.keys():
                 break
-        if before is None or seen is None or not seen.judged:
-            return checked(NAME, None, f"the audits could not run: {self._trouble or 'no control could be judged'}")
-        self._before = seen
-        waited = f"{self._clock() - began:.1f} s after the fault"
+        if before is None or current is None or not current.evaluated:
+            return checked(NAME, None, f"the audits could not run: {self._error or 'no control could be evaluated'}")
+        self._before = current
+        waited = f"{self._clock() - started:.1f} s after the fault"
         if new:
-            return checked(NAME, False, f"new findings {waited}: {few(new, SHOWN, '; ')}")
-        barred = []  # neither before the fault nor after it has this account the right to list them
-        for kind, why in sorted(seen.unread.items()):
-            if raw.has_no_right(why) and raw.has_no_right(before.unread.get(kind, "")):
-                barred.append(kind)
+            return checked(NAME, False, f"new findings {waited}: {join_truncated(new, MAX_SHOWN, '; ')}")
+        forbidden = []  # kinds that this account may not list, before and after the fault
+        for kind, reason in sorted(current.unread.items()):
+            if raw.is_list_forbidden(reason) and raw.is_list_forbidden(before.unread.get(kind, "")):
+                forbidden.append(kind)
             else:
-                unsure.append(f"{kind} could not be read: {why}")
-        if unsure:
-            return checked(NAME, None, few(unsure, SHOWN, "; "))
-        said = f"{seen.judged} controls found nothing new {waited}"
-        if seen.unknown:
-            said += f"; {len(seen.unknown)} could not be judged before and after: {few(sorted(seen.unknown), SHOWN)}"
-        if barred:
-            said += f"; this account may not list {few(barred, SHOWN)}"
-        return checked(NAME, True, said)
+                uncertainties.append(f"{kind} could not be read: {reason}")
+        if uncertainties:
+            return checked(NAME, None, join_truncated(uncertainties, MAX_SHOWN, "; "))
+        message = f"{current.evaluated} controls found nothing new {waited}"
+        if current.unknown:
+            unknown = join_truncated(sorted(current.unknown), MAX_SHOWN)
+            message += f"; {len(current.unknown)} could not be evaluated before and after: {unknown}"
+        if forbidden:
+            message += f"; this account may not list {join_truncated(forbidden, MAX_SHOWN)}"
+        return checked(NAME, True, message)
 
-    def _seen(self) -> Opinion | None:
+    def _try_audit(self) -> AuditSummary | None:
         try:
-            return self._look()
-        except Exception as error:  # whatever it is, the experiment itself has been measured
-            self._trouble = f"{type(error).__name__}: {error}"
+            return self._audit()
+        except Exception as error:  # a failed audit must not discard the experiment's measurements
+            self._error = f"{type(error).__name__}: {error}"
             return None
 
 
-def around(cluster: Cluster, profile: Profile) -> Audits:
-    """The audits of a live cluster."""
+def for_cluster(cluster: Cluster, profile: Profile) -> Audits:
+    """Return the `Audits` that read their snapshots from a live cluster."""
     client = connect(cluster)
 
-    def look() -> Opinion:
-        return of(live.read(client, reach.facts(cluster, client), evidence=False), profile)
+    def audit() -> AuditSummary:
+        return summarize(live.read(client, discovery.read_facts(cluster, client), evidence=False), profile)
 
-    return Audits(look)
+    return Audits(audit)

@@ -10,25 +10,29 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from evenkeel.chaos.observing.observer import Change, StaticPod
-from evenkeel.chaos.observing.sight import NEVER, Sight
+from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
 from evenkeel.chaos.result import Check, checked
-from evenkeel.snapshot.views.leases import holders_host
+from evenkeel.snapshot.views.leases import holder_hostname
 
 NAME = "coupled-restarts"
 PREFIX = "static/"
 LEASE = "lease/"
-CHAIN_S = 3.0  # a follower that ends itself has done so by then, and its kubelet has said so
+CASCADE_WINDOW_S = 3.0  # by then, a dependent component has exited and its kubelet has reported it
 
 
-def judge(changes: Sequence[Change], meant: Collection[str], injected: float, sight: Sight) -> Check:
-    """No pod of the control plane but those `meant` restarted after the injection. `sight`: the looks at these pods.
-    Restarts are counted, so looks that failed in between hide none; one before the injection and one after the last
-    restart that could follow must have succeeded. Counts are compared as the highest before and after: an answer from
-    a cache may be an old one. Pure."""
-    looked = sight.last(NEVER)
-    if sight.last(injected) is None or looked is None or looked < injected + CHAIN_S:
-        said = f"the control plane's pods could not be read both before the injection and {CHAIN_S:g} s after it"
-        return checked(NAME, None, said + sight.because())
+def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: float, history: PollHistory) -> Check:
+    """Check that no control-plane pod other than the `targeted` ones restarted after the injection.
+
+    `history` has the polls of these pods. Restart counts are cumulative, so failed polls hide nothing as long as one
+    succeeded before the injection and one after `CASCADE_WINDOW_S`. The highest counts before and after are compared,
+    because a cached response may be stale.
+    """
+    last_poll = history.last_success(NEVER)
+    if history.last_success(injected) is None or last_poll is None or last_poll < injected + CASCADE_WINDOW_S:
+        message = (
+            f"the control plane's pods could not be read both before the injection and {CASCADE_WINDOW_S:g} s after it"
+        )
+        return checked(NAME, None, message + history.last_error_suffix())
     before: dict[str, int] = {}
     after: dict[str, int] = {}
     for change in changes:
@@ -36,32 +40,34 @@ def judge(changes: Sequence[Change], meant: Collection[str], injected: float, si
         if pod == change.subject:
             continue
         if change.at <= injected:
-            _count(before, pod, change.new)
+            _record_restarts(before, pod, change.new)
             continue
-        if pod not in after:  # so it was until then
-            _count(before, pod, change.old)
-        _count(after, pod, change.new)
-    restarted = {pod: count - before.get(pod, count) for pod, count in sorted(after.items()) if pod not in meant}
-    deposed = _deposed(changes, injected)
-    chained = [f"{pod} ({count} time(s))" for pod, count in restarted.items() if count > 0 and pod not in deposed]
-    hit = ", ".join(sorted(meant))
-    if chained:
-        return checked(NAME, False, f"{', '.join(chained)} restarted, although the fault only hit {hit}")
-    said = f"no other pod of the control plane restarted within {looked - injected:.1f} s of {hit}"
-    if gave_up := [pod for pod, count in restarted.items() if count > 0]:
-        said += f", except {', '.join(gave_up)}, which had to because it could not renew its Lease"
-    return checked(NAME, True, said)
+        if pod not in after:  # the old state is the one at the injection
+            _record_restarts(before, pod, change.old)
+        _record_restarts(after, pod, change.new)
+    restarted = {pod: count - before.get(pod, count) for pod, count in sorted(after.items()) if pod not in targeted}
+    former_leaders = _former_leaders(changes, injected)
+    cascaded = [
+        f"{pod} ({count} time(s))" for pod, count in restarted.items() if count > 0 and pod not in former_leaders
+    ]
+    hit = ", ".join(sorted(targeted))
+    if cascaded:
+        return checked(NAME, False, f"{', '.join(cascaded)} restarted, although the fault only hit {hit}")
+    message = f"no other pod of the control plane restarted within {last_poll - injected:.1f} s of {hit}"
+    if lost_lease := [pod for pod, count in restarted.items() if count > 0]:
+        message += f", except {', '.join(lost_lease)}, which had to because it could not renew its Lease"
+    return checked(NAME, True, message)
 
 
-def _count(highest: dict[str, int], pod: str, state: StaticPod | None) -> None:
+def _record_restarts(highest: dict[str, int], pod: str, state: StaticPod | None) -> None:
     if state is not None:
         highest[pod] = max(highest.get(pod, 0), state.restarts)
 
 
-def _deposed(changes: Sequence[Change], injected: float) -> set[str]:
-    """Pods of leaders whose Lease somebody else took after the injection, or they themselves anew."""
+def _former_leaders(changes: Sequence[Change], injected: float) -> set[str]:
+    """Return the pods of leaders whose Lease was acquired again after the injection, by them or by another pod."""
     return {
-        f"{change.subject.removeprefix(LEASE)}-{holders_host(change.old[0])}"
+        f"{change.subject.removeprefix(LEASE)}-{holder_hostname(change.old[0])}"
         for change in changes
         if change.subject.startswith(LEASE) and change.at > injected and change.old and change.old[0]
     }

@@ -1,29 +1,34 @@
-"""Check takeovers, replacements and restarts against their budgets, by when the observer first saw them.
+"""Check takeovers, replacements and restarts against their time limits, by when the observer first saw them.
 
-If the observer could not read the cluster at the time, the check is unknown: the step may have happened, or in time.
-The message then says for how long the cluster could not be read, and the last error.
+If the observer could not read the cluster at the time, the check is unknown, because the step may have happened in
+time. The message then gives the length of the gap and the last error.
 """
 
 from __future__ import annotations
 
-from evenkeel.chaos.faults.fault import Step
-from evenkeel.chaos.observing.sight import BLIND_S, Sight
+from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.observing.poll_history import MAX_POLL_GAP_S, PollHistory
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from evenkeel.prober.outage import RESOLUTION_S
 
 
-def judge(step: Step, budget_s: float, sight: Sight, injected: float, until: float) -> Check:
-    """`sight`: the looks that show it, from before `injected` to `until`, readings of their clock. What may have been
-    in time, as far as two looks can tell, was in time. Pure."""
-    budget = budget_s if step.judged else None
+def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, until: float) -> Check:
+    """Check that a recovery step happened within `limit_s` seconds.
+
+    `history` has the polls that can show the step, from before `injected` to `until` (monotonic times). A step passes
+    if it exceeds the limit by no more than the resolution of the measurement.
+    """
+    limit = limit_s if step.timed else None
     if step.at is None:
         seconds = None
-        verdict, said = _not_seen(step, budget, sight, injected, until)
+        verdict, message = _evaluate_missing(step, limit, history, injected, until)
     else:
         seconds = round(max(0.0, step.at - (injected if step.since is None else step.since)), 3)
-        verdict, said = _seen(step.at, seconds, budget, sight, until)
-        said = f"{step.what} after {seconds:.2f} s{said}"
-    return Check(name=step.name, subject=step.subject, verdict=verdict, message=said, seconds=seconds, budget_s=budget)
+        verdict, message = _evaluate_observed(step.at, seconds, limit, history, until)
+        message = f"{step.description} after {seconds:.2f} s{message}"
+    return Check(
+        name=step.name, subject=step.subject, verdict=verdict, message=message, seconds=seconds, budget_s=limit
+    )
 
 
 def follows_rollback(step: Step, rollback_at: float) -> bool:
@@ -31,32 +36,38 @@ def follows_rollback(step: Step, rollback_at: float) -> bool:
 
     A limit may be longer than its fault lasts. Pods that come back with their node were not replaced.
     """
-    unaided = step.judged and step.name in ("replacement-ready", "takeover")
+    unaided = step.timed and step.name in ("replacement-ready", "takeover")
     return unaided and step.at is not None and step.at > rollback_at
 
 
-def _seen(at: float, seconds: float, budget: float | None, sight: Sight, until: float) -> tuple[Verdict, str]:
-    if budget is None:
+def _evaluate_observed(
+    at: float, seconds: float, limit: float | None, history: PollHistory, until: float
+) -> tuple[Verdict, str]:
+    if limit is None:
         return PASS, ""
-    said = f" ± {RESOLUTION_S:g}, budget {budget:g} s"
-    if seconds - RESOLUTION_S <= budget:
-        return PASS, said
-    before = sight.last(at - 0.001)  # the look before the one that showed it
-    unread = 0.0 if before is None else at - before
-    if unread <= 2 * RESOLUTION_S or seconds - unread > budget:
-        return FAIL, said
-    return UNKNOWN, f"{said}; {sight.what} could not be read in the {unread:.1f} s before that{sight.because(until)}"
+    message = f" ± {RESOLUTION_S:g}, limit {limit:g} s"
+    if seconds - RESOLUTION_S <= limit:
+        return PASS, message
+    previous_poll = history.last_success(at - 0.001)  # the poll before the one that showed the step
+    unread = 0.0 if previous_poll is None else at - previous_poll
+    if unread <= 2 * RESOLUTION_S or seconds - unread > limit:
+        return FAIL, message
+    gap = f"{history.kind} could not be read in the {unread:.1f} s before that"
+    return UNKNOWN, f"{message}; {gap}{history.last_error_suffix(until)}"
 
 
-def _not_seen(step: Step, budget: float | None, sight: Sight, injected: float, until: float) -> tuple[Verdict, str]:
-    last = sight.last(until)
+def _evaluate_missing(
+    step: Step, limit: float | None, history: PollHistory, injected: float, until: float
+) -> tuple[Verdict, str]:
+    last = history.last_success(until)
     if last is None:
-        blind = f"{sight.what} could never be read{sight.because(until)}"
-    elif step.passes:
-        blind = sight.blind(injected, until)
-    elif injected < last and (until - last <= BLIND_S or (budget is not None and last - injected > budget)):
-        blind = ""  # what lasts would have been seen by then, or was too late already
+        gap = f"{history.kind} could never be read{history.last_error_suffix(until)}"
+    elif step.transient:
+        gap = history.describe_gap(injected, until)
+    elif injected < last and (until - last <= MAX_POLL_GAP_S or (limit is not None and last - injected > limit)):
+        gap = ""  # a lasting state would have been observed, or was already too late
     else:
-        blind = f"{sight.what} were last read {last - injected:.1f} s after the injection{sight.because(until)}"
-    said = f"not seen: {step.what}"
-    return (UNKNOWN, f"{said}, but {blind}") if blind else (FAIL, said)
+        gap = f"{history.kind} were last read {last - injected:.1f} s after the injection"
+        gap += history.last_error_suffix(until)
+    message = f"not seen: {step.description}"
+    return (UNKNOWN, f"{message}, but {gap}") if gap else (FAIL, message)

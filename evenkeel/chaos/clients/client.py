@@ -1,10 +1,10 @@
-"""One client in the cluster: a pod that probes, whose samples are read from its log, now and again afterwards.
+"""A probe pod inside the cluster, whose samples are read from its log during and after the experiment.
 
-The pod goes on when the API is gone, and its log stays on the node when the pod is: what could not be read meanwhile is
-read later. Outages are as long as the client's own clock says. That clock is related to ours by the log itself: a line
-that an answer of the API shows was written before the answer came.
+The pod keeps probing while the API is down, and its log stays on the node, so missed lines can be read later. Outages
+are measured on the pod's clock. The offset to the local clock comes from the log: every line in a response was written
+before that response arrived.
 
-Nothing has to be pulled: the image is one that the node has, and the program comes in a ConfigMap.
+No image is pulled: the pod uses an image that its node already has, and gets the prober from a ConfigMap.
 """
 
 from __future__ import annotations
@@ -20,68 +20,80 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.chaos.clients import ways
-from evenkeel.chaos.clients.places import Place
-from evenkeel.chaos.faults import own_pods
+from evenkeel.chaos.clients import routes
+from evenkeel.chaos.clients.placements import Placement
+from evenkeel.chaos.faults import helper_pods
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import ANSWER_S, Rest, RestError, resource
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
 from evenkeel.prober import inside
 from evenkeel.prober.config import Target
 from evenkeel.prober.inside import LogError
 from evenkeel.prober.sample import Recording, Sample, by_target
-from evenkeel.safety import ground
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.safety import run_namespace
 from evenkeel.safety.preflight import allow
-from evenkeel.safety.undo import undoes
+from evenkeel.safety.rollback import rollback_action
+from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-LABEL = "evenkeel.dev/client-of"  # with the run's name: by it clients are found again, and taken away
+LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
 PERMISSIONS = (
     *allow("create list deletecollection", "pods", "", NAMESPACE),
     *allow("get", "pods/log", "", NAMESPACE),
 )
-"""Beside those for ConfigMaps, which every experiment has."""
+"""The permissions for probe pods, in addition to those for ConfigMaps that every experiment has."""
 SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 """Only for the profile's probes, whose requests reach the pod in a Secret."""
 
-ACCOUNT_WITHIN_S = 10.0  # a namespace just made has no service account yet
+SERVICE_ACCOUNT_TIMEOUT_S = 10.0  # a namespace just made has no service account yet
 REMEDY = (
     "exempt the namespace {} from the policy that is named, or measure nothing from inside: `inside: []` in the profile"
 )
 CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
-LOOK_S = 0.3
-READ_BACK_S = 20.0  # for the node of a client to answer again, once all is healthy
-AGAIN, WHOLE = 50, 1_000_000  # lines that are read once more with each look; more than any log has
+POLL_S = 0.3
+READ_BACK_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
+OVERLAP_LINES = 50  # lines that each poll reads again
+ALL_LINES = 1_000_000  # more than any log has
 
 
 class Client:
-    """Reads from `start` to `read_back`; `recording` may be asked at any time."""
+    """A probe pod and the thread that reads its log from `start` to `read_back`. `recording` is thread-safe."""
 
-    def __init__(self, rest: Rest, run: str, place: Place, targets: Sequence[Target], file: Path) -> None:
-        """`file`: where its samples are kept afterwards."""
-        self.node, self.file, self.targets = place.name, file, targets
-        self.doubt = ""  # why not all of its log is there
+    def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target], file: Path) -> None:
+        """Prepare a client without creating its pod. `file` is where its samples are saved afterwards."""
+        self.node = placement.name
+        self.file = file
+        self.targets = targets
+        self.log_problem = ""  # why the log is incomplete; empty if it is complete
         self.clock_error_s = math.inf
-        self._rest, self._run, self._place = rest, run, place
-        self._key = secrets.token_hex(8)  # with which its log begins
+        self._rest = rest
+        self._run = run
+        self._placement = placement
+        self._key = secrets.token_hex(8)  # identifies this prober's output in the log
         self.pod = f"client-{self._key[:10]}"
-        self._lines: dict[int, inside.Line] = {}
-        self._zero = math.inf  # the prober's start on our monotonic clock
+        self._lines: dict[int, inside.LogLine] = {}
+        self._clock_offset = math.inf  # the prober's start on our monotonic clock
         self._lock = threading.Lock()
         self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._watch, name=f"client-{self.node}", daemon=True)
+        self._thread = threading.Thread(target=self._poll_log, name=f"client-{self.node}", daemon=True)
 
-    def make(self, lasts_s: float) -> None:
-        """Its pod. Raises `RestError`, with what would help where a policy refuses it."""
-        place = self._place
-        address = f"[{place.address}]" if ":" in place.address else place.address
-        here = [msgspec.structs.replace(one, url=one.url.replace(ways.NODE, address)) for one in self.targets]
-        files = {"prober": b64encode(inside.program(place.architecture)).decode()}
-        requests = {"requests": b64encode(b"".join(map(inside.entry, here))).decode()}
-        confidential = any(one.from_profile for one in here)
+    def create_pod(self, lasts_s: float) -> None:
+        """Create the pod, which probes for up to `lasts_s` seconds, and its ConfigMap and Secret.
+
+        Raises:
+            RestError: A request failed. If a policy rejected the pod, the message includes a remedy.
+        """
+        placement = self._placement
+        address = f"[{placement.address}]" if ":" in placement.address else placement.address
+        targets = [
+            msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
+            for target in self.targets
+        ]
+        files = {"prober": b64encode(inside.binary(placement.architecture).read_bytes()).decode()}
+        requests = {"requests": b64encode(b"".join(map(inside.request_entry, targets))).decode()}
+        confidential = any(target.from_profile for target in targets)
         source = {"secret": {"secretName": self.pod}} if confidential else {"configMap": {"name": self.pod}}
-        program, pod = own_pods.objects(
+        program, pod = helper_pods.render_manifest(
             Path(__file__).with_suffix(".yaml"),
             name=self.pod,
             labels={LABEL: self._run, "app.kubernetes.io/managed-by": "evenkeel"},
@@ -89,126 +101,136 @@ class Client:
             requests_volume={"name": "requests", **source},
             node=self.node,
             longest_s=round(lasts_s) + 60,
-            image=place.image,
-            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, here)],
+            image=placement.image,
+            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, targets)],
         )
-        if place.pull_secrets:
-            pod["spec"]["imagePullSecrets"] = [{"name": name} for name in place.pull_secrets]
-        self._rest.post(resource("configmaps", place.namespace), program)
+        if placement.pull_secrets:
+            pod["spec"]["imagePullSecrets"] = [{"name": name} for name in placement.pull_secrets]
+        self._rest.post(resource_path("configmaps", placement.namespace), program)
         if confidential:
             secret = {"apiVersion": "v1", "kind": "Secret", "metadata": program["metadata"], "data": requests}
-            self._rest.post(resource("secrets", place.namespace), secret)
-        for _ in attempts(ACCOUNT_WITHIN_S, every_s=0.2):
+            self._rest.post(resource_path("secrets", placement.namespace), secret)
+        for _ in attempts(SERVICE_ACCOUNT_TIMEOUT_S, every_s=0.2):
             try:
-                self._rest.post(resource("pods", place.namespace), pod)
+                self._rest.post(resource_path("pods", placement.namespace), pod)
                 return
             except RestError as error:
-                refused = error
+                last_error = error
                 if "must specify limits.cpu" in str(error):  # a ResourceQuota demands it
                     pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] = CPU_LIMIT
                 elif "serviceaccount" not in str(error):
                     break
-        if refused.status in (400, 403, 422):
-            remedy = REMEDY.format(place.namespace)
-            raise RestError(f"the cluster refuses a pod that probes from inside: {refused}. To go on, {remedy}")
-        raise refused
+        if last_error.status in (400, 403, 422):
+            remedy = REMEDY.format(placement.namespace)
+            raise RestError(f"the cluster refuses a pod that probes from inside: {last_error}. To go on, {remedy}")
+        raise last_error
 
-    def found(self) -> Pod | None:
-        """Its pod as it is now. Raises `RestError`."""
-        ours = self._rest.items(resource("pods", self._place.namespace), Pod, {"labelSelector": f"{LABEL}={self._run}"})
-        return next((pod for pod in ours if pod.name == self.pod), None)
+    def read_pod(self) -> Pod | None:
+        """Return the current state of the pod, or None if it is gone. Raises `RestError` if the request fails."""
+        pods = self._rest.items(
+            resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{LABEL}={self._run}"}
+        )
+        return next((pod for pod in pods if pod.name == self.pod), None)
 
     def fits_node(self) -> bool:
         """Return whether the program is known to run there. One for another architecture is briefly Running too."""
-        if not self._place.guessed:
+        if not self._placement.guessed:
             return True
         with suppress(RestError, LogError):
-            self.look()
+            self.read_log()
         return bool(self._lines)
 
     def start(self) -> None:
+        """Start reading the pod's log in the background."""
         self._thread.start()
 
     def stop(self) -> None:
+        """Stop reading the pod's log. The pod keeps running."""
         self._stop.set()
         if self._thread.is_alive():
-            self._thread.join(ANSWER_S * 3)
+            self._thread.join(POLL_TIMEOUT_S * 3)
 
-    def _watch(self) -> None:
-        while not self._stop.wait(LOOK_S):
+    def _poll_log(self) -> None:
+        while not self._stop.wait(POLL_S):
             try:
-                self.look()
-            except (RestError, LogError) as error:  # expected while the API is what is broken
-                self.doubt = str(error)
+                self.read_log()
+            except (RestError, LogError) as error:  # expected while the fault affects the API
+                self.log_problem = str(error)
 
-    def look(self, lines: int = 0) -> None:
-        """Read the newest lines: what was written since the last time, unless told how many. Raises `RestError`,
-        `LogError`."""
-        asked = time.monotonic()
-        missed = math.ceil((asked - self.until) / inside.INTERVAL_S) if self._lines else 0
-        path = resource("pods", self._place.namespace, self.pod, "log")
-        text = self._rest.request("GET", path, {"tailLines": lines or missed + AGAIN}, timeout_s=ANSWER_S)
-        answered = time.monotonic()
-        found = inside.read(text.decode(errors="replace"), self._key)
+    def read_log(self, lines: int = 0) -> None:
+        """Read the last `lines` lines of the log, or by default those written since the previous read.
+
+        Raises:
+            RestError: The request failed.
+            LogError: The log can't be parsed.
+        """
+        requested = time.monotonic()
+        missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
+        path = resource_path("pods", self._placement.namespace, self.pod, "log")
+        text = self._rest.request("GET", path, {"tailLines": lines or missed + OVERLAP_LINES}, timeout_s=POLL_TIMEOUT_S)
+        responded = time.monotonic()
+        parsed = inside.parse_log(text.decode(errors="replace"), self._key)
         with self._lock:
-            self._lines |= {line.number: line for line in found}
-            if found and answered - found[-1].written < self._zero:
-                self._zero = answered - found[-1].written
+            self._lines |= {line.number: line for line in parsed}
+            if parsed and responded - parsed[-1].written < self._clock_offset:
+                self._clock_offset = responded - parsed[-1].written
                 # The next line was not there yet: it is written an interval later.
-                self.clock_error_s = answered - asked + inside.INTERVAL_S
-        self.doubt = ""
+                self.clock_error_s = responded - requested + inside.INTERVAL_S
+        self.log_problem = ""
 
     @property
-    def until(self) -> float:
-        """When its newest line was written, on our monotonic clock; long ago when there is none."""
+    def last_line_at(self) -> float:
+        """The local monotonic time at which the newest line was written, or negative infinity if there is none."""
         with self._lock:
-            return self._zero + self._lines[max(self._lines)].written if self._lines else -math.inf
+            return self._clock_offset + self._lines[max(self._lines)].written if self._lines else -math.inf
 
     def recording(self) -> Recording:
-        """Its probes so far, by our monotonic clock."""
+        """Return the samples read so far, with their times converted to the local monotonic clock."""
         with self._lock:
-            zero, samples = self._zero, [sample for line in self._lines.values() for sample in line.samples]
-        ours = [
-            Sample(s.seq, zero + s.scheduled, zero + s.started, zero + s.finished, s.outcome, s.status, s.target)
+            offset = self._clock_offset
+            samples = [sample for line in self._lines.values() for sample in line.samples]
+        converted = [
+            Sample(s.seq, offset + s.scheduled, offset + s.started, offset + s.finished, s.outcome, s.status, s.target)
             for s in samples
             if s.target < len(self.targets)  # else its line is garbled
         ]
-        return Recording(targets=self.targets, samples=by_target(ours, self.targets))
+        return Recording(targets=self.targets, samples=by_target(converted, self.targets))
 
     def read_back(self, until: float) -> None:
-        """Read again until everything is there that was written by then; if that fails, `doubt` says why."""
+        """Read the whole log up to the monotonic time `until`. If it stays incomplete, `log_problem` says why."""
         self.stop()
         ended = ""
-        for _ in attempts(READ_BACK_S, LOOK_S):
+        for _ in attempts(READ_BACK_TIMEOUT_S, POLL_S):
             try:
-                pod = self.found()
+                pod = self.read_pod()
                 if pod is None:
                     ended = "its pod was deleted"
                 elif pod.finished:
-                    ended = f"its pod ended: {own_pods.state(pod)}"
-                self.look(WHOLE)
+                    ended = f"its pod ended: {helper_pods.pod_state(pod)}"
+                self.read_log(ALL_LINES)
             except (RestError, LogError) as error:
-                self.doubt = str(error)
-            if ended or self.until >= until:
+                self.log_problem = str(error)
+            if ended or self.last_line_at >= until:
                 break
-        if self.until < until:
-            self.doubt = ended or self.doubt or "its log ends too early"
+        if self.last_line_at < until:
+            self.log_problem = ended or self.log_problem or "its log ends too early"
         elif missing := max(self._lines) + 1 - len(self._lines):
-            self.doubt = f"{missing} lines of its log are gone, as when a node begins a new file"
+            self.log_problem = f"{missing} lines of its log are gone, as when a node begins a new file"
 
 
-@undoes
+@rollback_action("delete-probe-pods")
 def remove(cluster: Cluster, run: str) -> None:
-    """End a run's clients without grace, and remove their program; gone already is fine."""
-    rest, ours = Rest.of(cluster), {"labelSelector": f"{LABEL}={run}"}
-    namespace = ground.namespace(cluster)
-    rest.delete(resource("pods", namespace), ours, {"gracePeriodSeconds": 0}, timeout_s=30.0)
-    rest.delete(resource("configmaps", namespace), ours, timeout_s=30.0)
+    """Delete a run's probe pods without a grace period, and their ConfigMaps. Missing objects are ignored."""
+    rest = Rest.for_cluster(cluster)
+    query = {"labelSelector": f"{LABEL}={run}"}
+    namespace = run_namespace.namespace(cluster)
+    rest.delete(resource_path("pods", namespace), query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
+    rest.delete(resource_path("configmaps", namespace), query, timeout_s=30.0)
 
 
-@undoes
+@rollback_action("delete-probe-secrets")
 def remove_requests(cluster: Cluster, run: str) -> None:
     """Delete the Secrets with the requests of a run's clients, if there are any."""
-    Rest.of(cluster).delete(
-        resource("secrets", ground.namespace(cluster)), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0
+    Rest.for_cluster(cluster).delete(
+        resource_path("secrets", run_namespace.namespace(cluster)), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0
     )

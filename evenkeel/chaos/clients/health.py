@@ -11,7 +11,7 @@ import msgspec
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 from evenkeel.prober.config import Target
 
-CONVENTIONAL = ("/healthz", "/livez", "/readyz", "/health")
+CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
 
 
 class HealthCheck(NamedTuple):
@@ -37,11 +37,11 @@ def at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
 
 
 def port_number(port: int | str, template: PodTemplate) -> int:
-    """Return the number of a container port that may be given by its name; 0 when there is none of that name."""
+    """Return the number of a container port that may be given by name, or 0 if no port has that name."""
     if isinstance(port, int):
         return port
-    ports = (each for container in template.spec.containers or () for each in container.ports or ())
-    return next((each.container_port for each in ports if each.name == port), 0)
+    ports = (container_port for container in template.spec.containers or () for container_port in container.ports or ())
+    return next((container_port.container_port for container_port in ports if container_port.name == port), 0)
 
 
 def classified(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
@@ -49,25 +49,26 @@ def classified(target: Target, template: PodTemplate, *, by_user: bool) -> Targe
 
     It is functional only if the user defined it, and it is more than a connect or a health check.
     """
-    probe, real = target.request, False
+    probe = target.request
+    functional = False
     if target.protocol == "http":
         role = _role(target.path, template) if target.method in ("GET", "HEAD") else ""
         probe += f" ({role} path)" if role else ""
-        real = not role
+        functional = not role
     elif target.protocol == "tcp":
-        real = bool(target.body and target.expect)
-    return msgspec.structs.replace(target, probe=probe, functional=by_user and real)
+        functional = bool(target.body and target.expect)
+    return msgspec.structs.replace(target, probe=probe, functional=by_user and functional)
 
 
 def _role(path: str, template: PodTemplate) -> str:
     """Return which health check a path belongs to, also behind a gateway's prefix; empty for none."""
-    own = _probes(template, "readiness", "liveness", "startup")
-    known = [(role, probe.http_get.path) for role, probe in own if probe.http_get is not None]
-    known += [("health", each) for each in CONVENTIONAL]
-    return next((role for role, each in known if _normal(path).endswith(_normal(each))), "")
+    probes = _probes(template, "readiness", "liveness", "startup")
+    paths = [(role, probe.http_get.path) for role, probe in probes if probe.http_get is not None]
+    paths += [("health", probe_path) for probe_path in CONVENTIONAL_PATHS]
+    return next((role for role, probe_path in paths if _normalize(path).endswith(_normalize(probe_path))), "")
 
 
-def _normal(path: str) -> str:
+def _normalize(path: str) -> str:
     return "/" + unquote(path.partition("?")[0]).strip("/")
 
 

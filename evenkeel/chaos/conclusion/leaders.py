@@ -7,59 +7,68 @@ from itertools import groupby
 
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.observing.leases import Election
-from evenkeel.chaos.result import Leadership, Statement, unix
-from evenkeel.snapshot.views.leases import holders_host
+from evenkeel.chaos.result import Leadership, PrometheusObservation, unix
+from evenkeel.snapshot.views.leases import holder_hostname
 
 ETCD = "etcd"
 
 
-def of_leases(elections: Sequence[Election], injected: float, wall: Callable[[float], float]) -> list[Leadership]:
-    """One entry for each component that elects. `injected` is monotonic, `wall` makes Unix time of such a reading.
+def from_leases(elections: Sequence[Election], injected: float, wall: Callable[[float], float]) -> list[Leadership]:
+    """Return the leaders before and after the fault, for each component that uses leader election.
 
-    A takeover is dated with the look that showed it; the look before it is the error bar. Pure.
+    `injected` is a monotonic time, and `wall` converts such times to Unix time. A takeover gets the time of the poll
+    that showed it, and the interval since the previous poll as its error bar.
     """
-    found = []
-    for name, group in groupby(sorted(elections, key=lambda e: (e.name, e.at)), key=lambda e: e.name):
-        looks = [look for look in group if not look.between]
-        before = [look for look in looks if look.at <= injected]
+    leaderships = []
+    for name, group in groupby(
+        sorted(elections, key=lambda election: (election.name, election.at)), key=lambda election: election.name
+    ):
+        states = [state for state in group if not state.intermediate]
+        before = [state for state in states if state.at <= injected]
         if not before or not before[-1].holder:
             continue
         old = before[-1]
-        said = Leadership(
+        leadership = Leadership(
             component=name,
-            before=holders_host(old.holder),
-            after=holders_host(looks[-1].holder),
-            transitions=looks[-1].transitions - old.transitions,
+            before=holder_hostname(old.holder),
+            after=holder_hostname(states[-1].holder),
+            transitions=states[-1].transitions - old.transitions,
             lease_s=float(old.duration_s),
         )
-        at = next(
-            (n for n, look in enumerate(looks) if look.at > injected and look.holder not in ("", old.holder)), None
+        takeover = next(
+            (
+                index
+                for index, state in enumerate(states)
+                if state.at > injected and state.holder not in ("", old.holder)
+            ),
+            None,
         )
-        if at is not None:
-            said.takeover_s = round(looks[at].at - injected, 3)
-            said.error_bar_s = round(looks[at].at - looks[at - 1].at, 3)
-            said.ran_out_s = _ran_out(looks[:at], old.holder, wall(injected))
-        found.append(said)
-    return found
+        if takeover is not None:
+            leadership.takeover_s = round(states[takeover].at - injected, 3)
+            leadership.error_bar_s = round(states[takeover].at - states[takeover - 1].at, 3)
+            leadership.ran_out_s = _lease_expiry(states[:takeover], old.holder, wall(injected))
+        leaderships.append(leadership)
+    return leaderships
 
 
-def of_etcd(before: Raft | None, after: Raft | None, statements: Sequence[Statement]) -> list[Leadership]:
-    """etcd's entry, when it could be asked. When it changed is Prometheus' to say, if it does. Pure."""
+def from_etcd(before: Raft | None, after: Raft | None, statements: Sequence[PrometheusObservation]) -> list[Leadership]:
+    """Return etcd's leadership, if it was read before the fault. The time of a change comes from Prometheus."""
     if before is None:
         return []
-    said = Leadership(component=ETCD, before=before.leader, term_before=before.term)
+    leadership = Leadership(component=ETCD, before=before.leader, term_before=before.term)
     if after is not None:
-        said.after, said.term_after = after.leader, after.term
-    seen = next((one for one in statements if one.name == "etcd leader"), None)
-    if seen is not None and seen.back_s is not None:
-        said.takeover_s, said.error_bar_s = seen.back_s, seen.resolution_s or 0.0
-    return [said]
+        leadership.after = after.leader
+        leadership.term_after = after.term
+    leader_statement = next((statement for statement in statements if statement.name == "etcd leader"), None)
+    if leader_statement is not None and leader_statement.back_s is not None:
+        leadership.takeover_s = leader_statement.back_s
+        leadership.error_bar_s = leader_statement.resolution_s or 0.0
+    return [leadership]
 
 
-def _ran_out(looks: Sequence[Election], holder: str, injected_wall: float) -> float | None:
-    """When the last renewal of the one who led had run out, in seconds since the injection: from then on others may
-    lead. By the holder's clock."""
-    last = next((look for look in reversed(looks) if look.holder == holder and look.renewed), None)
+def _lease_expiry(states: Sequence[Election], holder: str, injected_wall: float) -> float | None:
+    """Return the seconds from the injection until the old leader's last renewal expired, by that leader's clock."""
+    last = next((state for state in reversed(states) if state.holder == holder and state.renewed), None)
     if last is None:
         return None
     try:

@@ -1,4 +1,4 @@
-"""Asks Prometheus what it recorded during an experiment. Outages are still measured by the prober."""
+"""Compares an experiment with what Prometheus recorded during it. Outages are still measured by the prober."""
 
 from __future__ import annotations
 
@@ -8,138 +8,161 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from evenkeel.chaos.corroboration import doubts, errors, recovered
-from evenkeel.chaos.corroboration.view import View
+from evenkeel.chaos.corroboration import errors, recovered, reliability
+from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.monitoring import prometheus_for
-from evenkeel.chaos.observing.sight import NEVER
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Corroboration, Statement, Target
+from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.result import (
+    FAIL,
+    NOT_APPLICABLE,
+    PASS,
+    UNKNOWN,
+    Check,
+    Corroboration,
+    PrometheusObservation,
+    Target,
+)
 from evenkeel.kube.rest import RestError
-from evenkeel.prometheus.client import Clock, Prometheus, PrometheusError
-from evenkeel.prometheus.series import interval, prompt
+from evenkeel.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.prometheus.series import most_frequently_scraped, scrape_interval
 
 logger = logging.getLogger("evenkeel.experiments")
 
-NAME, AGREES = "prometheus-recovery", "prometheus-agrees"
-LONGEST_S = 75.0  # that is waited for scrapes after the recovery: enough for one every half minute
+NAME = "prometheus-recovery"
+AGREEMENT_CHECK = "prometheus-agrees"
+MAX_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
 
 
 def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
-    """What Prometheus recorded, and the checks on it. Never raises: if Prometheus does not answer, the result says so
-    and nothing fails."""
+    """Return what Prometheus recorded, and the checks on it. If Prometheus is unavailable, no check fails."""
     address = ""
     try:
         prometheus = prometheus_for(run.settings, run.profile, run.context.cluster)
         if prometheus is None:
             return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
         address = prometheus.address
-        statements = _ask(run, prometheus)
+        statements = _query(run, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
-        said = Check(name=NAME, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", judged=False)
-        return Corroboration(source=address, reason=str(error)), [said]
+        check = Check(name=NAME, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", judged=False)
+        return Corroboration(source=address, reason=str(error)), [check]
     kinds = {errors.name(rule): rule.target for rule in run.profile.corroboration.errors}
     healthy = None if run.healthy == NEVER else run.healthy - run.injected
     checks = [recovery(statements), agreement(statements, kinds, measured, healthy)]
     return Corroboration(source=address, statements=statements), checks
 
 
-def recovery(statements: Sequence[Statement]) -> Check:
-    """Whether Prometheus also shows that everything has recovered. Pure."""
-    failed = [f"{one.name}: {one.message}" for one in statements if one.verdict == FAIL]
-    passed = [one.name for one in statements if one.verdict == PASS]
+def recovery(statements: Sequence[PrometheusObservation]) -> Check:
+    """Check that Prometheus also shows a full recovery."""
+    failed = [f"{statement.name}: {statement.message}" for statement in statements if statement.verdict == FAIL]
+    passed = [statement.name for statement in statements if statement.verdict == PASS]
     if failed:
         return Check(name=NAME, verdict=FAIL, message="; ".join(failed))
     if passed:
         return Check(name=NAME, verdict=PASS, message=f"back as before: {', '.join(passed)}")
-    silent = "; ".join(f"{one.name}: {one.message}" for one in statements)
-    return Check(name=NAME, verdict=NOT_APPLICABLE, message=silent, judged=False)
+    reasons = "; ".join(f"{statement.name}: {statement.message}" for statement in statements)
+    return Check(name=NAME, verdict=NOT_APPLICABLE, message=reasons, judged=False)
 
 
 def agreement(
-    statements: Sequence[Statement], kinds: Mapping[str, str], targets: Sequence[Target], healthy_s: float | None
+    statements: Sequence[PrometheusObservation],
+    kinds: Mapping[str, str],
+    targets: Sequence[Target],
+    healthy_s: float | None,
 ) -> Check:
-    """Whether Prometheus and the prober agree. If not, the report shows both, and the prober's figures are judged.
-    `kinds`: by statement, the kind of target whose requests it counts; `healthy_s`: since the injection. Pure."""
-    compared, apart = 0, []
-    for one in statements:
-        if one.resolution_s is None:
+    """Return an informational check on whether Prometheus and the prober agree. The prober decides the verdict.
+
+    `kinds` maps the name of a statement to the kind of target whose requests it counts. `healthy_s` is the seconds from
+    the injection until the cluster was healthy.
+    """
+    compared = 0
+    disagreements = []
+    for statement in statements:
+        if statement.resolution_s is None:
             continue
-        probed = [target for target in targets if target.kind == kinds.get(one.name)]
+        probed = [target for target in targets if target.kind == kinds.get(statement.name)]
         if probed:
             compared += 1
-            failed, sent = sum(target.failed for target in probed), sum(target.requests for target in probed)
+            failed = sum(target.failed for target in probed)
+            sent = sum(target.requests for target in probed)
             worst = max(probed, key=lambda target: target.longest_outage_s)
-            missed = worst.longest_outage_s - worst.error_bar_s > one.resolution_s and one.lost_s is None
-            if missed or (one.lost_s is not None and not failed):
-                apart.append(
-                    f"{one.name}: {failed} of {sent} probes failed, longest outage "
-                    f"{worst.longest_outage_s:.2f} s ± {worst.error_bar_s:.2f}; Prometheus: {one.message}"
+            missed = worst.longest_outage_s - worst.error_bar_s > statement.resolution_s and statement.lost_s is None
+            if missed or (statement.lost_s is not None and not failed):
+                disagreements.append(
+                    f"{statement.name}: {failed} of {sent} probes failed, longest outage "
+                    f"{worst.longest_outage_s:.2f} s ± {worst.error_bar_s:.2f}; Prometheus: {statement.message}"
                 )
-        elif one.back_s is not None and healthy_s is not None and one.name not in kinds:
+        elif statement.back_s is not None and healthy_s is not None and statement.name not in kinds:
             compared += 1
-            if one.back_s - one.resolution_s > healthy_s:
-                apart.append(
-                    f"{one.name}: the cluster's API showed everything healthy at {healthy_s:+.1f} s, "
-                    f"Prometheus at {one.back_s:+.1f} s ± {one.resolution_s:.1f}"
+            if statement.back_s - statement.resolution_s > healthy_s:
+                disagreements.append(
+                    f"{statement.name}: the cluster's API showed everything healthy at {healthy_s:+.1f} s, "
+                    f"Prometheus at {statement.back_s:+.1f} s ± {statement.resolution_s:.1f}"
                 )
-    verdict, said = UNKNOWN, "; ".join(apart)
+    verdict = UNKNOWN
+    message = "; ".join(disagreements)
     if not compared:
-        verdict, said = NOT_APPLICABLE, "Prometheus and the probes measured nothing in common"
-    elif not apart:
-        verdict, said = PASS, f"Prometheus and the probes agree on all {compared} they both measured"
-    return Check(name=AGREES, verdict=verdict, message=said, judged=False)
+        verdict = NOT_APPLICABLE
+        message = "Prometheus and the probes measured nothing in common"
+    elif not disagreements:
+        verdict = PASS
+        message = f"Prometheus and the probes agree on all {compared} they both measured"
+    return Check(name=AGREEMENT_CHECK, verdict=verdict, message=message, judged=False)
 
 
-def _ask(run: ExperimentRun, prometheus: Prometheus) -> list[Statement]:
-    """Ask when two scrapes of the healthy cluster should be there; again while it shows something not yet back, or has
-    no samples of it yet. Raises `PrometheusError`, also when its answers can't be about this fault."""
+def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObservation]:
+    """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery.
+
+    Raises:
+        PrometheusError: A query failed, or the data can't be attributed to this experiment.
+    """
     rules = run.profile.corroboration
-    began = time.monotonic()
+    started = time.monotonic()
     first = prometheus.clock()
     try:
         nodes = run.context.nodes()
     except RestError as error:
         raise PrometheusError(f"can't check whether it monitors this cluster: {error}") from error
-    view = _view(run, prometheus, first)
-    every = interval(view.up) or 0.0
-    scraped_again = 0.0 if view.healthy is None else view.healthy + 2 * every - view.now
-    time.sleep(min(max(doubts.APART_S, scraped_again), LONGEST_S))
+    period = _query_period(run, prometheus, first)
+    interval_s = scrape_interval(period.up) or 0.0
+    scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
+    time.sleep(min(max(reliability.MIN_COMPARISON_GAP_S, scraped_again), MAX_WAIT_S))
     while True:
         clock = prometheus.clock()
-        set_by_s = time.time() - run.clock.wall(time.monotonic())
-        view = _view(run, prometheus, clock)
-        why = doubts.of_clocks(first, clock, set_by_s) or doubts.of_targets(view.up, nodes)
-        waited = time.monotonic() - began > min(2 * every + rules.patience_s, LONGEST_S)
-        late = doubts.of_samples(view)
-        if why or (late and waited):
-            raise PrometheusError(f"{prometheus.address} can't be relied on: {why or late}")
+        clock_step_s = time.time() - run.clock.wall(time.monotonic())
+        period = _query_period(run, prometheus, clock)
+        problem = reliability.clock_problem(first, clock, clock_step_s) or reliability.target_problem(period.up, nodes)
+        timed_out = time.monotonic() - started > min(2 * interval_s + rules.patience_s, MAX_WAIT_S)
+        sample_problem = reliability.sample_problem(period)
+        if problem or (sample_problem and timed_out):
+            raise PrometheusError(f"{prometheus.address} can't be relied on: {problem or sample_problem}")
         statements = [
-            recovered.targets(view),
-            recovered.readiness(view),
-            *(errors.state(view, rule) for rule in rules.errors),
-            recovered.etcd_leader(view, view.samples(recovered.LEADS)),
+            recovered.targets(period),
+            recovered.readiness(period),
+            *(errors.statement(period, rule) for rule in rules.errors),
+            recovered.etcd_leader(period, period.samples(recovered.IS_LEADER)),
         ]
-        missing = view.healthy is not None and any(one.verdict == FAIL for one in statements)
-        if waited or not (late or missing):
+        missing = period.healthy is not None and any(statement.verdict == FAIL for statement in statements)
+        if timed_out or not (sample_problem or missing):
             return statements
-        time.sleep(max(1.0, min(every, 5.0)))
+        time.sleep(max(1.0, min(interval_s, 5.0)))
 
 
-def _view(run: ExperimentRun, prometheus: Prometheus, clock: Clock) -> View:
-    def there(monotonic: float) -> float:
+def _query_period(run: ExperimentRun, prometheus: Prometheus, clock: ClockOffset) -> QueryPeriod:
+    def prometheus_time(monotonic: float) -> float:
         return run.clock.wall(monotonic) + clock.ahead_s
 
     now = time.time() + clock.ahead_s
-    view = View(
+    period = QueryPeriod(
         prometheus=prometheus,
-        injected=there(run.injected),
-        healthy=None if run.healthy == NEVER else there(run.healthy),
+        injected=prometheus_time(run.injected),
+        healthy=None if run.healthy == NEVER else prometheus_time(run.healthy),
         now=now,
-        steady=there(run.steady_since),
-        probed_until=min(now, there(run.probed_until)),
+        steady=prometheus_time(run.steady_since),
+        probed_until=min(now, prometheus_time(run.probed_until)),
         clock_error_s=clock.error_s,
         namespace=run.context.app_namespace,
         app=run.context.app_name,
     )
-    return msgspec.structs.replace(view, up=prompt(view.samples(recovered.UP)))
+    return msgspec.structs.replace(period, up=most_frequently_scraped(period.samples(recovered.UP)))

@@ -7,95 +7,116 @@ from functools import partial
 
 from promql_parser import VectorSelector
 
-from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric, read
-from evenkeel.chaos.corroboration.view import View
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Statement
+from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
+from evenkeel.chaos.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
 from evenkeel.profile import ErrorRatio
 from evenkeel.prometheus.client import PrometheusError
-from evenkeel.prometheus.series import Series, steps
+from evenkeel.prometheus.series import Series, counter_increases
 from evenkeel.snapshot.snapshot import Unreadable
 
-SCRAPES = 4  # a share is taken over at least as many
+MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
 
 
 def name(rule: ErrorRatio) -> str:
+    """Return the name of the statement about `rule`."""
     return f"errors of the {rule.name}"
 
 
-def state(view: View, rule: ErrorRatio) -> Statement:
-    """Failures are counted from raw samples: `increase()` misses the first of a status that had never been answered,
-    and that is the usual case. All requests are many series, so the server adds them up. Raises `PrometheusError`."""
-    said = partial(view.said, name(rule), f"{rule.failed} / {rule.all}")
-    span = max(round(view.now - view.steady), 10)
-    scrapes = view.prometheus.value(f"max(count_over_time({rule.all}[{span}s]))", view.now)
-    since = round(view.now - view.injected) or 1
-    everything = view.prometheus.value(f"sum(increase({rule.all}[{since}s]))", view.now)
-    if not scrapes or everything is None:
-        return said(NOT_APPLICABLE, f"{rule.all} is not exported")
-    every = span / scrapes
-    failed = view.samples(rule.failed)
-    if not failed and not _could_match(view, rule, every):
-        return said(UNKNOWN, f"no series has the labels of {rule.failed}: was a metric or label renamed?")
-    window = max(SCRAPES * every, 5.0)
-    lately = view.prometheus.value(f"sum(increase({rule.all}[{round(window)}s]))", _end(view, rule))
-    return judge(view, rule, every, window, failed, everything, lately or 0.0)
+def statement(period: QueryPeriod, rule: ErrorRatio) -> PrometheusObservation:
+    """Query the error ratio that `rule` defines, and evaluate it.
+
+    Failures are counted from raw samples, because `increase()` misses the first occurrence of a status code, which is
+    the usual case. The total has many series, so the server sums it.
+
+    Raises:
+        PrometheusError: A query failed, or the rule's selector is invalid.
+    """
+    make_statement = partial(period.statement, name(rule), f"{rule.failed} / {rule.all}")
+    span = max(round(period.now - period.steady), 10)
+    scrapes = period.prometheus.value(f"max(count_over_time({rule.all}[{span}s]))", period.now)
+    since = round(period.now - period.injected) or 1
+    total = period.prometheus.value(f"sum(increase({rule.all}[{since}s]))", period.now)
+    if not scrapes or total is None:
+        return make_statement(NOT_APPLICABLE, f"{rule.all} is not exported")
+    interval_s = span / scrapes
+    failed = period.samples(rule.failed)
+    if not failed and not _could_match(period, rule, interval_s):
+        return make_statement(UNKNOWN, f"no series has the labels of {rule.failed}: was a metric or label renamed?")
+    window = max(MIN_SCRAPES * interval_s, 5.0)
+    recent_total = period.prometheus.value(f"sum(increase({rule.all}[{round(window)}s]))", _end(period, rule))
+    return evaluate(period, rule, interval_s, window, failed, total, recent_total or 0.0)
 
 
-def _end(view: View, rule: ErrorRatio) -> float:
-    """Until when there were requests."""
-    return view.probed_until if rule.target else view.now
+def _end(period: QueryPeriod, rule: ErrorRatio) -> float:
+    """Return the time until which there were requests."""
+    return period.probed_until if rule.target else period.now
 
 
-def _could_match(view: View, rule: ErrorRatio, every: float) -> bool:
-    """Whether there are counters with the labels by which failures are told apart: without one failure yet there may be
-    none with their values. Raises `PrometheusError`."""
+def _could_match(period: QueryPeriod, rule: ErrorRatio, interval_s: float) -> bool:
+    """Return whether any series has the labels of the failure selector. Their values may not have occurred yet.
+
+    Raises:
+        PrometheusError: The query failed, or the selector is invalid.
+    """
     try:
-        found = read(rule.failed)
+        expression = parse_expression(rule.failed)
     except (InvalidExpression, Unreadable) as error:
         raise PrometheusError(f"{rule.failed} is not a valid selector: {error}") from error
-    if not isinstance(found, VectorSelector):
+    if not isinstance(expression, VectorSelector):
         return True
-    names = dict.fromkeys(each.name for each in found.matchers.matchers if each.value and each.name != "__name__")
+    names = dict.fromkeys(
+        matcher.name for matcher in expression.matchers.matchers if matcher.value and matcher.name != "__name__"
+    )
     labels = ",".join(f'{label}!=""' for label in names)
-    span = max(round(SCRAPES * every), 1)
-    return bool(view.prometheus.value(f"count(count_over_time({metric(found)}{{{labels}}}[{span}s]))", view.now))
+    span = max(round(MIN_SCRAPES * interval_s), 1)
+    return bool(
+        period.prometheus.value(f"count(count_over_time({metric_name(expression)}{{{labels}}}[{span}s]))", period.now)
+    )
 
 
-def judge(
-    view: View,
+def evaluate(
+    period: QueryPeriod,
     rule: ErrorRatio,
-    every: float,
+    interval_s: float,
     window: float,
     failed: Sequence[Series],
-    everything: float,
-    lately: float,
-) -> Statement:
-    """`everything` requests since the injection, `lately` those of the last `window` seconds. Pure."""
-    rises = sorted((step for one in failed for step in steps(one, view.injected)), key=lambda step: step.at)
-    first, last = (rises[0].at, rises[-1].at) if rises else (None, None)
-    count = sum(step.by for step in rises)
-    end = _end(view, rule)
-    if view.healthy is not None and end - view.healthy < window:
-        # what failed before it was healthy is no reason to say that it still fails
-        recent = [step for step in rises if (step.since or step.at) >= view.healthy]
+    total: float,
+    recent_total: float,
+) -> PrometheusObservation:
+    """Evaluate an error ratio from the `failed` counters, which were scraped every `interval_s` seconds.
+
+    `total` is the number of requests since the injection, and `recent_total` that of the last `window` seconds.
+    """
+    increases = sorted(
+        (step for series in failed for step in counter_increases(series, period.injected)), key=lambda step: step.at
+    )
+    first, last = (increases[0].at, increases[-1].at) if increases else (None, None)
+    count = sum(step.by for step in increases)
+    end = _end(period, rule)
+    if period.healthy is not None and end - period.healthy < window:
+        # Failures from before the cluster was healthy do not show that it still fails.
+        recent = [step for step in increases if (step.since or step.at) >= period.healthy]
     else:
-        recent = [step for step in rises if step.at > end - window]
+        recent = [step for step in increases if step.at > end - window]
     failures = sum(step.by for step in recent)
-    of = f" of {everything:.0f}" if count <= everything else ""
-    message = f"{count:.0f}{of} requests failed"
+    of_total = f" of {total:.0f}" if count <= total else ""
+    message = f"{count:.0f}{of_total} requests failed"
     if first is not None and last is not None:
-        message += f", seen from {view.when(first, every)} to {view.when(last, every)}"
+        message += f", seen from {period.format_time(first, interval_s)} to {period.format_time(last, interval_s)}"
     verdict = UNKNOWN
-    if lately < 1:
+    if recent_total < 1:
         message += f"; no request in the last {window:.0f} s"
-    elif failures > lately:
+    elif failures > recent_total:
         # `increase()` misses requests with a new status, and whole scrapes may be missing. There were at most as many
         # requests as both together.
-        verdict = FAIL if failures / (failures + lately) > rule.max_ratio else PASS
+        verdict = FAIL if failures / (failures + recent_total) > rule.max_ratio else PASS
         message += f"; afterwards {failures:.0f} in {window:.0f} s, more than the requests that Prometheus knows of"
     else:
-        verdict = FAIL if failures / lately > rule.max_ratio else PASS
-        share = f"{failures / lately:.2%} of {lately:.0f} in {window:.0f} s"
+        verdict = FAIL if failures / recent_total > rule.max_ratio else PASS
+        share = f"{failures / recent_total:.2%} of {recent_total:.0f} in {window:.0f} s"
         message += f"; afterwards {share}, threshold {rule.max_ratio:.2%}"
-    back = last if verdict == PASS else None
-    return view.said(name(rule), f"{rule.failed} / {rule.all}", verdict, message, every, first, back)
+    recovered_at = last if verdict == PASS else None
+    return period.statement(
+        name(rule), f"{rule.failed} / {rule.all}", verdict, message, interval_s, first, recovered_at
+    )

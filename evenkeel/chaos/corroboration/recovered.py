@@ -7,114 +7,129 @@ from collections.abc import Sequence
 from itertools import pairwise
 from statistics import median
 
-from evenkeel.chaos.corroboration.view import View
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Statement
-from evenkeel.prometheus.series import Series, absence, interval, steps
-from evenkeel.wording import few
+from evenkeel.chaos.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
+from evenkeel.prometheus.series import Series, counter_increases, find_absence, scrape_interval
+from evenkeel.wording import join_truncated
 
-TARGETS, READINESS, ETCD_LEADER = "targets", "readiness", "etcd leader"
-UP, LEADS = "up", "etcd_server_is_leader"
+TARGETS = "targets"
+READINESS = "readiness"
+ETCD_LEADER = "etcd leader"
+UP = "up"
+IS_LEADER = "etcd_server_is_leader"
 TOO_FEW = "too few samples before the fault"
-FAILURES = 3  # probes in a row that must fail, by Kubernetes' own default, before a pod is not Ready
-SCRAPES = 2  # and so long it may take to be seen
+FAILURE_THRESHOLD = 3  # consecutive failed probes until a pod is not Ready: Kubernetes' default
+DETECTION_SCRAPES = 2  # scrapes until such a change is visible
 
 
-def targets(view: View) -> Statement:
-    """Job by job as many are up as before: a pod's target goes with the pod, and another one comes. Pure."""
-    every = interval(view.up)
-    before = [one for one in view.up if one.at(view.injected) == 1]
-    if every is None or not before:
-        said = "no samples from before the fault"
-        if every is None:
-            said = "no samples from the time of the experiment: is this the right Prometheus?"
-        return view.said(TARGETS, UP, UNKNOWN, said)
-    wanted = Counter(one.labels.get("job", "") for one in before)
-    now = Counter(one.labels.get("job", "") for one in view.up if one.ones(view.recently(every)))
-    missing = [f"{job} {now[job]} of {count}" for job, count in sorted(wanted.items()) if now[job] < count]
+def targets(period: QueryPeriod) -> PrometheusObservation:
+    """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced."""
+    interval_s = scrape_interval(period.up)
+    before = [series for series in period.up if series.at(period.injected) == 1]
+    if interval_s is None or not before:
+        message = "no samples from before the fault"
+        if interval_s is None:
+            message = "no samples from the time of the experiment: is this the right Prometheus?"
+        return period.statement(TARGETS, UP, UNKNOWN, message)
+    expected = Counter(series.labels.get("job", "") for series in before)
+    current = Counter(
+        series.labels.get("job", "") for series in period.up if series.times_up(period.recent_since(interval_s))
+    )
+    missing = [f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count]
     lost = {}
-    for one in before:
-        if away := absence(one.times, [value == 1 for value in one.values], view.injected):
-            lost[f"{one.labels.get('job', '')} {_place(one)}".strip()] = away
-    first = min((away.lost for away in lost.values()), default=None)
+    for series in before:
+        if downtime := find_absence(series.times, [value == 1 for value in series.values], period.injected):
+            lost[f"{series.labels.get('job', '')} {_location(series)}".strip()] = downtime
+    first = min((downtime.lost for downtime in lost.values()), default=None)
     if missing:
-        return view.said(TARGETS, UP, FAIL, f"not all up again: {few(missing)}", every, first)
+        return period.statement(TARGETS, UP, FAIL, f"not all up again: {join_truncated(missing)}", interval_s, first)
     if first is None:
-        said = f"all {len(before)} up throughout, as far as scrapes every {every:.1f} s can tell"
-        return view.said(TARGETS, UP, PASS, said, every)
-    said = f"{len(lost)} of {len(before)} were down ({few(sorted(lost))}), first seen {view.when(first, every)}"
-    back = max((away.back for away in lost.values() if away.back is not None), default=None)
-    if back is not None:
-        said += f"; as many up as before {view.when(back, every)}"
-    return view.said(TARGETS, UP, PASS, said, every, first, back)
+        message = f"all {len(before)} up throughout, as far as scrapes every {interval_s:.1f} s can tell"
+        return period.statement(TARGETS, UP, PASS, message, interval_s)
+    message = f"{len(lost)} of {len(before)} were down ({join_truncated(sorted(lost))}), "
+    message += f"first seen {period.format_time(first, interval_s)}"
+    recovered_at = max((downtime.back for downtime in lost.values() if downtime.back is not None), default=None)
+    if recovered_at is not None:
+        message += f"; as many up as before {period.format_time(recovered_at, interval_s)}"
+    return period.statement(TARGETS, UP, PASS, message, interval_s, first, recovered_at)
 
 
-def readiness(view: View) -> Statement:
-    """As many pods are Ready as before, by kube-state-metrics or the kubelets' probe metrics. Raises
-    `PrometheusError`."""
-    query = f'kube_deployment_status_replicas_ready{{namespace="{view.namespace}",deployment="{view.app}"}}'
-    if found := view.samples(query):
-        series = max(found, key=lambda one: len(one.times))  # several servers may export it
-        return _ready(view, query, interval([series]), series)
-    about = f'probe_type="Readiness",result="successful",namespace="{view.namespace}"'
-    query = f'prober_probe_total{{{about},pod=~"{view.app}-[a-z0-9]+-[a-z0-9]+"}}'
-    return probes(view, query, view.samples(query))
+def readiness(period: QueryPeriod) -> PrometheusObservation:
+    """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics.
+
+    Raises:
+        PrometheusError: A query failed.
+    """
+    query = f'kube_deployment_status_replicas_ready{{namespace="{period.namespace}",deployment="{period.app}"}}'
+    if all_series := period.samples(query):
+        series = max(all_series, key=lambda candidate: len(candidate.times))  # several servers may export it
+        return _ready(period, query, scrape_interval([series]), series)
+    matchers = f'probe_type="Readiness",result="successful",namespace="{period.namespace}"'
+    query = f'prober_probe_total{{{matchers},pod=~"{period.app}-[a-z0-9]+-[a-z0-9]+"}}'
+    return probes(period, query, period.samples(query))
 
 
-def probes(view: View, query: str, found: Sequence[Series]) -> Statement:
-    """From counters of good readiness probes: a pod is Ready while its own rises. Pure."""
-    every = interval(found)
-    if not found:
-        said = f"no metrics for the readiness of {view.namespace}/{view.app}: scrape kube-state-metrics or "
-        return view.said(READINESS, query, NOT_APPLICABLE, f"{said}/metrics/probes")
-    if every is None:
-        return view.said(READINESS, query, UNKNOWN, TOO_FEW)
-    rises = [[step.at for step in steps(one, view.steady)] for one in found]
-    gaps = [later - earlier for one in rises for earlier, later in pairwise(one)]
-    fresh = SCRAPES * every + FAILURES * (median(gaps) if gaps else every)
-    # Instants to count at, a scrape apart, from the first that has enough behind it.
-    times = [view.now - every * back for back in range(int((view.now - view.steady) / every), -1, -1)]
-    ready = [float(sum(any(t - fresh < at <= t for at in one) for one in rises)) for t in times]
-    return _ready(view, query, fresh / 2, Series(labels={}, times=times, values=ready))
+def probes(period: QueryPeriod, query: str, counters: Sequence[Series]) -> PrometheusObservation:
+    """Evaluate readiness from the counters of successful readiness probes. A pod is Ready while its counter rises."""
+    interval_s = scrape_interval(counters)
+    if not counters:
+        message = f"no metrics for the readiness of {period.namespace}/{period.app}: scrape kube-state-metrics or "
+        return period.statement(READINESS, query, NOT_APPLICABLE, f"{message}/metrics/probes")
+    if interval_s is None:
+        return period.statement(READINESS, query, UNKNOWN, TOO_FEW)
+    rises = [[step.at for step in counter_increases(counter, period.steady)] for counter in counters]
+    gaps = [later - earlier for pod_rises in rises for earlier, later in pairwise(pod_rises)]
+    window_s = DETECTION_SCRAPES * interval_s + FAILURE_THRESHOLD * (median(gaps) if gaps else interval_s)
+    # Count the Ready pods at times that are one scrape interval apart.
+    times = [period.now - interval_s * back for back in range(int((period.now - period.steady) / interval_s), -1, -1)]
+    ready = [float(sum(any(t - window_s < at <= t for at in pod_rises) for pod_rises in rises)) for t in times]
+    return _ready(period, query, window_s / 2, Series(labels={}, times=times, values=ready))
 
 
-def _ready(view: View, query: str, every: float | None, pods: Series) -> Statement:
-    """`pods`: how many were Ready."""
-    before = pods.at(view.injected)
-    if every is None or not before:
-        said = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW
-        return view.said(READINESS, query, UNKNOWN, said)
-    if pods.times[-1] <= max(view.healthy or view.injected, view.recently(every)):
-        return view.said(READINESS, query, UNKNOWN, f"not exported any more since {view.since(pods.times[-1]):+.1f} s")
-    away = absence(pods.times, [value >= before for value in pods.values], view.injected)
-    if away is None:
-        said = f"{before:.0f} pods Ready throughout, within {view.resolution(every):.1f} s"
-        return view.said(READINESS, query, PASS, said, every)
-    least = min(value for at, value in zip(pods.times, pods.values, strict=True) if at >= away.lost)
-    said = f"fewer than the {before:.0f} Ready before (down to {least:.0f}) from {view.when(away.lost, every)}"
-    if away.back is None:
-        return view.said(READINESS, query, FAIL, f"{said}, and still {pods.values[-1]:.0f}", every, away.lost)
-    said += f" to {view.when(away.back, every)}"
-    return view.said(READINESS, query, PASS, said, every, away.lost, away.back)
+def _ready(period: QueryPeriod, query: str, interval_s: float | None, pods: Series) -> PrometheusObservation:
+    """Evaluate `pods`, the number of Ready pods over time."""
+    before = pods.at(period.injected)
+    if interval_s is None or not before:
+        message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW
+        return period.statement(READINESS, query, UNKNOWN, message)
+    if pods.times[-1] <= max(period.healthy or period.injected, period.recent_since(interval_s)):
+        return period.statement(
+            READINESS, query, UNKNOWN, f"not exported any more since {period.since(pods.times[-1]):+.1f} s"
+        )
+    downtime = find_absence(pods.times, [value >= before for value in pods.values], period.injected)
+    if downtime is None:
+        message = f"{before:.0f} pods Ready throughout, within {period.resolution(interval_s):.1f} s"
+        return period.statement(READINESS, query, PASS, message, interval_s)
+    minimum = min(value for at, value in zip(pods.times, pods.values, strict=True) if at >= downtime.lost)
+    message = f"fewer than the {before:.0f} Ready before (down to {minimum:.0f})"
+    message += f" from {period.format_time(downtime.lost, interval_s)}"
+    if downtime.back is None:
+        return period.statement(
+            READINESS, query, FAIL, f"{message}, and still {pods.values[-1]:.0f}", interval_s, downtime.lost
+        )
+    message += f" to {period.format_time(downtime.back, interval_s)}"
+    return period.statement(READINESS, query, PASS, message, interval_s, downtime.lost, downtime.back)
 
 
-def etcd_leader(view: View, found: Sequence[Series]) -> Statement:
-    """Every member says whether it leads; one that is gone says nothing any more. Pure."""
-    every = interval(found)
-    if not found:
-        return view.said(ETCD_LEADER, LEADS, NOT_APPLICABLE, "etcd's metrics are not scraped")
-    if every is None:
-        return view.said(ETCD_LEADER, LEADS, UNKNOWN, "too few samples")
-    old = sorted(_place(one) for one in found if one.at(view.injected) == 1)
-    new = sorted({_place(one) for one in found if one.ones(view.recently(every))})
+def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObservation:
+    """Check that etcd has a leader again, from each member's `etcd_server_is_leader` series."""
+    interval_s = scrape_interval(members)
+    if not members:
+        return period.statement(ETCD_LEADER, IS_LEADER, NOT_APPLICABLE, "etcd's metrics are not scraped")
+    if interval_s is None:
+        return period.statement(ETCD_LEADER, IS_LEADER, UNKNOWN, "too few samples")
+    old = sorted(_location(series) for series in members if series.at(period.injected) == 1)
+    new = sorted({_location(series) for series in members if series.times_up(period.recent_since(interval_s))})
     before = ", ".join(old) or "nobody"
     if not new:
-        return view.said(ETCD_LEADER, LEADS, FAIL, f"no member leads (before: {before})", every)
-    others = [at for one in found if _place(one) not in old for at in one.ones(view.injected)]
+        return period.statement(ETCD_LEADER, IS_LEADER, FAIL, f"no member leads (before: {before})", interval_s)
+    others = [at for series in members if _location(series) not in old for at in series.times_up(period.injected)]
     if not others:
-        return view.said(ETCD_LEADER, LEADS, PASS, f"{', '.join(new)} throughout", every)
-    said = f"{', '.join(new)} leads, before it {before}; another one first seen leading {view.when(min(others), every)}"
-    return view.said(ETCD_LEADER, LEADS, PASS, said, every, back=min(others))
+        return period.statement(ETCD_LEADER, IS_LEADER, PASS, f"{', '.join(new)} throughout", interval_s)
+    message = f"{', '.join(new)} leads, before it {before}"
+    message += f"; another one first seen leading {period.format_time(min(others), interval_s)}"
+    return period.statement(ETCD_LEADER, IS_LEADER, PASS, message, interval_s, back=min(others))
 
 
-def _place(one: Series) -> str:
-    return one.labels.get("node") or one.labels.get("pod") or one.labels.get("instance", "")
+def _location(series: Series) -> str:
+    return series.labels.get("node") or series.labels.get("pod") or series.labels.get("instance", "")

@@ -1,4 +1,4 @@
-"""Every fault by its id: whatever the modules of this package define. A new fault is one file and no registration."""
+"""The catalogue of faults. It is discovered from the modules of this package, so a fault needs no registration."""
 
 from __future__ import annotations
 
@@ -11,22 +11,33 @@ from evenkeel.chaos.faults.fault import Fault
 
 
 @cache
-def every() -> dict[str, Fault]:
-    """Faults by id, in order of id. Raises `ValueError` when two have the same."""
-    found: dict[str, Fault] = {}
+def all_faults() -> dict[str, Fault]:
+    """Return every fault by its id, in order of id.
+
+    Raises:
+        ValueError: Two faults have the same id.
+    """
+    by_id: dict[str, Fault] = {}
     for module in pkgutil.walk_packages(faults.__path__, f"{faults.__name__}."):
-        for kind in vars(importlib.import_module(module.name)).values():
-            if not isinstance(kind, type) or not issubclass(kind, Fault) or "id" not in vars(kind):
+        for cls in vars(importlib.import_module(module.name)).values():
+            if not isinstance(cls, type) or not issubclass(cls, Fault) or "id" not in vars(cls):
                 continue
-            if kind.id in found and type(found[kind.id]) is not kind:
-                raise ValueError(f"fault {kind.id} is defined twice: {type(found[kind.id]).__name__}, {kind.__name__}")
-            found[kind.id] = kind()
-    return dict(sorted(found.items()))
+            if cls.id in by_id and type(by_id[cls.id]) is not cls:
+                raise ValueError(
+                    f"fault {cls.id} is defined twice, by {type(by_id[cls.id]).__name__} and {cls.__name__}; give the "
+                    "new one another id"
+                )
+            by_id[cls.id] = cls()
+    return dict(sorted(by_id.items()))
 
 
-def fault(id: str) -> Fault:  # noqa: A002 - the word of the catalogue
-    """Raises `KeyError` with the known ids."""
+def fault(fault_id: str) -> Fault:
+    """Return the fault with an id such as "F-01".
+
+    Raises:
+        KeyError: There is no such fault. The message lists the known ids.
+    """
     try:
-        return every()[id]
+        return all_faults()[fault_id]
     except KeyError:
-        raise KeyError(f"no fault {id!r}; there are {', '.join(every())}") from None
+        raise KeyError(f"no fault {fault_id!r}; choose one of {', '.join(all_faults())}") from None

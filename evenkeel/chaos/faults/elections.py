@@ -1,59 +1,69 @@
-"""Takeovers of the control plane's leaders, as their Leases show them."""
+"""Leader elections of the controller manager and the scheduler, as their Leases show them."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import NoVictimError, Observation, Step, Victim
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import LEASES, Change
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.safety.preflight import Permission, Refusal
-from evenkeel.snapshot.views.leases import holders_host
+from evenkeel.snapshot.views.leases import holder_hostname
 
-LEADERS = ("kube-controller-manager", "kube-scheduler")
+ELECTED_COMPONENTS = ("kube-controller-manager", "kube-scheduler")
 PERMISSION = Permission("get", "leases", "coordination.k8s.io", "kube-system")
 
 
 def leader(context: ExperimentContext, component: str) -> Victim:
-    """The process that leads; its UID is the holder of the Lease. Raises `NoVictimError`, `RestError`."""
+    """Return the process that leads a component. Its UID is the holder identity of the Lease.
+
+    Raises:
+        NoVictimError: The Lease has no holder.
+        RestError: The Lease could not be read.
+    """
     holder = context.lease(component).spec.holder_identity
     if not holder:
         raise NoVictimError(f"Lease kube-system/{component} has no holder; wait for a leader")
-    node = holders_host(holder)
-    return Victim("Process", component, node=node, uid=holder, why=f"leads, on {node}", leads=(component,))
+    node = holder_hostname(holder)
+    reason = f"leads, on {node}"
+    return Victim("Process", component, nodes=(node,), uids=(holder,), reason=reason, leader_of=(component,))
 
 
-def leads(context: ExperimentContext, node: str) -> list[str]:
-    """Which components have their leader on a node; none that can't be read."""
-    found = []
-    for component in LEADERS:
+def components_led_from(context: ExperimentContext, node: str) -> list[str]:
+    """Return the components whose leader runs on a node. One whose Lease cannot be read is left out."""
+    components = []
+    for component in ELECTED_COMPONENTS:
         try:
             if leader(context, component).node == node:
-                found.append(component)
+                components.append(component)
         except ClusterError:
             continue
-    return found
+    return components
 
 
-def takeover(seen: Observation, component: str) -> Change | None:
-    """The change that put somebody else into the Lease."""
-    changes = (c for c in seen.of(f"lease/{component}") if c.old and c.new)
+def takeover(observation: Observation, component: str) -> Change | None:
+    """Return the first change since the injection that gave a component's Lease another holder, if there was one."""
+    changes = (c for c in observation.changes_to(f"lease/{component}") if c.old and c.new)
     return next((c for c in changes if c.new[0] not in ("", c.old[0])), None)
 
 
-def takeovers(seen: Observation) -> list[Step]:
-    """Who took over. For each component whose leader fell with the victim somebody must."""
-    found = []
-    for component in LEADERS:
-        change = takeover(seen, component)
-        what = f"{component} on {holders_host(change.new[0])} took over" if change else f"another {component} leads"
-        looks = LEASES if component in seen.victim.leads else ""
-        found.append(Step("acted", change.at if change else None, "takeover", what, subject=component, looks=looks))
-    return found
+def takeover_steps(observation: Observation) -> list[Step]:
+    """Return one takeover step for each component. It is required if the component's leader failed with the victim."""
+    steps = []
+    for component in ELECTED_COMPONENTS:
+        change = takeover(observation, component)
+        text = f"another {component} leads"
+        if change:
+            text = f"{component} on {holder_hostname(change.new[0])} took over"
+        poller = LEASES if component in observation.victim.leader_of else ""
+        steps.append(Step("acted", change.at if change else None, "takeover", text, subject=component, poller=poller))
+    return steps
 
 
-def no_successor(context: ExperimentContext, component: str, node: str) -> list[Refusal]:
-    """A refusal where nobody could take over from the instance of a component on a node."""
-    if any(p.ready and p.spec.node_name != node for p in context.cluster_state().component(component)):
+def require_standby(context: ExperimentContext, victim: Victim, component: str = "") -> list[Refusal]:
+    """Return a refusal unless `component`, by default the victim's name, has a Ready instance on another node."""
+    component = component or victim.name
+    if any(pod.ready and pod.spec.node_name != victim.node for pod in context.cluster_state().component(component)):
         return []
-    advice = "nobody could take over: use a cluster with several control-plane nodes"
-    return [Refusal(component, f"no other instance than the one on {node}", advice)]
+    advice = "no instance could take over: use a cluster with several control-plane nodes"
+    return [Refusal(component, f"no other instance than the one on {victim.node}", advice)]

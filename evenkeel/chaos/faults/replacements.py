@@ -1,68 +1,90 @@
-"""What became of the pods that went with a victim: missed, out of their Services, and replaced."""
+"""Follows the pods that failed with a victim: when they became unready, left their Services, and were replaced."""
 
 from __future__ import annotations
 
 from collections.abc import Collection
 
-from evenkeel.chaos.faults.fault import Observation, Step
-from evenkeel.chaos.observing.observer import PODS, AppPod, looks_at
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.observing.observer import PODS, AppPod, Change, pod_poller_name
 
-MISSED, MADE, GONE, RESTORED = "pod-not-ready", "replacement-created", "all-gone", "replacement-ready"
-
-
-def lost(seen: Observation, selector: str = "") -> list[AppPod]:
-    """Those that were Ready at the injection: the pods that the victim is, or all on its nodes. They are the
-    application's, or those that a label selector finds."""
-    looks, victim = seen.of(f"pods/{selector or seen.context.app_name}"), seen.victim
-    ready = [pod for pod in looks[0].old or () if pod.ready] if looks else []
-    return [pod for pod in ready if (pod.uid in victim.uid.split(",") if victim.uid else pod.node in victim.nodes)]
+NOT_READY = "pod-not-ready"
+CREATED = "replacement-created"
+ALL_GONE = "all-gone"
+RESTORED = "replacement-ready"
 
 
-def happened(seen: Observation, selector: str = "") -> dict[str, float]:
-    """When the first lost pod was `MISSED` (not Ready, restarted, or no more), a new one `MADE`, the last lost one
-    `GONE`, and as many Ready as before: `RESTORED`. A lost one that nobody has missed yet only seems Ready."""
-    found: dict[str, float] = {}
-    seeming = {pod.uid: pod for pod in lost(seen, selector)}
-    if not seeming:
-        return found
-    gone = set(seeming)
-    looks = seen.of(f"pods/{selector or seen.context.app_name}")
-    before = {pod.uid for pod in looks[0].old}
-    wanted = sum(pod.ready for pod in looks[0].old)
-    for look in looks:
-        now = {pod.uid: pod for pod in look.new or ()}
-        seeming = {
+def failed_pods(observation: Observation, selector: str = "") -> list[AppPod]:
+    """Return the pods that were Ready at the injection and are the victim or run on its nodes.
+
+    They are pods of the application, or those that match `selector` if one is given.
+    """
+    changes = _pod_changes(observation, selector)
+    victim = observation.victim
+    ready = [pod for pod in changes[0].old or () if pod.ready] if changes else []
+    return [pod for pod in ready if (pod.uid in victim.uids if victim.uid else pod.node in victim.nodes)]
+
+
+def event_times(observation: Observation, selector: str = "") -> dict[str, float]:
+    """Return the monotonic time of each replacement event that has happened.
+
+    The events are `NOT_READY` (a failed pod is unready, restarted or deleted), `CREATED` (a new pod exists), `ALL_GONE`
+    (every failed pod is deleted) and `RESTORED` (as many pods are Ready as before). A failed pod whose status is merely
+    stale does not count as Ready.
+    """
+    times: dict[str, float] = {}
+    undetected = {pod.uid: pod for pod in failed_pods(observation, selector)}
+    if not undetected:
+        return times
+    failed_uids = set(undetected)
+    changes = _pod_changes(observation, selector)
+    original_uids = {pod.uid for pod in changes[0].old}
+    ready_before = sum(pod.ready for pod in changes[0].old)
+    for change in changes:
+        current = {pod.uid: pod for pod in change.new or ()}
+        undetected = {
             uid: pod
-            for uid, pod in seeming.items()
-            if uid in now and now[uid].ready and now[uid].restarts <= pod.restarts
+            for uid, pod in undetected.items()
+            if uid in current and current[uid].ready and current[uid].restarts <= pod.restarts
         }
-        state = {
-            MISSED: len(seeming) < len(gone),
-            MADE: not now.keys() <= before,
-            GONE: now.keys().isdisjoint(gone),
-            RESTORED: sum(pod.ready for uid, pod in now.items() if uid not in seeming) >= wanted,
+        events = {
+            NOT_READY: len(undetected) < len(failed_uids),
+            CREATED: not current.keys() <= original_uids,
+            ALL_GONE: current.keys().isdisjoint(failed_uids),
+            RESTORED: sum(pod.ready for uid, pod in current.items() if uid not in undetected) >= ready_before,
         }
-        found = {event: look.at for event, so in state.items() if so} | found  # the first time counts
-    return found
+        for event, happened in events.items():
+            if happened:
+                times.setdefault(event, change.at)
+    return times
 
 
-def left_service(seen: Observation, pods: Collection[str]) -> list[Step]:
-    """When the last of the pods named had left each list of endpoints that all of them were in."""
-    found = []
-    for subject in sorted({c.subject for c in seen.later if c.subject.startswith("endpoints/")}):
-        if pods and set(pods) <= set(seen.of(subject)[0].old or ()):
-            at = seen.first(subject, lambda listed: not set(pods) & set(listed or ()))
-            found.append(Step("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))
-    return found
+def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[Step]:
+    """Return a step for each Service that had all these pods as endpoints, timed at the removal of the last one."""
+    steps = []
+    for subject in sorted({c.subject for c in observation.after_injection if c.subject.startswith("endpoints/")}):
+        if pods and set(pods) <= set(observation.changes_to(subject)[0].old or ()):
+            at = observation.first_time(subject, lambda listed: not set(pods) & set(listed or ()))
+            steps.append(Step("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))
+    return steps
 
 
-def steps(seen: Observation, selector: str = "", *, must: bool = True, judged: bool = True) -> list[Step]:
-    """All of that. Whether they `must` be replaced, and whether anybody promised when, depends on the fault."""
-    at, what = happened(seen, selector), "as many replicas are Ready as before"
-    shown_by = looks_at(selector) if selector else PODS
+def replacement_steps(
+    observation: Observation, selector: str = "", *, required: bool = True, timed: bool = True
+) -> list[Step]:
+    """Return the steps from the detection of the failed pods to their replacement.
+
+    `required` says whether they must be replaced before the rollback, and `timed` whether that has a time limit.
+    """
+    times = event_times(observation, selector)
+    poller = pod_poller_name(selector) if selector else PODS
+    restored = "as many replicas are Ready as before"
     return [
-        *left_service(seen, [pod.name for pod in lost(seen, selector)]),
-        Step("detected", at.get(MISSED), MISSED, "its pods are not Ready"),
-        Step("acted", at.get(MADE), MADE, "the first replacement was created"),
-        Step("recovered", at.get(RESTORED), RESTORED, what, looks=shown_by if must else "", judged=judged),
+        *endpoint_removal_steps(observation, [pod.name for pod in failed_pods(observation, selector)]),
+        Step("detected", times.get(NOT_READY), NOT_READY, "its pods are not Ready"),
+        Step("acted", times.get(CREATED), CREATED, "the first replacement was created"),
+        Step("recovered", times.get(RESTORED), RESTORED, restored, poller=poller if required else "", timed=timed),
     ]
+
+
+def _pod_changes(observation: Observation, selector: str) -> list[Change]:
+    return observation.changes_to(f"pods/{selector or observation.context.app_name}")

@@ -1,4 +1,4 @@
-"""Faults that kill a container in its pod, which the kubelet starts again: there is nothing to take back."""
+"""The shared parts of faults that kill a container, which the kubelet then restarts. They need no rollback."""
 
 from __future__ import annotations
 
@@ -7,63 +7,72 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
+from evenkeel.chaos.faults.fault import Evidence, all_changed
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import PODS, STATIC_PODS, AppPod, StaticPod
-from evenkeel.clusters.cluster import Capability, ClusterError
+from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 
-Pod = AppPod | StaticPod
-"""A pod at one look."""
+PodState = AppPod | StaticPod
+"""The state of a pod in one poll."""
 
 
-class ContainerRestart(Fault):
-    """Another container shows that it was killed, and the kubelet counts one restart more."""
-
-    needs = {Capability.NODE_EXEC}
-    proof_within_s = 60.0
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        found = container(context, victim)
-        return {f"id of container {found.name}": found.container_id, "restarts": found.restart_count}
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return super().proven(victim, before, after) and bool(after["restarts"] > before["restarts"])
+def container_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the id and the restart count of the victim's container."""
+    status = container_status(context, victim)
+    return {f"id of container {status.name}": status.container_id, "restarts": status.restart_count}
 
 
-def container(context: ExperimentContext, victim: Victim) -> ContainerStatus:
-    """As its kubelet reports it. Raises `ClusterError` while there is none."""
+def was_restarted(before: Evidence, after: Evidence) -> bool:
+    """Return whether `container_evidence` shows a new container and a higher restart count."""
+    return all_changed(before, after) and bool(after["restarts"] > before["restarts"])
+
+
+def container_status(context: ExperimentContext, victim: Victim) -> ContainerStatus:
+    """Return the status of the victim's container, as its kubelet reports it.
+
+    Raises:
+        ClusterError: The pod has no such container at the moment.
+    """
     pod = context.pod(victim.namespace, victim.name)
-    for one in (pod.status.container_statuses if pod else None) or ():
-        if one.name == victim.container and one.container_id:
-            return one
+    for status in (pod.status.container_statuses if pod else None) or ():
+        if status.name == victim.container and status.container_id:
+            return status
     raise ClusterError(f"{victim} has no container {victim.container} at the moment")
 
 
-def of_static_pod(seen: Observation) -> list[Step]:
-    """It must be restarted, but nobody promises by when: its kubelet waits ever longer."""
-    changes = seen.of(f"static/{seen.victim.name}")
-    ended, restarted, back = _steps(seen, [(c.at, c.old, c.new) for c in changes if c.old and c.new])
-    return [ended, replace(restarted, looks=STATIC_PODS, budget="restart", judged=False), back]
+def static_pod_steps(observation: Observation) -> list[Step]:
+    """Return the restart steps of a static pod. The restart is required, but has no time limit because of the back-off.
+
+    Source: Kubernetes documentation, "Pod Lifecycle", on the container restart policy.
+    """
+    changes = observation.changes_to(f"static/{observation.victim.name}")
+    not_ready, restarted, ready = _steps(observation, [(c.at, c.old, c.new) for c in changes if c.old and c.new])
+    return [not_ready, replace(restarted, poller=STATIC_PODS, objective="restart", timed=False), ready]
 
 
-def of_app_pod(seen: Observation) -> list[Step]:
-    """It must be Ready again in time."""
-    looks = []
-    for change in seen.of(f"pods/{seen.context.app_name}"):
-        old, new = ({p.uid: p for p in look or ()}.get(seen.victim.uid) for look in (change.old, change.new))
+def app_pod_steps(observation: Observation) -> list[Step]:
+    """Return the restart steps of a pod of the application, which must be Ready again in time."""
+    transitions = []
+    for change in observation.changes_to(f"pods/{observation.context.app_name}"):
+        old = {pod.uid: pod for pod in change.old or ()}.get(observation.victim.uid)
+        new = {pod.uid: pod for pod in change.new or ()}.get(observation.victim.uid)
         if old and new:
-            looks.append((change.at, old, new))
-    ended, restarted, back = _steps(seen, looks)
-    return [ended, restarted, replace(back, looks=PODS, budget="restart")]
+            transitions.append((change.at, old, new))
+    not_ready, restarted, ready = _steps(observation, transitions)
+    return [not_ready, restarted, replace(ready, poller=PODS, objective="restart")]
 
 
-def _steps(seen: Observation, looks: Sequence[tuple[float, Pod, Pod]]) -> tuple[Step, Step, Step]:
-    ended = next((at for at, old, new in looks if old.ready and not new.ready), None)
-    restarted = next((at for at, old, new in looks if new.restarts > old.restarts), None)
-    back = next((at for at, _, new in looks if restarted is not None and at >= restarted and new.ready), None)
-    pod = seen.victim.name
+def _steps(
+    observation: Observation, transitions: Sequence[tuple[float, PodState, PodState]]
+) -> tuple[Step, Step, Step]:
+    not_ready = next((at for at, old, new in transitions if old.ready and not new.ready), None)
+    restarted = next((at for at, old, new in transitions if new.restarts > old.restarts), None)
+    ready = next((at for at, _, new in transitions if restarted is not None and at >= restarted and new.ready), None)
+    pod = observation.victim.name
     return (
-        Step("detected", ended, "pod-not-ready", f"{pod} is not Ready"),
+        Step("detected", not_ready, "pod-not-ready", f"{pod} is not Ready"),
         Step("acted", restarted, "container-restarted", f"the kubelet restarted {pod}"),
-        Step("recovered", back, "pod-ready", f"{pod} is Ready again"),
+        Step("recovered", ready, "pod-ready", f"{pod} is Ready again"),
     )

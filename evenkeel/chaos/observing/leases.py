@@ -7,16 +7,16 @@ import time
 import msgspec
 
 from evenkeel.kube.objects.cluster import VersionedLease
-from evenkeel.kube.rest import ANSWER_S, FROM_CACHE, Rest, RestError
+from evenkeel.kube.rest import FROM_CACHE, POLL_TIMEOUT_S, Rest, RestError
 
 PATH = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
-ASKED_AGAIN = 5  # looks in which an API server that does not answer is asked again what a Lease was meanwhile
+MAX_HISTORY_RETRIES = 5  # consecutive polls that may fail because a Lease's history can't be read
 
 
 class Election(msgspec.Struct, frozen=True, kw_only=True):
-    """A leader election as a look showed it, or as it was for a moment between that look and the one before."""
+    """The state of a leader election Lease, at a poll or at some moment since the previous poll."""
 
-    at: float  # of the look, a reading of the monotonic clock
+    at: float  # when it was polled, on the monotonic clock
     name: str
     holder: str
     transitions: int
@@ -24,8 +24,8 @@ class Election(msgspec.Struct, frozen=True, kw_only=True):
     acquired: str
     renewed: str
     version: int = 0
-    between: bool = False
-    whole: bool = True  # whether everything is known that it was since the look before
+    intermediate: bool = False
+    complete: bool = True  # whether all versions since the previous poll are known
 
 
 class _Event(msgspec.Struct):
@@ -33,79 +33,91 @@ class _Event(msgspec.Struct):
     object: VersionedLease
 
 
-def missed(old: Election, new: Election) -> int:
-    """How many changes of holder were counted between two looks beyond the one that they show. Pure."""
+def missed_transitions(old: Election, new: Election) -> int:
+    """Return how many changes of holder `leaseTransitions` counted in addition to the one visible in two polls."""
     shown = bool(new.holder) and new.holder != old.holder
     return new.transitions - old.transitions - shown
 
 
-class _ForgottenError(RestError):
-    """The API server does not remember what a Lease was."""
+class _HistoryExpiredError(RestError):
+    """The API server no longer has the earlier versions of a Lease."""
 
 
-class Elections:
-    """Looks at all of them.
+class ElectionPoller:
+    """Polls the leader election Leases in kube-system.
 
-    Who gives a Lease back leaves it without a holder until another takes it, a fraction of a second later: too soon for
-    two looks, and not to be told from a Lease that was taken too early. So where the holder has changed, the API server
-    is asked for everything that the Lease was meanwhile, which it remembers. The same is asked where more changes of
-    holder were counted than the two looks show.
+    A released Lease has no holder for only a fraction of a second. Two polls miss that, and the change then looks like
+    a premature takeover. So when the holder has changed, or `leaseTransitions` grew by more than the polls show, the
+    intermediate versions are fetched with a watch request.
     """
 
     def __init__(self, rest: Rest) -> None:
         self._rest = rest
         self._last: dict[str, Election] = {}
-        self._unanswered = 0  # looks in a row that failed because nobody said what a Lease was meanwhile
+        self._history_failures = 0  # consecutive failures to read a Lease's history
 
-    def look(self) -> list[Election]:
-        """In order. Raises `RestError` when they can't be seen, and for an answer that is older than the last one: an
-        API server that was cut off answers from memory."""
-        found, known = [], dict(self._last)
-        for lease in self._rest.items(PATH, VersionedLease, FROM_CACHE, timeout_s=ANSWER_S):
+    def poll(self) -> list[Election]:
+        """Return the states of all Leases since the last successful poll, oldest first for each Lease.
+
+        Raises:
+            RestError: The request failed, or the response is older than the previous one. An API server that is cut off
+                responds from its cache.
+        """
+        elections = []
+        latest = dict(self._last)
+        for lease in self._rest.items(PATH, VersionedLease, FROM_CACHE, timeout_s=POLL_TIMEOUT_S):
             if not lease.name.startswith("apiserver-"):
-                now = _election(lease)
-                found += self._since_last(now, known.get(lease.name))
-                known[lease.name] = now
-        self._last = known  # only now: a look that fails is made again, with everything since the last good one
-        return found
+                current = _election(lease)
+                elections += self._since_last(current, latest.get(lease.name))
+                latest[lease.name] = current
+        self._last = latest  # set last, so that the poll after a failed one covers the whole interval
+        return elections
 
-    def _since_last(self, now: Election, last: Election | None) -> list[Election]:
+    def _since_last(self, current: Election, last: Election | None) -> list[Election]:
         if last is None:
-            return [now]
-        if now.version < last.version:
-            raise RestError(f"GET {PATH}: the answer is older than the one before ({now.name})")
-        taken = bool(last.holder and now.holder) and last.holder != now.holder
-        if not taken and missed(last, now) <= 0:
-            return [now]
+            return [current]
+        if current.version < last.version:
+            raise RestError(f"GET {PATH}: the response is older than the previous one ({current.name})")
+        taken_over = bool(last.holder and current.holder) and last.holder != current.holder
+        if not taken_over and missed_transitions(last, current) <= 0:
+            return [current]
         try:
-            found = [*self._between(last, now), now]
+            elections = [*self._read_history(last, current), current]
         except RestError as error:
-            self._unanswered += 1
-            silent = error.status in (0, 429) or error.status >= 500
-            if silent and not isinstance(error, _ForgottenError) and self._unanswered <= ASKED_AGAIN:
+            self._history_failures += 1
+            transient = error.status in (0, 429) or error.status >= 500
+            if (
+                transient
+                and not isinstance(error, _HistoryExpiredError)
+                and self._history_failures <= MAX_HISTORY_RETRIES
+            ):
                 raise
-            found = [msgspec.structs.replace(now, whole=False)]
-        self._unanswered = 0
-        return found
+            elections = [msgspec.structs.replace(current, complete=False)]
+        self._history_failures = 0
+        return elections
 
-    def _between(self, last: Election, now: Election) -> list[Election]:
-        """Raises `_ForgottenError` when the API server doesn't remember (it may have started only after that), and
-        `RestError` when it does not answer."""
+    def _read_history(self, last: Election, current: Election) -> list[Election]:
+        """Return the versions of a Lease between two polls.
+
+        Raises:
+            _HistoryExpiredError: The API server does not have them, for example because it started later.
+            RestError: The API server does not respond.
+        """
         query: dict[str, str | int] = {
             "watch": "1",
-            "fieldSelector": f"metadata.name={now.name}",
+            "fieldSelector": f"metadata.name={current.name}",
             "resourceVersion": str(last.version),
             "timeoutSeconds": 1,
         }
-        found: list[Election] = []
-        for event in self._rest.watch(PATH, _Event, query, timeout_s=ANSWER_S):
+        history: list[Election] = []
+        for event in self._rest.watch(PATH, _Event, query, timeout_s=POLL_TIMEOUT_S):
             if event.type == "ERROR":
                 break
-            then = msgspec.structs.replace(_election(event.object), at=now.at, between=True)
-            if then.version >= now.version:
-                return found
-            found.append(then)
-        raise _ForgottenError(f"GET {PATH}: {now.name} has no history since version {last.version}")
+            election = msgspec.structs.replace(_election(event.object), at=current.at, intermediate=True)
+            if election.version >= current.version:
+                return history
+            history.append(election)
+        raise _HistoryExpiredError(f"GET {PATH}: {current.name} has no history since version {last.version}")
 
 
 def _election(lease: VersionedLease) -> Election:

@@ -1,10 +1,10 @@
-"""Reads the cluster's state through the API several times a second, to see who detects a fault and who acts.
+"""Polls the cluster's API several times a second, to record which component detects a fault and which reacts.
 
-Large lists are read less often: lists of nodes and of static pods are a hundred times as large as those of Leases, and
-reading them takes CPU time from the recovery that is measured.
+Large lists are polled less often: lists of nodes and of static pods are a hundred times as large as those of Leases,
+and reading them takes CPU time from the recovery that is measured.
 
-Each kind of object is read by its own thread, so that one hanging request does not delay the others. `sight` says when
-each kind was read: a step that is missing while nothing could be read may still have happened.
+Each kind of object has its own thread, so that one hanging request does not delay the others. `Observer.poll_history`
+records when each kind was read: a step that was not observed during a gap may still have happened.
 """
 
 from __future__ import annotations
@@ -19,33 +19,37 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.observing.leases import Election, Elections
-from evenkeel.chaos.observing.sight import NEVER, Sight
+from evenkeel.chaos.observing.leases import Election, ElectionPoller
+from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.cached import CachedList
-from evenkeel.kube.objects.access import EndpointSlice
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import LabelSelector, Pod
-from evenkeel.kube.rest import ANSWER_S, resource
-from evenkeel.snapshot.views.indexes import SERVICE_NAME
+from evenkeel.kube.rest import POLL_TIMEOUT_S, resource_path
+from evenkeel.snapshot.views.indexes import SERVICE_NAME_LABEL
 
 logger = logging.getLogger("evenkeel.observer")
 
-LEASES, NODES, ENDPOINTS, PODS, STATIC_PODS = "leases", "nodes", "endpoints", "pods", "static-pods"
-"""What is always looked at. The names are those of `Observer.sight`; a fault's own looks have their `Watched.name`."""
+LEASES = "leases"
+NODES = "nodes"
+ENDPOINTS = "endpoints"
+PODS = "pods"
+STATIC_PODS = "static-pods"
+"""The names of the default pollers, as `Observer.poll_history` takes them."""
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
-    """Something became something else."""
+    """A timestamped state transition of a watched object."""
 
-    at: float  # of the look that first showed it, a reading of the monotonic clock
+    at: float  # the poll that first showed it, on the monotonic clock
     subject: str  # "node/master-1", "lease/kube-scheduler", "endpoints/web", "pods/web", "static/POD"
     old: Any
     new: Any
 
 
 class AppPod(msgspec.Struct, frozen=True):
-    """A pod of the application at one look."""
+    """The state of an application pod at one poll."""
 
     uid: str
     name: str
@@ -55,134 +59,142 @@ class AppPod(msgspec.Struct, frozen=True):
 
 
 class StaticPod(msgspec.Struct, frozen=True):
-    """A control-plane pod at one look."""
+    """The state of a control-plane pod at one poll."""
 
     restarts: int
     ready: bool
 
 
-Look = Callable[[], Mapping[str, Any]]
+PollFunction = Callable[[], Mapping[str, Any]]
 
 
-class Watched(msgspec.Struct, frozen=True):
-    """Something that one fault wants looked at beside the rest. `look` returns subjects and their states; it raises
-    `RestError` when it could not see them."""
+class Poller(msgspec.Struct, frozen=True):
+    """A named function that the observer calls every `every_s` seconds.
+
+    `poll` returns the current state of each subject, and raises `RestError` if it can't read them.
+    """
 
     name: str
-    look: Look
+    poll: PollFunction
     every_s: float = 0.25
 
 
 class Observer:
-    """Looks from `start` to `stop`; what it has seen may be asked at any time."""
+    """Polls the cluster in background threads from `start` to `stop`. Its results may be read at any time."""
 
     def __init__(self, context: ExperimentContext) -> None:
-        self._scene = context
-        self._elections = Elections(context.rest)
+        self._context = context
+        self._elections = ElectionPoller(context.rest)
         self._stop = threading.Event()
         self._stopped = NEVER
         self._threads: list[threading.Thread] = []
         self._changes: list[Change] = []
-        self._sights: dict[str, Sight] = {}
+        self._histories: dict[str, PollHistory] = {}
         self.elections: list[Election] = []
 
     @property
     def changes(self) -> list[Change]:
-        """In order of time."""
+        """The state transitions observed so far, oldest first."""
         return sorted(self._changes, key=lambda change: change.at)
 
     @property
     def kinds(self) -> list[str]:
-        """The kinds of objects that are looked at."""
-        return list(self._sights)
+        """The names of the pollers, one for each kind of object."""
+        return list(self._histories)
 
     @property
     def until(self) -> float:
-        """When the looking ended; now, while it goes on."""
+        """The monotonic time at which polling stopped, or the current time while it continues."""
         return min(time.monotonic(), self._stopped)
 
-    def sight(self, what: str) -> Sight:
-        """The looks at one of `kinds` so far; of anything else there are none."""
-        return self._sights.get(what, Sight(what=what))
+    def poll_history(self, kind: str) -> PollHistory:
+        """Return the polls of one of `kinds` so far. The history of any other kind is empty."""
+        return self._histories.get(kind, PollHistory(kind=kind))
 
-    def start(self, selector: LabelSelector | None, also: Sequence[Watched] = ()) -> None:
-        """`selector`: of the application's pods."""
-        for one in (*self._usual(selector), *also):
-            self._sights[one.name] = Sight(what=one.name, seen=[], failed=[])
-            thread = threading.Thread(target=self._watch, args=[one], name=f"observer-{one.name}", daemon=True)
+    def start(self, selector: LabelSelector | None, also: Sequence[Poller] = ()) -> None:
+        """Start the default pollers and those in `also`. `selector` selects the application's pods."""
+        for poller in (*self._default_pollers(selector), *also):
+            self._histories[poller.name] = PollHistory(kind=poller.name, succeeded=[], failed=[])
+            thread = threading.Thread(
+                target=self._poll_loop, args=[poller], name=f"observer-{poller.name}", daemon=True
+            )
             self._threads.append(thread)
             thread.start()
 
     def stop(self) -> None:
+        """Stop polling, and wait for the threads to finish."""
         self._stopped = self.until
         self._stop.set()
         for thread in self._threads:
-            thread.join(ANSWER_S * 3)
+            thread.join(POLL_TIMEOUT_S * 3)
 
-    def _watch(self, watched: Watched) -> None:
-        sight = self._sights[watched.name]
-        known: dict[str, Any] = {}
+    def _poll_loop(self, poller: Poller) -> None:
+        history = self._histories[poller.name]
+        previous: dict[str, Any] = {}
         while not self._stop.is_set():
-            began = time.monotonic()
+            started = time.monotonic()
             try:
-                seen = dict(watched.look())
-            except ClusterError as error:  # expected while the cluster is what is broken
-                sight.failed.append((time.monotonic(), str(error)))
-            except Exception as error:  # an answer nobody foresaw must not end the looking
-                logger.warning("reading %s failed", watched.name, exc_info=True)
-                sight.failed.append((time.monotonic(), f"{type(error).__name__}: {error}"))
+                current = dict(poller.poll())
+            except ClusterError as error:  # expected while the fault affects the API
+                history.failed.append((time.monotonic(), str(error)))
+            except Exception as error:  # an unexpected response must not end the polling
+                logger.warning("reading %s failed", poller.name, exc_info=True)
+                history.failed.append((time.monotonic(), f"{type(error).__name__}: {error}"))
             else:
                 now = time.monotonic()
                 self._changes += [
-                    Change(at=now, subject=subject, old=known.get(subject), new=seen.get(subject))
-                    for subject in {**known, **seen}
-                    if known and known.get(subject) != seen.get(subject)
+                    Change(at=now, subject=subject, old=previous.get(subject), new=current.get(subject))
+                    for subject in {**previous, **current}
+                    if previous and previous.get(subject) != current.get(subject)
                 ]
-                known = seen
-                sight.seen.append(now)
-            self._stop.wait(max(0.0, watched.every_s - (time.monotonic() - began)))
+                previous = current
+                history.succeeded.append(now)
+            self._stop.wait(max(0.0, poller.every_s - (time.monotonic() - started)))
 
-    def _usual(self, selector: LabelSelector | None) -> list[Watched]:
-        """What is always looked at."""
-        context, rest = self._scene, self._scene.rest
+    def _default_pollers(self, selector: LabelSelector | None) -> list[Poller]:
+        """Return the pollers that every experiment uses."""
+        context = self._context
+        rest = self._context.rest
         nodes = CachedList(rest, "/api/v1/nodes", Node)
-        slices = CachedList(rest, resource("discovery.k8s.io/v1/endpointslices", context.app_namespace), EndpointSlice)
-        static = CachedList(rest, resource("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
-        watched = [
-            Watched(LEASES, self._leases, 0.2),
-            Watched(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
-            Watched(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
-            Watched(PODS, lambda: {f"pods/{context.app_name}": glimpse(context.app_pods(selector))}),
-            Watched(
+        slices = CachedList(
+            rest, resource_path("discovery.k8s.io/v1/endpointslices", context.app_namespace), EndpointSlice
+        )
+        static = CachedList(rest, resource_path("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
+        pollers = [
+            Poller(LEASES, self._leases, 0.2),
+            Poller(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
+            Poller(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
+            Poller(PODS, lambda: {f"pods/{context.app_name}": pod_states(context.app_pods(selector))}),
+            Poller(
                 STATIC_PODS, lambda: {f"static/{p.name}": StaticPod(p.restarts, p.ready) for p in static.read()}, 1.0
             ),
         ]
-        return [one for one in watched if not context.cluster.confined_to or one.name in (ENDPOINTS, PODS)]
+        return [poller for poller in pollers if not context.cluster.confined_to or poller.name in (ENDPOINTS, PODS)]
 
     def _leases(self) -> Mapping[str, Any]:
-        elections = self._elections.look()
+        elections = self._elections.poll()
         self.elections += elections
-        return {f"lease/{e.name}": (e.holder, e.transitions) for e in elections if not e.between}
+        return {f"lease/{e.name}": (e.holder, e.transitions) for e in elections if not e.intermediate}
 
 
 def _endpoints(slices: Iterable[EndpointSlice]) -> Mapping[str, Any]:
     ready: dict[str, set[str]] = defaultdict(set)
-    for one in slices:
-        ready[f"endpoints/{one.labels.get(SERVICE_NAME, one.name)}"] |= one.ready
+    for endpoint_slice in slices:
+        ready[f"endpoints/{endpoint_slice.labels.get(SERVICE_NAME_LABEL, endpoint_slice.name)}"] |= endpoint_slice.ready
     return {service: frozenset(names) for service, names in ready.items()}
 
 
-def glimpse(pods: Iterable[Pod]) -> frozenset[AppPod]:
-    """Pods as they are compared from look to look."""
+def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:
+    """Return the states of `pods` in a form that can be compared between polls."""
     return frozenset(AppPod(p.metadata.uid, p.name, p.spec.node_name, p.ready, p.restarts) for p in pods)
 
 
-def pods_of(context: ExperimentContext, namespace: str, selector: str) -> Watched:
-    """The pods that a label selector finds; the subject is `pods/SELECTOR`."""
-    pods = CachedList(context.rest, resource("pods", namespace), Pod, {"labelSelector": selector})
-    return Watched(looks_at(selector), lambda: {f"pods/{selector}": glimpse(pods.read())})
+def pod_poller(context: ExperimentContext, namespace: str, selector: str) -> Poller:
+    """Return a poller for the pods that match a label selector. Its subject is `pods/SELECTOR`."""
+    pods = CachedList(context.rest, resource_path("pods", namespace), Pod, {"labelSelector": selector})
+    return Poller(pod_poller_name(selector), lambda: {f"pods/{selector}": pod_states(pods.read())})
 
 
-def looks_at(selector: str) -> str:
-    """The name of what `pods_of` makes."""
+def pod_poller_name(selector: str) -> str:
+    """Return the name of the poller that `pod_poller` creates for `selector`."""
     return f"pods-{selector}"

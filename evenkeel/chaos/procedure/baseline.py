@@ -6,73 +6,79 @@ from collections import Counter
 from collections.abc import Sequence
 
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.prober.outage import WHY, Interval, steady
-from evenkeel.prober.sample import FAILED, Recording, Sample
-from evenkeel.safety import ground
+from evenkeel.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
+from evenkeel.prober.sample import FAILURE_MESSAGES, Recording, Sample
+from evenkeel.safety import run_namespace
 from evenkeel.timing.waiting import attempts
 
-PATIENCE_S = 40.0  # how long to wait for it
-LOOK_S = 0.2
-NEWEST_S = 1.0  # an older answer does not say that all is well now
-UNREACHED = (
+TIMEOUT_S = 40.0  # the longest wait for a baseline
+POLL_S = 0.2
+MAX_SAMPLE_AGE_S = 1.0  # an older response does not show the current state
+NETWORK_POLICY_HINT = (
     "If a NetworkPolicy keeps the probe pods in namespace {} out, let them in; what can't be reached from inside is "
     "left out by `inside` in the profile"
 )
 
 
 class NotMeasuredError(Exception):
-    """No baseline, or the measurement could not start; the text says why. Nothing was broken."""
+    """There is no baseline, or the measurement could not start. No fault was injected."""
 
 
-def find(run: ExperimentRun) -> None:
-    """Wait for a baseline that is long enough and lasts until now. Raises `NotMeasuredError` after a timeout, or if the
-    prober has ended."""
-    for _ in attempts(PATIENCE_S, LOOK_S):
-        if run.probing.ended_early:
-            raise NotMeasuredError(f"no baseline: the prober ended before the fault: {run.probing.ended_early}")
-        stretch = _now(run)
-        if stretch is not None and stretch.length >= run.experiment.baseline_s:
-            run.steady_since = stretch.start
+def establish(run: ExperimentRun) -> None:
+    """Wait until no probe has failed for the experiment's `baseline_s` seconds.
+
+    Raises:
+        NotMeasuredError: That did not happen within `TIMEOUT_S`, or the prober ended.
+    """
+    for _ in attempts(TIMEOUT_S, POLL_S):
+        if run.active_prober.ended_early:
+            raise NotMeasuredError(f"no baseline: the prober ended before the fault: {run.active_prober.ended_early}")
+        interval = _current_interval(run)
+        if interval is not None and interval.length >= run.experiment.baseline_s:
+            run.steady_since = interval.start
             return
-    raise NotMeasuredError(_missed(run))
+    raise NotMeasuredError(_timeout_message(run))
 
 
-def keep(run: ExperimentRun) -> None:
+def reestablish_if_broken(run: ExperimentRun) -> None:
     """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
-    stretch = _now(run)
-    if run.probing.ended_early or stretch is None or stretch.start > run.steady_since:
-        find(run)
+    interval = _current_interval(run)
+    if run.active_prober.ended_early or interval is None or interval.start > run.steady_since:
+        establish(run)
 
 
-def _now(run: ExperimentRun) -> Interval | None:
-    """The latest time in which every target gave only good answers; None if one fails now or is not probed."""
-    stretches = [
-        steady(recorded.samples[target.name], target.interval_s)
-        for recorded in (run.probing.recording(), *(client.recording() for client in run.clients))
-        for target in recorded.targets
+def _current_interval(run: ExperimentRun) -> Interval | None:
+    """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
+    intervals = [
+        last_healthy_interval(recording.samples[target.name], target.interval_s)
+        for recording in (run.active_prober.recording(), *(client.recording() for client in run.clients))
+        for target in recording.targets
     ]
-    whole = [one for one in stretches if one is not None]
-    if len(whole) < len(stretches) or not whole:
+    steady_intervals = [interval for interval in intervals if interval is not None]
+    if len(steady_intervals) < len(intervals) or not steady_intervals:
         return None
-    since, until = max(one.start for one in whole), min(one.end for one in whole)
+    since = max(interval.start for interval in steady_intervals)
+    until = min(interval.end for interval in steady_intervals)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
-    newest_s = max([NEWEST_S, *(one.timeout_s for one in (*run.defined.inside, *run.defined.outside))])
+    newest_s = max(
+        [MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in (*run.profile_probes.inside, *run.profile_probes.outside))]
+    )
     return Interval(since, until) if run.clock.now() - until <= newest_s else None
 
 
-def _missed(run: ExperimentRun) -> str:
-    """Why there is no baseline, as text."""
-    said = _failing(run.probing.recording())
-    unreached = False
+def _timeout_message(run: ExperimentRun) -> str:
+    """Return the message that explains why there is no baseline."""
+    details = _failing(run.active_prober.recording())
+    unreachable = False
     for client in run.clients:
-        recorded = client.recording()
-        if wrong := ", ".join(_failing(recorded)) or client.doubt:
-            said.append(f"from inside, on {client.node}: {wrong}")
-        unreached = unreached or any(map(_never_responded, recorded.samples.values()))
+        recording = client.recording()
+        if failures := ", ".join(_failing(recording)) or client.log_problem:
+            details.append(f"from inside, on {client.node}: {failures}")
+        unreachable = unreachable or any(map(_never_responded, recording.samples.values()))
     return (
-        f"no baseline: timed out after {PATIENCE_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
-        f"probe; nothing was changed ({'; '.join(said) or 'no probe was sent'})"
-        + (f". {UNREACHED.format(ground.namespace(run.context.cluster))}" if unreached else "")
+        f"no baseline: timed out after {TIMEOUT_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
+        f"probe; nothing was changed ({'; '.join(details) or 'no probe was sent'})"
+        + (f". {NETWORK_POLICY_HINT.format(run_namespace.namespace(run.context.cluster))}" if unreachable else "")
     )
 
 
@@ -80,14 +86,20 @@ def _never_responded(samples: Sequence[Sample]) -> bool:
     return bool(samples) and not any(sample.ok or sample.status for sample in samples)
 
 
-def _failing(recorded: Recording) -> list[str]:
-    return [f"{name} {wrong}" for name, samples in recorded.samples.items() if (wrong := _wrong(samples))]
+def _failing(recording: Recording) -> list[str]:
+    return [
+        f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))
+    ]
 
 
-def _wrong(samples: Sequence[Sample]) -> str:
-    """How many probes failed, and the most frequent reason. If none failed: why they can't be judged."""
-    failed = Counter(FAILED.get(s.outcome, f"status {s.status}") for s in samples if s.outcome.judged and not s.ok)
+def _describe_failures(samples: Sequence[Sample]) -> str:
+    """Describe how many probes failed and the most frequent reason, or else why probes can't be evaluated."""
+    failed = Counter(
+        FAILURE_MESSAGES.get(sample.outcome, f"status {sample.status}")
+        for sample in samples
+        if sample.outcome.conclusive and not sample.ok
+    )
     if failed:
         return f"{failed.total()} of {len(samples)} failed, most of them: {failed.most_common(1)[0][0]}"
-    silent = Counter(WHY[s.outcome] for s in samples if not s.outcome.judged)
-    return f"{silent.total()} of {len(samples)}: {silent.most_common(1)[0][0]}" if silent else ""
+    unevaluable = Counter(INCONCLUSIVE_REASONS[sample.outcome] for sample in samples if not sample.outcome.conclusive)
+    return f"{unevaluable.total()} of {len(samples)}: {unevaluable.most_common(1)[0][0]}" if unevaluable else ""

@@ -1,29 +1,30 @@
-"""Starts the clients inside the cluster, on two nodes that the fault leaves alone, and reads their probes back."""
+"""Starts probe pods on two nodes that the fault does not affect, and collects their samples."""
 
 from __future__ import annotations
 
 import logging
 
-from evenkeel.chaos.clients import client, places, ways
-from evenkeel.chaos.clients.client import LOOK_S, Client
-from evenkeel.chaos.clients.defined import ProbeError
+from evenkeel.chaos.clients import client, placements, routes
+from evenkeel.chaos.clients.client import POLL_S, Client
+from evenkeel.chaos.clients.user_probes import ProbeError
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.fault import Fault, Victim
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
 from evenkeel.prober import inside
 from evenkeel.prober.config import TIMEOUT_S, Target
-from evenkeel.prober.sample import Recording, keep
-from evenkeel.safety import ground
-from evenkeel.safety.undo import rollback
+from evenkeel.prober.sample import Recording, write_recording
+from evenkeel.safety import run_namespace
+from evenkeel.safety.rollback import rollback
 from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.experiments")
 
-WANTED = 2  # on two nodes: one may be lost with its client, whatever was foreseen
-RUNS_WITHIN_S = 30.0
-HEARD_S = 3.0  # what is older says nothing of now
+CLIENT_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
+START_TIMEOUT_S = 30.0
+MAX_SAMPLE_AGE_S = 3.0  # older samples do not show the current state
 NO_NODE = (
     "the profile's probes can't be sent from inside: no node that this fault spares can run a client; give them a `url`"
 )
@@ -36,126 +37,151 @@ def check(run: ExperimentRun) -> None:
         ProbeError: There are too many, no node is left for a client, or --app-expect would be ignored.
         RestError: Nodes or Services can't be read.
     """
-    if not run.defined.inside:
+    if not run.profile_probes.inside:
         return
-    if len(_targets(run)) > inside.MOST:
-        raise ProbeError(f"at most {inside.MOST} probes can be sent from inside; shorten the profile's `probes`")
-    if _expected(run) and any(target.application == run.context.app for target in run.defined.inside):
+    if len(_targets(run)) > inside.MAX_TARGETS:
+        raise ProbeError(f"at most {inside.MAX_TARGETS} probes can be sent from inside; shorten the profile's `probes`")
+    if _expected_text(run) and any(target.application == run.context.app for target in run.profile_probes.inside):
         raise ProbeError("--app-expect does not apply to the profile's probes; give them an `expect_text`")
-    if not places.candidates(run.context, *_nodes(run)):
+    if not placements.candidates(run.context, *_nodes(run)):
         raise ProbeError(NO_NODE)
 
 
 def _targets(run: ExperimentRun) -> list[Target]:
     """Return the profile's probes, and the default ones of each application that has none from inside."""
     context = run.context
-    targets = {target.name: target for target in run.defined.inside}
+    targets = {target.name: target for target in run.profile_probes.inside}
     covered = {target.application for target in targets.values()}
-    for target in ways.to(context.rest, context.applications, context.inside, _expected(run)):
+    for target in routes.default_targets(
+        context.rest, context.applications, context.internal_routes, _expected_text(run)
+    ):
         if target.application not in covered:
             targets.setdefault(target.name, target)  # two applications may share a Service
     return list(targets.values())
 
 
 def start(run: ExperimentRun, lasts_s: float) -> None:
-    """Returns when they run. Raises `RestError` where none can, with the reason; where the fault hits every node there
-    are none."""
-    context, rest = run.context, run.context.rest
-    if not context.inside:
+    """Start the probe pods, which run for up to `lasts_s` seconds, and wait until they are Running.
+
+    If the fault affects every node, no pod is started and `run.unprobed` says so.
+
+    Raises:
+        RestError: No pod could be started, or no node is left for the profile's probes.
+    """
+    context = run.context
+    rest = context.rest
+    if not context.internal_routes:
         return
-    probed = _targets(run)
-    if set(context.inside) != {ways.DNS}:
-        reached = {target.application for target in probed}
-        run.unprobed += [f"no Service leads to {one}" for one in context.applications if str(one) not in reached]
+    targets = _targets(run)
+    if set(context.internal_routes) != {routes.DNS}:
+        reached = {target.application for target in targets}
+        run.unprobed += [f"no Service leads to {app}" for app in context.applications if str(app) not in reached]
     avoided, near = _nodes(run)
-    candidates = places.candidates(context, avoided, near)
+    candidates = placements.candidates(context, avoided, near)
     if not candidates:
-        of = ", ".join(inside.architectures())
-        run.unprobed.append(f"no node can have a client: each is hit by the fault, not Ready, or not one of {of}")
-        if run.defined.inside:
+        architectures = ", ".join(inside.architectures())
+        run.unprobed.append(
+            f"no node can have a client: each is hit by the fault, not Ready, or not one of {architectures}"
+        )
+        if run.profile_probes.inside:
             raise RestError(NO_NODE)
-    if not candidates or not probed:
+    if not candidates or not targets:
         return
-    undo = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
-    run.guarded.journal.record("", undo)
-    if run.defined.inside:
-        undo = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
-        run.guarded.journal.record("", undo)
+    removal = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
+    run.active_session.journal.record("", removal)
+    if run.profile_probes.inside:
+        removal = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
+        run.active_session.journal.record("", removal)
     failed: list[str] = []
-    while candidates and len(run.clients) < WANTED:
-        missing = WANTED - len(run.clients)
-        nodes = list(dict.fromkeys(place.name for place in candidates))[:missing]
-        tried = [next(place for place in candidates if place.name == node) for node in nodes]
-        made = [
-            Client(rest, run.id, place, probed, run.samples_path.with_name(f"{run.id}-{place.name}.samples"))
-            for place in tried
+    while candidates and len(run.clients) < CLIENT_COUNT:
+        missing = CLIENT_COUNT - len(run.clients)
+        nodes = list(dict.fromkeys(placement.name for placement in candidates))[:missing]
+        tried = [next(placement for placement in candidates if placement.name == node) for node in nodes]
+        created = [
+            Client(rest, run.id, placement, targets, run.samples_path.with_name(f"{run.id}-{placement.name}.samples"))
+            for placement in tried
         ]
-        for one in made:
-            one.make(lasts_s)
-        for one in made:
-            if wrong := _await(one):
-                failed.append(f"on {one.node}: {wrong}")
+        for probe_client in created:
+            probe_client.create_pod(lasts_s)
+        for probe_client in created:
+            if problem := _wait_until_running(probe_client):
+                failed.append(f"on {probe_client.node}: {problem}")
             else:
-                one.start()
-                run.clients.append(one)
-        occupied = {one.node for one in run.clients}
-        candidates = [place for place in candidates if place not in tried and place.name not in occupied]
+                probe_client.start()
+                run.clients.append(probe_client)
+        occupied = {probe_client.node for probe_client in run.clients}
+        candidates = [
+            placement for placement in candidates if placement not in tried and placement.name not in occupied
+        ]
     if not run.clients:
-        said = "; ".join(failed)
-        remedy = client.REMEDY.format(ground.namespace(context.cluster))
-        raise RestError(f"no pod that probes from inside could be started: {said}. To go on, {remedy}")
+        reasons = "; ".join(failed)
+        remedy = client.REMEDY.format(run_namespace.namespace(context.cluster))
+        raise RestError(f"no pod that probes from inside could be started: {reasons}. To go on, {remedy}")
 
 
-def hit(fault: Fault, victim: Victim) -> frozenset[str]:
-    """The nodes that a fault does something to; what it does to pods or to one process leaves their node alone."""
-    return frozenset(victim.nodes) if victim.kind == "Node" or fault.needs - {Capability.NODE_EXEC} else frozenset()
+def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:
+    """Return the nodes that the fault disrupts. A fault on pods or on a single process does not affect their node."""
+    return (
+        frozenset(victim.nodes)
+        if victim.kind == "Node" or fault.requirements.capabilities - {Capability.NODE_EXEC}
+        else frozenset()
+    )
 
 
 def _nodes(run: ExperimentRun) -> tuple[frozenset[str], str]:
-    """Those that the fault will hit, and one on which a client is as near to what happens as can be."""
+    """Return the nodes to avoid, and the preferred node for a probe pod: the victim's, if the fault spares it."""
     try:
-        victim = run.fault.choose(run.context, run.experiment.target)
+        victim = run.fault.select(run.context, run.experiment.target)
     except ClusterError as error:
-        logger.debug("nothing is known of the victim yet: %s", error)  # whoever breaks it says so
+        logger.debug("nothing is known of the victim yet: %s", error)  # the injection reports the error
         return frozenset(), ""
-    struck = hit(run.fault, victim)
-    return struck, "" if struck else victim.node.partition(",")[0]
+    affected = affected_nodes(run.fault, victim)
+    return affected, "" if affected else victim.node
 
 
-def _expected(run: ExperimentRun) -> str:
-    """The text of a good answer, unless it is what the address given for clients outside answers."""
+def _expected_text(run: ExperimentRun) -> str:
+    """Return the text that a response must contain, or an empty string if `--app-expect` applies to `--app-url`."""
     return "" if run.settings.app_url else run.settings.app_expect
 
 
-def _await(one: Client) -> str:
-    """Why its pod does not run; empty when it does. Raises `RestError`."""
+def _wait_until_running(probe_client: Client) -> str:
+    """Wait for the client's pod. Return an empty string if it runs, and otherwise its state. Raises `RestError`."""
     state = ""
-    for _ in attempts(RUNS_WITHIN_S, LOOK_S):
-        found = one.found()
-        if found is not None and found.status.phase == "Running" and one.fits_node():
+    for _ in attempts(START_TIMEOUT_S, POLL_S):
+        pod = probe_client.read_pod()
+        if pod is not None and pod.status.phase == "Running" and probe_client.fits_node():
             return ""
-        state = own_pods.state(found)
-        if found is None or found.finished:
+        state = helper_pods.pod_state(pod)
+        if pod is None or pod.finished:
             break
     return state
 
 
-def heard(run: ExperimentRun) -> list[Recording]:
-    """The probes of those that were heard just now, and whose node the fault leaves alone."""
-    struck = hit(run.fault, run.victim)
-    return [one.recording() for one in run.clients if one.node not in struck and run.clock.now() - one.until < HEARD_S]
+def current_recordings(run: ExperimentRun) -> list[Recording]:
+    """Return the recordings of the clients that have recent samples and whose node the fault does not affect."""
+    affected = affected_nodes(run.fault, run.victim)
+    return [
+        probe_client.recording()
+        for probe_client in run.clients
+        if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_SAMPLE_AGE_S
+    ]
 
 
-def last_known(run: ExperimentRun) -> list[Recording]:
+def latest_recordings(run: ExperimentRun) -> list[Recording]:
     """Return the current probes or, while no client's log can be read, the last ones that arrived."""
-    hit_nodes = hit(run.fault, run.victim)
-    return heard(run) or [one.recording() for one in run.clients if one.node not in hit_nodes]
+    hit_nodes = affected_nodes(run.fault, run.victim)
+    return current_recordings(run) or [
+        probe_client.recording() for probe_client in run.clients if probe_client.node not in hit_nodes
+    ]
 
 
 def read_back(run: ExperimentRun, until: float) -> None:
-    """All that the clients wrote until then, also what could not be read while the API or a node was away. Raises
-    `OSError`."""
-    for one in run.clients:
-        slowest = max(TIMEOUT_S, *(target.timeout_s for target in one.targets))
-        one.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
-        keep(one.file, one.recording())
+    """Read and save all samples up to the monotonic time `until`, including those logged during an outage of the API.
+
+    Raises:
+        OSError: A samples file can't be written.
+    """
+    for probe_client in run.clients:
+        slowest = max(TIMEOUT_S, *(target.timeout_s for target in probe_client.targets))
+        probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
+        write_recording(probe_client.file, probe_client.recording())

@@ -5,10 +5,11 @@ from __future__ import annotations
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Fault, Victim
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.profile import Profile, among
+from evenkeel.profile import Profile, matches_any_glob
 from evenkeel.safety.blast_radius import AffectedService, read_affected
 from evenkeel.safety.preflight import Refusal
 
@@ -31,7 +32,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
 def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
     try:
-        footprints = fault.footprints(context, victim)
+        footprints = fault.disruption.footprints(context, victim)
         return BlastRadius(read_affected(context.rest, footprints, confined=bool(context.cluster.confined_to)))
     except ClusterError as error:
         return BlastRadius(error=str(error))
@@ -45,5 +46,9 @@ def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, dispo
     if radius.error:
         return [Refusal("the blast radius is unknown", radius.error, advice)]
     accepted = [*profile.disruption.accept_outage, *(ADDONS if disposable else ())]
-    services = [str(one) for one in radius.services if not among(f"{one.namespace}/{one.name}", accepted)]
+    services = [
+        str(service)
+        for service in radius.services
+        if not matches_any_glob(f"{service.namespace}/{service.name}", accepted)
+    ]
     return [Refusal(", ".join(services), "the fault would hit every Ready pod", advice)] if services else []

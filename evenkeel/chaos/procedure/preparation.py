@@ -7,208 +7,235 @@ from contextlib import suppress
 
 import msgspec
 
-from evenkeel.chaos import watch
-from evenkeel.chaos.application import FORMS, Application, is_there, resolved
-from evenkeel.chaos.clients import client, defined
+from evenkeel.chaos import safety_session
+from evenkeel.chaos.application import NAME_FORMATS, Application, exists, resolve
+from evenkeel.chaos.clients import client, user_probes
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
-from evenkeel.chaos.procedure import clients, ending, measuring, stop_conditions
+from evenkeel.chaos.procedure import clients, measuring, stop_conditions, teardown
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.profile import Profile
 from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.safety import ground, preflight
+from evenkeel.safety import preflight, run_namespace
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.journal import JournalError
 from evenkeel.safety.lease import LeaseBusyError
 from evenkeel.safety.preflight import APP, Permission, allow
+from evenkeel.safety.rollback import rollback
 from evenkeel.safety.state import StateError
-from evenkeel.safety.undo import rollback
 
 LEASES = ("leases", "coordination.k8s.io")
-OWN = (
-    *allow("create get update delete", *LEASES, ground.NAMESPACE),
-    *allow("create list deletecollection", "configmaps", "", ground.NAMESPACE),
+BASE_PERMISSIONS = (
+    *allow("create get update delete", *LEASES, run_namespace.NAMESPACE),
+    *allow("create list deletecollection", "configmaps", "", run_namespace.NAMESPACE),
     *allow("get", "namespaces"),
     *allow("list", "nodes"),
     *allow("list", "pods", "", "kube-system"),
     *allow("list watch", *LEASES, "kube-system"),
 )
-"""What every experiment does beside its fault: hold its Lease, write and count what it wrote, look at the cluster."""
+"""The permissions that every experiment needs for its Lease, its write probes and its observer."""
 
-OF_APPLICATIONS = (*allow("list", "pods", "", APP), *allow("list", "endpointslices", "discovery.k8s.io", APP))
-"""What it reads in the namespace of each application, beside the application itself."""
+APPLICATION_PERMISSIONS = (*allow("list", "pods", "", APP), *allow("list", "endpointslices", "discovery.k8s.io", APP))
+"""The permissions needed in each application's namespace, in addition to reading the application itself."""
 
-FROM_INSIDE = (*allow("list", "services", "", APP), *client.PERMISSIONS)
-"""What clients in the cluster need."""
+CLIENT_PERMISSIONS = (*allow("list", "services", "", APP), *client.PERMISSIONS)
+"""The permissions needed to run probe pods inside the cluster."""
 
-NODE_PODS = (
+NODE_POD_PERMISSIONS = (
     *allow("create delete get list", "pods", "", pod.NAMESPACE),
     # A websocket is opened by GET: API servers of different versions ask for one or the other.
     *allow("create get", "pods/exec", "", pod.NAMESPACE),
     *allow("get", "nodes"),
     *allow("list", "pods"),
 )
-"""What the way into nodes by a privileged pod needs, beside its namespace."""
+"""The permissions needed to access nodes through privileged pods, apart from creating their namespace."""
 
-MIN_RATE, MAX_RATE = 2, 100  # requests a second; with fewer, the baseline would take the newest answer for an old one
+MIN_RATE = 2  # requests a second; at a lower rate, the baseline would treat samples as stale
+MAX_RATE = 100
 
 
-class NotBegunError(Exception):
-    """The experiment must not start, or has no watchdog; the text says why. Nothing was broken."""
+class NotStartedError(Exception):
+    """The experiment was refused or has no watchdog. No fault was injected."""
 
 
 def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
-    """A trial on the cluster that the settings name; only reads. Raises `ClusterError`, `RestError`,
-    `ProfileError`, and ValueError for applications not named as they should be and an `app_rate` out of range."""
+    """Return a new experiment run on the cluster that `settings` select. This only reads from the cluster.
+
+    Raises:
+        ClusterError: The cluster or the applications can't be read.
+        ProfileError: The profile is invalid.
+        ValueError: `--app` has an invalid format, or `--app-rate` is out of range.
+    """
     if not MIN_RATE <= settings.app_rate <= MAX_RATE:
         raise ValueError(f"--app-rate {settings.app_rate:g}: choose {MIN_RATE} to {MAX_RATE} requests a second")
-    cluster, profile = settings.open_cluster(), settings.load_profile()
-    rest = Rest.of(cluster)
+    cluster = settings.open_cluster()
+    profile = settings.load_profile()
+    rest = Rest.for_cluster(cluster)
     context = ExperimentContext(
         cluster,
         rest,
-        [resolved(rest, one) for one in settings.applications],
+        [resolve(rest, app) for app in settings.applications],
         target=experiment.target,
-        inside=profile.inside,
-        outside=settings.app_url or measuring.application(cluster),
+        internal_routes=profile.inside,
+        external_url=settings.app_url or measuring.application_url(cluster),
     )
     return ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
 
 
-def refuse_all(settings: Settings) -> None:
-    """Raises `RefusedError` for what would refuse every experiment with these settings; changes nothing."""
+def check_settings(settings: Settings) -> None:
+    """Raise `RefusedError` if every experiment with these settings would be refused. This only reads."""
     cluster = settings.open_cluster()
     refusals = not_permitted(settings, settings.load_profile(), cluster)
-    refusals += _foreign(settings.applications, cluster.confined_to)
-    with suppress(RestError):  # who may not look is told by each experiment
-        refusals += _no_application(Rest.of(cluster), settings.applications[0])
+    refusals += _outside_namespace(settings.applications, cluster.confined_to)
+    with suppress(RestError):  # each experiment's preflight reports missing permissions
+        refusals += _missing_application(Rest.for_cluster(cluster), settings.applications[0])
     if refusals:
         raise preflight.RefusedError(refusals)
 
 
 def check(run: ExperimentRun) -> None:
-    """Every reason not to start. Raises `NotBegunError`; changes nothing."""
-    cluster, context, fault = run.context.cluster, run.context, run.fault
+    """Run the preflight checks, which change nothing.
+
+    Raises:
+        NotStartedError: The experiment must not start, or does not apply to this cluster.
+    """
+    context = run.context
+    cluster = context.cluster
+    fault = run.fault
     if reason := beyond_namespace(context, fault):
-        raise NotBegunError(reason)
-    needed = fault.needs | fault.also_needs.get(run.experiment.target, frozenset())
+        raise NotStartedError(reason)
+    needed = fault.requirements.capabilities_for(run.experiment.target)
     for capability in sorted(needed - cluster.capabilities):
-        run.not_applicable = f"{fault.id} needs {capability}: {cluster.why_not(capability)}"
-        raise NotBegunError(run.not_applicable)
+        run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
+        raise NotStartedError(run.not_applicable)
     beyond = cluster.disposable or fault.id in run.profile.disruption.beyond
     try:
         refusals = not_permitted(run.settings, run.profile, cluster)
-        refusals += preflight.deliberate(fault.id, fault.exceeds, beyond)
+        refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
         refusals += preflight.permissions(context.rest, permissions(context, fault), cluster.confined_to)
-        refusals += _no_application(context.rest, context.applications[0])
+        refusals += _missing_application(context.rest, context.applications[0])
         if not refusals:
-            run.not_applicable = fault.absent(context)
+            if fault.requirements.why_not_applicable is not None:
+                run.not_applicable = fault.requirements.why_not_applicable(context)
             if not run.not_applicable and not cluster.confined_to:
-                refusals = preflight.settled(context.rest, run.experiment.patience_s)
+                refusals = preflight.wait_until_healthy(context.rest, run.experiment.preflight_timeout_s)
         if not refusals and not run.not_applicable:
             refusals = _define_probes(run)
-    except defined.ProbeError as error:
-        raise NotBegunError(str(error)) from error
+    except user_probes.ProbeError as error:
+        raise NotStartedError(str(error)) from error
     except RestError as error:
-        narrower = error.status == 403 and fault.namespaced and not cluster.confined_to
+        narrower = error.status == 403 and fault.requirements.namespaced and not cluster.confined_to
         hint = f". With rights in one namespace only, add -n {context.app_namespace}" if narrower else ""
-        raise NotBegunError(f"{error}{hint}") from error
+        raise NotStartedError(f"{error}{hint}") from error
     if refusals:
-        raise NotBegunError(str(preflight.RefusedError(refusals)))
+        raise NotStartedError(str(preflight.RefusedError(refusals)))
     if run.not_applicable:
-        raise NotBegunError(run.not_applicable)
+        raise NotStartedError(run.not_applicable)
     try:
         stop_conditions.require_clear(stop_conditions.on_prometheus(run))
     except preflight.RefusedError as error:
-        raise NotBegunError(str(error)) from error
+        raise NotStartedError(str(error)) from error
 
 
 def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
     """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
     context = run.context
-    run.defined = defined.from_profile(context, run.profile)
-    defined.from_options(context, run.settings)
+    run.profile_probes = user_probes.from_profile(context, run.profile)
+    user_probes.from_options(context, run.settings)
     clients.check(run)
     needed = [
-        msgspec.structs.replace(p, namespace=ground.namespace(context.cluster)) for p in client.SECRET_PERMISSIONS
+        msgspec.structs.replace(permission, namespace=run_namespace.namespace(context.cluster))
+        for permission in client.SECRET_PERMISSIONS
     ]
-    return preflight.permissions(context.rest, needed, context.cluster.confined_to) if run.defined.inside else []
+    return preflight.permissions(context.rest, needed, context.cluster.confined_to) if run.profile_probes.inside else []
 
 
 def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
     """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
-    if context.cluster.confined_to and not fault.namespaced:
+    if context.cluster.confined_to and not fault.requirements.namespaced:
         return f"refused: this run is confined to {context.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
-    refusals = _foreign(context.applications, context.cluster.confined_to)
+    refusals = _outside_namespace(context.applications, context.cluster.confined_to)
     return str(preflight.RefusedError(refusals)) if refusals else ""
 
 
-def _foreign(applications: Sequence[Application], confined_to: str) -> list[preflight.Refusal]:
+def _outside_namespace(applications: Sequence[Application], confined_to: str) -> list[preflight.Refusal]:
     return [
-        preflight.Refusal(str(one), f"is outside namespace {confined_to}", f"give --app {confined_to}/NAME")
-        for one in applications
-        if confined_to not in ("", one.namespace)
+        preflight.Refusal(str(app), f"is outside namespace {confined_to}", f"give --app {confined_to}/NAME")
+        for app in applications
+        if confined_to not in ("", app.namespace)
     ]
 
 
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
-    """Everything that an experiment with this fault will do to the API. Raises `RestError`."""
+    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
     return [
-        *(() if context.cluster.confined_to else ground.permissions(context.rest)),
-        *own(context.applications, has_clients=bool(context.inside), confined_to=context.cluster.confined_to),
-        *(NODE_PODS if context.cluster.by_pods and fault.needs else ()),
-        *(p.within(context.app_namespace) for p in fault.permissions),
+        *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
+        *common_permissions(
+            context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
+        ),
+        *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
+        *(permission.within(context.app_namespace) for permission in fault.requirements.permissions),
     ]
 
 
-def own(applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = "") -> list[Permission]:
-    """What an experiment needs whatever its fault is."""
-    found = list(OWN)
-    for one in applications:
-        of_each = (*OF_APPLICATIONS, *(FROM_INSIDE if has_clients else ()))
-        found += [*one.permissions, *(p.within(one.namespace) for p in of_each)]
+def common_permissions(
+    applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = ""
+) -> list[Permission]:
+    """Return the permissions that an experiment needs regardless of its fault."""
+    needed = list(BASE_PERMISSIONS)
+    for app in applications:
+        per_application = (*APPLICATION_PERMISSIONS, *(CLIENT_PERMISSIONS if has_clients else ()))
+        needed += [*app.permissions, *(permission.within(app.namespace) for permission in per_application)]
     if confined_to:  # what is otherwise in Evenkeel's namespace moves there, and the rest of the cluster is not read
-        kept = (ground.NAMESPACE, confined_to)
-        found = [msgspec.structs.replace(p, namespace=confined_to) for p in found if p.namespace in kept]
-    return list(dict.fromkeys(found))
+        kept = (run_namespace.NAMESPACE, confined_to)
+        needed = [
+            msgspec.structs.replace(permission, namespace=confined_to)
+            for permission in needed
+            if permission.namespace in kept
+        ]
+    return list(dict.fromkeys(needed))
 
 
 def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
-    """Why this cluster must not be changed."""
+    """Return the refusals that apply if the user has not permitted disruption of this cluster."""
     named = settings.confirmed or profile.may_disrupt(cluster.context or cluster.name)
-    return preflight.confirmed(cluster.disposable, cluster.provider, cluster.context, named)
+    return preflight.require_confirmation(cluster.disposable, cluster.provider, cluster.context, named)
 
 
-def _no_application(rest: Rest, one: Application) -> list[preflight.Refusal]:
-    """Every fault is seen by what it does to one."""
-    if is_there(rest, one):
+def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal]:
+    """Return a refusal if `app` does not exist. Every fault is measured by its effect on an application."""
+    if exists(rest, app):
         return []
-    advice = f"name the application that is to be watched with --app: {FORMS}"
-    return [preflight.Refusal(str(one), "is not there", advice)]
+    advice = f"name the application that is to be watched with --app: {NAME_FORMATS}"
+    return [preflight.Refusal(str(app), "does not exist", advice)]
 
 
-def guard(run: ExperimentRun) -> None:
-    """Start the watchdog, which undoes everything if this process can't, and make sure of the Lease. Raises
-    `NotBegunError` if that fails, if another run is at work, or if the cluster is not healthy."""
-    cluster, rest = run.context.cluster, run.context.rest
+def start_watchdog(run: ExperimentRun) -> None:
+    """Start the watchdog, which rolls back all changes if this process can't, and acquire the run's Lease.
+
+    Raises:
+        NotStartedError: That failed, another run is in progress, or the cluster is not healthy.
+    """
+    cluster = run.context.cluster
+    rest = run.context.rest
     try:
-        run.watch = watch.over(cluster)
-        run.watch.guard.begin()
-        journal = run.watch.journal
-        run.watch.claim(rest)
+        run.session = safety_session.for_cluster(cluster)
+        run.session.guard.begin()
+        journal = run.session.journal
+        run.session.acquire_lease(rest)
         if not cluster.confined_to:
-            writes = rollback(ground.remove_writes, "remove what the prober wrote", cluster, {"run": run.id})
+            writes = rollback(run_namespace.remove_writes, "remove what the prober wrote", cluster, {"run": run.id})
             journal.record("", writes)
-        if run.fault.needs:
-            cluster.open_nodes([])  # says what refuses a privileged pod, before anything is broken
+        if run.fault.requirements.capabilities:
+            cluster.connect_nodes([])  # fails before the injection if a policy rejects privileged pods
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
-        ending.tidy(run)
-        raise NotBegunError(str(error)) from error
-    if troubles := run.context.troubles():
-        raise NotBegunError(f"the cluster is not healthy: {'; '.join(troubles)}")
+        teardown.clean_up(run)
+        raise NotStartedError(str(error)) from error
+    if problems := run.context.health_problems():
+        raise NotStartedError(f"the cluster is not healthy: {'; '.join(problems)}")

@@ -11,7 +11,7 @@ from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages, promql
 from evenkeel.chaos.stopping.monitor import Condition, evaluate
-from evenkeel.prober.config import ONLY_WATCHED
+from evenkeel.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.profile.fields import Profile, Stop
 from evenkeel.prometheus.client import PrometheusError
 from evenkeel.safety.preflight import Refusal, RefusedError
@@ -70,10 +70,10 @@ def require_clear(conditions: Iterable[Condition]) -> None:
 
 
 def _outage(run: ExperimentRun, limit_s: float) -> str:
-    if run.probing.ended_early:
-        raise outages.NoProbesError(f"the prober ended: {run.probing.ended_early}")
-    hit_nodes = clients.hit(run.fault, run.victim)
+    if run.active_prober.ended_early:
+        raise outages.NoProbesError(f"the prober ended: {run.active_prober.ended_early}")
+    hit_nodes = clients.affected_nodes(run.fault, run.victim)
     now = run.clock.now()
     inside = [client.recording() for client in run.clients if client.node not in hit_nodes]
-    recordings = [run.probing.recording(), *inside]
-    return outages.exceeded(recordings, limit_s, since=run.steady_since, now=now, ignored=ONLY_WATCHED)
+    recordings = [run.active_prober.recording(), *inside]
+    return outages.exceeded(recordings, limit_s, since=run.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from evenkeel.prober.outage import outage
+from evenkeel.prober.outage import compute_outage
 from evenkeel.prober.partial import longest_partial_outage
 from evenkeel.prober.sample import Recording
 
@@ -33,8 +33,8 @@ def exceeded(
             if target.kind in ignored:
                 continue
             kinds.add(target.kind)
-            samples = [s for s in recording.samples[target.name] if s.scheduled >= since and s.outcome.judged]
-            measured = outage(samples, target.interval_s)
+            samples = [s for s in recording.samples[target.name] if s.scheduled >= since and s.outcome.conclusive]
+            measured = compute_outage(samples, target.interval_s)
             if measured.longest > limit_s:
                 return f"{target.name} has been out for {measured.longest:.1f} s"
             partial = longest_partial_outage(measured.windows, target.interval_s)

@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from promql_parser import AggregateExpr, BinaryExpr, Call, Expr, ParenExpr, SubqueryExpr, UnaryExpr, parse
 
 from evenkeel.prometheus.client import Prometheus, PrometheusError
-from evenkeel.wording import few
+from evenkeel.wording import join_truncated
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 COUNTING = ("absent", "count", "group", "present")  # prefixes of the functions that ignore the values of series
@@ -42,7 +42,7 @@ def expression_holds(prometheus: Prometheus, query: str) -> str:
     else:
         values = [sample.value for sample in prometheus.instant(query)]
     if values:
-        return f"its value is {few([f'{value:g}' for value in values])}"
+        return f"its value is {join_truncated([f'{value:g}' for value in values])}"
     for text in inputs or ():
         _values(prometheus, _PLACEHOLDER.sub(lambda number: literals[int(number[1])], text))
     return ""
@@ -57,11 +57,11 @@ def alert_firing(prometheus: Prometheus, pattern: str) -> str:
     # The series ALERTS would do, but Prometheus does not write it during its first evaluations after a restart.
     rules = [rule for rule in prometheus.alert_rules() if fnmatchcase(rule.name, pattern)]
     if firing := sorted({rule.name for rule in rules if rule.firing}):
-        return f"{few(firing)} is firing"
+        return f"{join_truncated(firing)} is firing"
     if not rules:
         raise PrometheusError(f"{prometheus.address} has no alerting rule of this name")
     if broken := [rule.name for rule in rules if rule.health != "ok"]:
-        raise PrometheusError(f"{prometheus.address} has not evaluated the rule {few(broken)} successfully")
+        raise PrometheusError(f"{prometheus.address} has not evaluated the rule {join_truncated(broken)} successfully")
     return ""
 
 

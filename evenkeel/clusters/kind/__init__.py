@@ -1,1 +1,1 @@
-"""Clusters that kind makes of containers of this machine."""
+"""Clusters that kind runs in containers on this machine."""

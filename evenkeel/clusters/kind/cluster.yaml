@@ -1,4 +1,4 @@
-# What `evenkeel run --cluster kind` asks kind for where there is no cluster: three zones, each with a master and a worker.
+# The cluster that `evenkeel run --cluster kind` creates: three zones, each with a control-plane node and a worker.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:

@@ -1,4 +1,4 @@
-"""A kind cluster: the one that there is, or one made for a run by the `kind` command."""
+"""Finds an existing kind cluster, or creates one for a run with the `kind` command."""
 
 from __future__ import annotations
 
@@ -9,127 +9,164 @@ from pathlib import Path
 
 import yaml
 
+from evenkeel.clusters import addons
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.clusters.nodes import engine, program
-from evenkeel.clusters.provider import NotPossible, Say
+from evenkeel.clusters.provider import ProgressCallback, ProviderUnavailableError
 from evenkeel.kube.kubeconfig import contexts, default_file
-from evenkeel.lab import addons
 
-PREFIX = "kind-"  # of every context that kind writes
-MADE = "evenkeel"  # the name of the clusters made here, to be broken
-READY_S = 300.0
-PULLED_S = 3600.0  # with its images, where the network is slow
+CONTEXT_PREFIX = "kind-"  # of every context that kind writes
+CLUSTER_NAME = "evenkeel"  # the name of the disposable cluster that Evenkeel creates
+READY_TIMEOUT_S = 300.0
+COMMAND_TIMEOUT_S = 3600.0  # includes pulling images over a slow network
 CONFIGURATION = Path(__file__).with_name("cluster.yaml")
-# Of a dead node, seconds: by default its pods are replaced after five minutes, which nobody wants to watch.
-TOLERATED = [
+# Evict pods from a dead node after 30 s instead of the default five minutes.
+TOLERATIONS = [
     {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 30}
     for taint in ("not-ready", "unreachable")
 ]
 
 
 class KindCluster(KubeconfigCluster):
+    """A cluster whose nodes are containers that kind created."""
+
     provider = "kind"
 
 
 def find(kubeconfig: Path | None, context: str | None) -> KindCluster:
-    """The cluster of this context; without one, the current context if it is kind's, else the only one that is. Raises
-    ClusterError."""
+    """Return the kind cluster of a context.
+
+    Without a context, this uses the current one if kind wrote it, and otherwise the only one that kind wrote.
+
+    Raises:
+        ClusterError: There is no kind context, or there are several and none is selected.
+    """
     kubeconfig = kubeconfig or default_file()
     if context is None:
-        current, known = contexts(kubeconfig)
-        ours = [name for name in known if name.startswith(PREFIX)]
-        if current not in ours and len(ours) != 1:
-            found = f"there are several: {', '.join(ours)}; name one with --context" if ours else "none was found"
-            raise ClusterError(
-                f"which kind cluster? {found}. `evenkeel run --cluster kind` creates one if there is none"
+        current, all_contexts = contexts(kubeconfig)
+        kind_contexts = [name for name in all_contexts if name.startswith(CONTEXT_PREFIX)]
+        if current not in kind_contexts and len(kind_contexts) != 1:
+            problem = (
+                f"there are several: {', '.join(kind_contexts)}; name one with --context"
+                if kind_contexts
+                else "none was found"
             )
-        context = current if current in ours else ours[0]
-    opened = KindCluster.open(kubeconfig, context)
-    opened.disposable = context == f"{PREFIX}{MADE}"
-    return opened
+            raise ClusterError(
+                f"which kind cluster? {problem}. `evenkeel run --cluster kind` creates one if there is none"
+            )
+        context = current if current in kind_contexts else kind_contexts[0]
+    cluster = KindCluster.open(kubeconfig, context)
+    cluster.disposable = context == f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
+    return cluster
 
 
 @contextmanager
-def during(timings: str, keep: bool, say: Say) -> Iterator[str]:
-    """A cluster for one run; where there is one already, it is used and stays. Raises NotPossible, ClusterError."""
-    if known := _contexts():
-        say(f"using a kind cluster that is there ({', '.join(known)})")
+def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[str]:
+    """Create a kind cluster for one run and delete it afterwards. An existing cluster is used and kept.
+
+    Raises:
+        ProviderUnavailableError: kind or a container engine is not installed.
+        ClusterError: The cluster cannot be created.
+    """
+    if existing := _kind_contexts():
+        progress(f"using a kind cluster that is there ({', '.join(existing)})")
         yield "default"
         return
-    _make(say)
+    _create_cluster(progress)
     try:
         yield "default"
     finally:
         if keep:
-            say(f"the cluster keeps running; remove it with `kind delete cluster --name {MADE}`")
+            progress(f"the cluster keeps running; remove it with `kind delete cluster --name {CLUSTER_NAME}`")
         else:
-            _kind("delete", "cluster", "--name", MADE)
+            _kind("delete", "cluster", "--name", CLUSTER_NAME)
 
 
-def _contexts() -> list[str]:
+def _kind_contexts() -> list[str]:
     try:
-        return [name for name in contexts(default_file())[1] if name.startswith(PREFIX)]
+        return [name for name in contexts(default_file())[1] if name.startswith(CONTEXT_PREFIX)]
     except ClusterError:
         return []
 
 
-def _make(say: Say) -> None:
-    """Three masters and three workers in three zones, and the reference application on them."""
-    runs = any(map(shutil.which, engine.PROGRAMS))
-    if shutil.which("kind") is None or not runs:
-        lacks = "kind (https://kind.sigs.k8s.io)" if runs else "Docker or Podman"
-        raise NotPossible(f"there is no kind cluster, and to make one {lacks} must be installed")
-    if MADE in _kind("get", "clusters").split():
+def _create_cluster(progress: ProgressCallback) -> None:
+    """Create three control-plane nodes and three workers in three zones, and deploy the reference application."""
+    has_engine = any(map(shutil.which, engine.PROGRAMS))
+    if shutil.which("kind") is None or not has_engine:
+        missing = "kind (https://kind.sigs.k8s.io)" if has_engine else "Docker or Podman"
+        raise ProviderUnavailableError(f"there is no kind cluster, and to make one {missing} must be installed")
+    if CLUSTER_NAME in _kind("get", "clusters").split():
         raise ClusterError(
-            f"kind has a cluster named {MADE!r}, but the kubeconfig has no context for it: run `kind export kubeconfig "
-            f"--name {MADE}` to use it, or `kind delete cluster --name {MADE}` to remove it"
+            f"kind has a cluster named {CLUSTER_NAME!r}, but the kubeconfig has no context for it: "
+            f"run `kind export kubeconfig --name {CLUSTER_NAME}` to use it, "
+            f"or `kind delete cluster --name {CLUSTER_NAME}` to remove it"
         )
-    say("making a kind cluster of three masters and three workers: some minutes where its images have to be pulled")
+    progress("creating a kind cluster of 3 control-plane nodes and 3 workers; pulling its images can take some minutes")
     try:
-        _kind("create", "cluster", "--name", MADE, "--config", str(CONFIGURATION), "--wait", f"{READY_S:.0f}s")
-        cluster = find(None, f"{PREFIX}{MADE}")
+        _kind(
+            "create",
+            "cluster",
+            "--name",
+            CLUSTER_NAME,
+            "--config",
+            str(CONFIGURATION),
+            "--wait",
+            f"{READY_TIMEOUT_S:.0f}s",
+        )
+        cluster = find(None, f"{CONTEXT_PREFIX}{CLUSTER_NAME}")
         install(cluster)
         _spread_dns(cluster)
     except BaseException:
-        _kind("delete", "cluster", "--name", MADE)
+        _kind("delete", "cluster", "--name", CLUSTER_NAME)
         raise
 
 
-def samples() -> str:
-    """The manifests of a metrics API and the reference application, for a cluster that pulls their images."""
+def sample_manifests() -> str:
+    """Return the manifests of metrics-server and the reference application, adapted to a kind cluster."""
     documents = list(yaml.safe_load_all(addons.manifest(names=("metrics-server", "reference"))))
-    for one in documents:
-        if (one["kind"], one["metadata"]["name"]) == ("Deployment", "web"):
-            one["spec"]["template"]["spec"]["tolerations"] = TOLERATED
-        elif (one["kind"], one["metadata"]["name"]) == ("Service", "web"):
-            one["spec"]["externalTrafficPolicy"] = "Cluster"  # nobody looks for the nodes that have a pod of it
+    for document in documents:
+        if (document["kind"], document["metadata"]["name"]) == ("Deployment", "web"):
+            document["spec"]["template"]["spec"]["tolerations"] = TOLERATIONS
+        elif (document["kind"], document["metadata"]["name"]) == ("Service", "web"):
+            document["spec"]["externalTrafficPolicy"] = "Cluster"  # no load balancer checks which nodes have a pod
     return yaml.safe_dump_all(documents)
 
 
 def install(cluster: Cluster) -> None:
-    """Apply the samples and wait until they run. There already is fine. Raises ClusterError."""
-    _kubectl(cluster, "apply", "-f", "-", stdin=samples())
+    """Apply the sample manifests, and wait until their Deployments have rolled out.
+
+    Raises:
+        ClusterError: kubectl fails or times out.
+    """
+    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests())
     for namespace, deployment in (("reference", "web"), ("kube-system", "metrics-server")):
-        _rolled_out(cluster, namespace, deployment)
+        _wait_for_rollout(cluster, namespace, deployment)
 
 
 def _spread_dns(cluster: Cluster) -> None:
-    """kind starts both DNS pods on the first master, when there is no other node yet: nobody would survive its loss."""
+    """Reschedule CoreDNS: kind starts both pods on the first control-plane node, before any other node exists."""
     _kubectl(cluster, "apply", "-f", "-", stdin=addons.manifest(names=("coredns",)))
     _kubectl(cluster, "-n", "kube-system", "rollout", "restart", "deployment/coredns")
-    _rolled_out(cluster, "kube-system", "coredns")
+    _wait_for_rollout(cluster, "kube-system", "coredns")
 
 
-def _rolled_out(cluster: Cluster, namespace: str, deployment: str) -> None:
-    _kubectl(cluster, "-n", namespace, "rollout", "status", f"deployment/{deployment}", f"--timeout={READY_S:.0f}s")
+def _wait_for_rollout(cluster: Cluster, namespace: str, deployment: str) -> None:
+    _kubectl(
+        cluster, "-n", namespace, "rollout", "status", f"deployment/{deployment}", f"--timeout={READY_TIMEOUT_S:.0f}s"
+    )
 
 
-def _kubectl(cluster: Cluster, *words: str, stdin: str | None = None) -> None:
-    """That of a master, which is always there."""
+def _kubectl(cluster: Cluster, *arguments: str, stdin: str | None = None) -> None:
+    """Run kubectl on a control-plane node, where it is always installed."""
     node = next(node.name for node in cluster.nodes() if node.role == "control-plane")
-    program.output(cluster.exec(node, ["kubectl", *words], READY_S + 60, stdin=stdin), f"kubectl {' '.join(words[:4])}")
+    program.checked_output(
+        cluster.exec(node, ["kubectl", *arguments], READY_TIMEOUT_S + 60, stdin=stdin),
+        f"kubectl {' '.join(arguments[:4])}",
+    )
 
 
-def _kind(*words: str) -> str:
-    return program.output(program.run(["kind", *words], PULLED_S), f"kind {' '.join(words[:2])}")
+def _kind(*arguments: str) -> str:
+    return program.checked_output(
+        program.run(["kind", *arguments], COMMAND_TIMEOUT_S), f"kind {' '.join(arguments[:2])}"
+    )

@@ -1,4 +1,4 @@
-# What a kind cluster is made without, and need not have: used wherever one is judged and no other waivers are named.
+# Waivers for controls that a kind cluster cannot and need not pass. They apply unless other waivers are given.
 waivers:
   - control: SYS-29
     justification: kind's API servers write no audit log unless the cluster's file asks for one.

@@ -1,1 +1,1 @@
-"""The nodes of any cluster: ways into them, their power, and what is done on them."""
+"""Runs commands on the nodes of any cluster, controls their power, and injects node-level faults."""

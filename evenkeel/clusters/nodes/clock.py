@@ -1,4 +1,4 @@
-"""Lets processes of a node see another time of day, with nothing but the node's `sh` and `dd`: see `vdso`."""
+"""Skews the wall clock of processes on a node, using only the node's shell tools. See `evenkeel.clusters.vdso`."""
 
 from __future__ import annotations
 
@@ -8,22 +8,22 @@ from dataclasses import dataclass
 from evenkeel.clusters import vdso
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
-from evenkeel.clusters.nodes.processes import FIND
+from evenkeel.clusters.nodes.processes import FIND_SCRIPT
 
-PAGE = 4096
-# Each process ($@) in a line: its pid, where its vDSO begins, and all of it.
-_READ = f"""\
+PAGE_SIZE = 4096
+# Prints one line for each PID in $@: the PID, the start address of its vDSO, and the vDSO in base64.
+_READ_VDSO_SCRIPT = f"""\
 for pid in "$@"; do
   range=$(sed -n 's/ .*\\[vdso\\]$//p' "/proc/$pid/maps") || continue
   begin=$((0x${{range%-*}})) end=$((0x${{range#*-}}))
   printf '%s %s ' "$pid" "$begin"
-  dd if="/proc/$pid/mem" bs={PAGE} skip=$((begin / {PAGE})) count=$(((end - begin) / {PAGE})) 2> /dev/null |
-    base64 | tr -d '\\n'
+  dd if="/proc/$pid/mem" bs={PAGE_SIZE} skip=$((begin / {PAGE_SIZE})) \\
+    count=$(((end - begin) / {PAGE_SIZE})) 2> /dev/null | base64 | tr -d '\\n'
   echo
 done
 """
-# Writes code into a process that stands still, and no thread of which is in the pages from $begin to $end.
-_WRITE = """\
+# Stops a process and writes code into it once none of its threads executes between $begin and $end.
+_WRITE_CODE_SCRIPT = """\
 write() {
   trap 'kill -CONT "$pid" 2> /dev/null' EXIT
   tries=0
@@ -31,9 +31,9 @@ write() {
     kill -STOP "$pid" 2> /dev/null || exit 0
     inside=
     for task in "/proc/$pid/task"/*/syscall; do
-      read -r said < "$task" || continue
-      at=${said##* }
-      if [ "$said" = running ]; then inside=yes
+      read -r syscall < "$task" || continue
+      at=${syscall##* }
+      if [ "$syscall" = running ]; then inside=yes
       elif [ $((at)) -ge "$begin" ] && [ $((at)) -lt "$end" ]; then inside=yes; kill -CONT "$pid"
       fi
     done 2> /dev/null
@@ -48,7 +48,7 @@ write() {
 
 
 @dataclass(frozen=True)
-class _Code:
+class _ClockFunction:
     pid: int
     begin: int
     end: int
@@ -57,37 +57,54 @@ class _Code:
 
 
 def skew(machine: Machine, program: str, seconds: int) -> None:
-    """Let all processes of a program see a time of day that is off; 0 mends it. Raises ClusterError."""
-    own, *found = _codes(machine, program)
-    new = vdso.instructions(seconds)
-    if len(own.body) < len(new):
-        raise ClusterError(f"node {machine.name}: its kernel's vDSO has only {len(own.body)} bytes for clock_gettime")
-    for code in found:
-        ours = vdso.skew(code.body) is not None
+    """Offset the wall clock of all processes of a program by `seconds`; 0 restores it.
+
+    Raises:
+        ClusterError: A process's vDSO cannot be read or changed.
+    """
+    original, *functions = _read_clock_functions(machine, program)
+    replacement = vdso.skewed_clock_gettime(seconds)
+    if len(original.body) < len(replacement):
+        raise ClusterError(
+            f"node {machine.name}: its kernel's vDSO has only {len(original.body)} bytes for clock_gettime"
+        )
+    for function in functions:
+        already_patched = vdso.read_offset(function.body) is not None
         if seconds == 0:
-            new = own.body[: len(new)]
-        if code.body[: len(new)] == new:
+            replacement = original.body[: len(replacement)]
+        if function.body[: len(replacement)] == replacement:
             continue
-        # Only the number differs between two of ours, so that it does not matter where a thread stands.
-        begin, end = (0, 0) if ours and seconds else (code.begin, code.end)
-        octal = "".join(f"\\{byte:03o}" for byte in new)
-        machine.do(f"{_WRITE}pid={code.pid} begin={begin} end={end} address={code.address} code='{octal}'\nwrite")
+        # Two patched versions differ only in the offset, so it does not matter where a thread is executing.
+        begin, end = (0, 0) if already_patched and seconds else (function.begin, function.end)
+        octal = "".join(f"\\{byte:03o}" for byte in replacement)
+        machine.check_output(
+            f"{_WRITE_CODE_SCRIPT}pid={function.pid} begin={begin} end={end} "
+            f"address={function.address} code='{octal}'\nwrite"
+        )
 
 
-def skewed(machine: Machine, program: str) -> dict[int, int]:
-    """By how many seconds each is off, by pid. Raises ClusterError."""
-    return {code.pid: vdso.skew(code.body) or 0 for code in _codes(machine, program)[1:]}
+def read_offsets(machine: Machine, program: str) -> dict[int, int]:
+    """Return the wall clock offset in seconds of each process of a program, by PID.
+
+    Raises:
+        ClusterError: A process's vDSO cannot be read.
+    """
+    return {
+        function.pid: vdso.read_offset(function.body) or 0 for function in _read_clock_functions(machine, program)[1:]
+    }
 
 
-def _codes(machine: Machine, program: str) -> list[_Code]:
-    """The function as the kernel gives it, then as each process of the program has it."""
-    said = machine.do(f"{FIND}set -- $$ $(find_processes {program})\n{_READ}")
-    found = []
-    for pid, begin, data in (line.split() for line in said.splitlines()):
+def _read_clock_functions(machine: Machine, program: str) -> list[_ClockFunction]:
+    """Return the kernel's original `clock_gettime`, followed by the copy in each process of the program."""
+    output = machine.check_output(f"{FIND_SCRIPT}set -- $$ $(find_processes {program})\n{_READ_VDSO_SCRIPT}")
+    functions = []
+    for pid, begin, data in (line.split() for line in output.splitlines()):
         image = b64decode(data)
-        offset, size = vdso.symbol(image)
+        offset, size = vdso.find_clock_gettime(image)
         start = int(begin)
-        found.append(_Code(int(pid), start, start + len(image), start + offset, image[offset : offset + size]))
-    if not found:
+        functions.append(
+            _ClockFunction(int(pid), start, start + len(image), start + offset, image[offset : offset + size])
+        )
+    if not functions:
         raise ClusterError(f"node {machine.name}: the vDSO of its processes can't be read")
-    return found
+    return functions

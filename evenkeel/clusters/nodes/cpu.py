@@ -12,7 +12,7 @@ from evenkeel.clusters.nodes.machine import Machine
 TIMEOUT_S = 10.0
 # In a container's cgroup namespace the root group is the container itself.
 SCRIPT = f"""\
-cat {pressure.STAT} {pressure.CPU}
+cat {pressure.STAT_FILE} {pressure.CPU_PRESSURE_FILE}
 cat /sys/fs/cgroup/cpu.stat 2> /dev/null || echo usage_usec $(( $(cat /sys/fs/cgroup/cpuacct/cpuacct.usage) / 1000 ))
 """
 
@@ -21,16 +21,16 @@ def usage(machines: Sequence[Machine]) -> pressure.CpuUsage | None:
     """Return the counters of the shared machine and of each running node, or None if no node reports them."""
     # One at a time: entering six containers at once stalled etcd for a second on two CPUs, and probes failed.
     outputs = [_read(machine) for machine in machines]
-    nodes_s = {
+    cpu_seconds_by_node = {
         machine.name: int(used[1]) / 1e6
         for machine, output in zip(machines, outputs, strict=True)
         if (used := re.search(r"^usage_usec (\d+)$", output, re.MULTILINE))
     }
-    return pressure.usage(next(filter(None, reversed(outputs))), nodes_s) if nodes_s else None
+    return pressure.usage(next(filter(None, reversed(outputs))), cpu_seconds_by_node) if cpu_seconds_by_node else None
 
 
 def _read(machine: Machine) -> str:
     try:
-        return machine.do(SCRIPT, TIMEOUT_S)
+        return machine.check_output(SCRIPT, TIMEOUT_S)
     except ClusterError:
         return ""  # the node is off

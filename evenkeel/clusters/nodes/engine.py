@@ -1,4 +1,4 @@
-"""Containers that are nodes: those of kind, k3d and minikube's container drivers, by Docker, Podman or nerdctl."""
+"""Finds the Docker, Podman or nerdctl containers that are the nodes of a kind, k3d or minikube cluster."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from evenkeel.clusters.cluster import ClusterError, Node
 from evenkeel.clusters.nodes import program
 
 PROGRAMS = ("docker", "podman", "nerdctl")
-ANSWER_S = 10.0
+COMMAND_TIMEOUT_S = 10.0
 
 
 class _State(msgspec.Struct, rename="pascal"):
@@ -37,38 +37,55 @@ class Container(msgspec.Struct, rename="pascal"):
 
     @property
     def addresses(self) -> set[str]:
+        """The container's IP addresses in all its networks."""
         return {network.address for network in self.network_settings.networks.values() if network.address}
 
 
 @dataclass(frozen=True)
 class Engine:
-    """The program that runs them. Nodes have the names of their containers."""
+    """A container engine's command-line client. Containers have the same names as their nodes."""
 
     program: str
 
-    def say(self, *words: str, timeout_s: float = ANSWER_S) -> str:
-        """The program's answer. Raises ClusterError with what it said instead."""
-        done = program.run([self.program, *words], timeout_s)
-        return program.output(done, f"{self.program} {' '.join(words[:2])}")
+    def run(self, *arguments: str, timeout_s: float = COMMAND_TIMEOUT_S) -> str:
+        """Run the client with these arguments, and return its standard output.
+
+        Raises:
+            ClusterError: The command fails or times out.
+        """
+        result = program.run([self.program, *arguments], timeout_s)
+        return program.checked_output(result, f"{self.program} {' '.join(arguments[:2])}")
 
     def containers(self, names: Sequence[str]) -> dict[str, Container]:
-        """By name. Raises ClusterError when one of them isn't there."""
-        found = msgspec.json.decode(self.say("inspect", *names), type=list[Container])
-        return {one.name.removeprefix("/"): one for one in found}
+        """Return the named containers, by name.
+
+        Raises:
+            ClusterError: One of them does not exist.
+        """
+        containers = msgspec.json.decode(self.run("inspect", *names), type=list[Container])
+        return {container.name.removeprefix("/"): container for container in containers}
 
 
-def running(nodes: Sequence[Node]) -> Engine | None:
-    """The engine whose containers these nodes are: of the same names, and of the same addresses as far as they run.
-    None when there is none that can be reached from here."""
+def detect(nodes: Sequence[Node]) -> Engine | None:
+    """Return the engine on this machine whose containers are these nodes, or None if there is none.
+
+    Names must match, and so must the addresses of running containers.
+    """
     for name in PROGRAMS:
         if not nodes or shutil.which(name) is None:
             continue
         engine = Engine(name)
         try:
-            found = engine.containers([node.name for node in nodes])
+            containers = engine.containers([node.name for node in nodes])
         except (ClusterError, msgspec.MsgspecError):
             continue
-        on = [(node, found[node.name]) for node in nodes if node.name in found and found[node.name].state.running]
-        if len(found) == len(nodes) and all(node.address in container.addresses for node, container in on):
+        running_nodes = [
+            (node, containers[node.name])
+            for node in nodes
+            if node.name in containers and containers[node.name].state.running
+        ]
+        if len(containers) == len(nodes) and all(
+            node.address in container.addresses for node, container in running_nodes
+        ):
             return engine
     return None

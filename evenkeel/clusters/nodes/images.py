@@ -1,4 +1,4 @@
-"""Images that a node already has, so that a pod can be started where nothing can be pulled."""
+"""Selects an image that a node already has, so that a pod can start without pulling one."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ class _Status(NodeStatus):
 
 
 class NodeWithImages(Node):
-    """A Node with what most readers skip: some have dozens of images."""
+    """A Node including `status.images`, which other readers skip because it can be long."""
 
     status: _Status = msgspec.field(default_factory=_Status)
 
     @property
     def image(self) -> str:
-        """The one that sandboxes are made of, which every node has, else the smallest that is listed. Else empty."""
-        known = [image.names[-1] for image in reversed(self.status.images or ()) if image.names]
-        return next((image for image in known if "pause" in image), known[0] if known else "")
+        """The node's pause image, otherwise its smallest image, or an empty string if it lists none."""
+        references = [image.names[-1] for image in reversed(self.status.images or ()) if image.names]
+        return next((image for image in references if "pause" in image), references[0] if references else "")

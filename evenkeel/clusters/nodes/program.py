@@ -1,4 +1,4 @@
-"""Programs of this machine that lead to nodes or switch them."""
+"""Runs the local programs, such as ssh, docker or a cloud's CLI, that access nodes or control their power."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 from collections.abc import Mapping, Sequence
 
-from evenkeel.clusters.cluster import ClusterError, Completed
+from evenkeel.clusters.cluster import ClusterError, CommandResult
 from evenkeel.confidentiality import redact
 
 
@@ -17,13 +17,17 @@ def run(
     *,
     env: Mapping[str, str] | None = None,
     name: str = "",
-) -> Completed:
-    """Raises ClusterError when it can't be started, or does not end in time; `name` is what the error calls it."""
+) -> CommandResult:
+    """Run a program, and return its result whatever its exit code. `name` identifies it in error messages.
+
+    Raises:
+        ClusterError: The program cannot be started, or times out.
+    """
     name = name or argv[0]
     try:
-        # Errors go to a file. What older versions of ssh leave running for later commands would keep a pipe open.
+        # Standard error goes to a file, because the background process of older ssh versions would keep a pipe open.
         with tempfile.TemporaryFile("w+", errors="replace") as errors:
-            done = subprocess.run(
+            result = subprocess.run(
                 argv,
                 env=env,
                 input=stdin,
@@ -36,21 +40,25 @@ def run(
                 check=False,
             )
             errors.seek(0)
-            return Completed(returncode=done.returncode, stdout=done.stdout, stderr=errors.read())
+            return CommandResult(returncode=result.returncode, stdout=result.stdout, stderr=errors.read())
     except subprocess.TimeoutExpired as error:
         raise ClusterError(f"timed out after {timeout_s:g} s waiting for {name}") from error
     except OSError as error:
         raise ClusterError(f"{name} can't be started: {error.strerror}") from error
 
 
-def output(done: Completed, what: str) -> str:
-    """What it wrote to its standard output. Raises ClusterError with its last words when it has failed."""
-    if done.returncode:
-        raise ClusterError(f"{what}: {last_line(done.stderr or done.stdout)}")
-    return done.stdout
+def checked_output(result: CommandResult, description: str) -> str:
+    """Return a program's standard output.
+
+    Raises:
+        ClusterError: The program failed. The message has `description` and the last line of its output.
+    """
+    if result.returncode:
+        raise ClusterError(f"{description}: {last_line(result.stderr or result.stdout)}")
+    return result.stdout
 
 
-def last_line(said: str) -> str:
-    """The end of what a program said, without what may be a secret."""
-    lines = [line for line in redact.message(said).strip().splitlines() if line.strip()]
-    return lines[-1].strip()[-300:] if lines else "it said nothing"
+def last_line(text: str) -> str:
+    """Return the last line of a program's output, with secrets redacted and limited to 300 characters."""
+    lines = [line for line in redact.message(text).strip().splitlines() if line.strip()]
+    return lines[-1].strip()[-300:] if lines else "no output"

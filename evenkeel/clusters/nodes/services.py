@@ -1,4 +1,4 @@
-"""A node's kubelet and container runtime, by whatever looks after its services: systemd, runit or OpenRC."""
+"""Stops and starts a node's kubelet and container runtime through systemd, runit or OpenRC."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ UNITS = {
     ),
     "containerd": ("containerd", "crio", "docker"),
 }
-"""What they may be called, by the word of `Cluster.stop_service`."""
+"""The possible unit names of each service that `Cluster.stop_service` accepts."""
 
-# $1: look, stop or start; the others: names to look for.
-_SERVICE = """\
+# $1 is check, stop or start. The other arguments are the unit names to try.
+_SERVICE_SCRIPT = """\
 service() {
   verb=$1; shift
   for unit in "$@"; do
     if [ -d /run/systemd/system ]; then
       systemctl cat "$unit.service" > /dev/null 2>&1 || continue
-      case $verb in look) ;; *) systemctl $verb "$unit.service" ;; esac; return
+      case $verb in check) ;; *) systemctl $verb "$unit.service" ;; esac; return
     elif command -v rc-service > /dev/null; then
       rc-service --exists "$unit" || continue
-      case $verb in look) ;; stop) rc-service "$unit" stop ;; start) rc-service --ifstopped "$unit" start ;; esac
+      case $verb in check) ;; stop) rc-service "$unit" stop ;; start) rc-service --ifstopped "$unit" start ;; esac
       return
     fi
     for folder in /run/service /etc/service /var/service /service; do
       [ -d "$folder/$unit/supervise" ] || continue
-      case $verb in look) ;; stop) sv -w 5 force-stop "$folder/$unit" ;; start) sv -w 5 start "$folder/$unit" ;; esac
+      case $verb in check) ;; stop) sv -w 5 force-stop "$folder/$unit" ;; start) sv -w 5 start "$folder/$unit" ;; esac
       return
     done
   done
@@ -39,16 +39,20 @@ service() {
 
 
 def script(verb: str, service: str) -> str:
-    """What stops or starts a service, whatever it is called on the node."""
-    return f"{_SERVICE}service {verb} {' '.join(UNITS[service])}"
+    """Return the script that applies `verb` (check, stop or start) to a service, whatever its unit name on the node."""
+    return f"{_SERVICE_SCRIPT}service {verb} {' '.join(UNITS[service])}"
 
 
-def look(machine: Machine, service: str) -> None:
-    """Raises ClusterError when the node has no such service that could be stopped."""
+def require(machine: Machine, service: str) -> None:
+    """Check that the node's service manager has a unit for the service.
+
+    Raises:
+        ClusterError: The service is unknown, or the node has no unit for it.
+    """
     if service not in UNITS:
         raise ClusterError(f"unknown service {service!r}; choose from {', '.join(UNITS)}")
-    if machine.run(script("look", service)).returncode:
+    if machine.run(script("check", service)).returncode:
         raise ClusterError(
-            f"node {machine.name} has no service that looks after its {service} (looked for {', '.join(UNITS[service])}"
+            f"node {machine.name} has no service unit for its {service} (looked for {', '.join(UNITS[service])}"
             " of systemd, OpenRC and runit), so it can't be stopped there"
         )

@@ -1,13 +1,13 @@
-"""The way back, on the node itself: a process there undoes a fault when nobody else can.
+"""Runs a rollback timer on the node, which rolls a fault back even if nothing can reach the node.
 
-What stops a node's kubelet, its runtime or its network can't be undone through the API. So before such a fault, a
-process is started on the node that waits and then undoes it. It survives the pod that started it, the run and the API:
-systemd runs it where there is one, and elsewhere it leaves the pod's control groups.
+A fault that stops a node's kubelet, container runtime or network cannot be rolled back through the API. Before such a
+fault, a process is started on the node that waits and then runs the rollback script. It outlives the pod that started
+it, the run and the API server: it is a systemd unit if possible, and otherwise moves out of the pod's cgroups.
 
-It waits for a given time at the longest, or until it is *knocked* at: one packet to a port where nobody listens, which
-the node's packet filter counts. That is how a run ends the fault earlier, from any other node.
+The timer fires after a timeout, or earlier on a wake-up packet: one UDP packet to a closed port, which the node's
+packet filter counts (port knocking). A run sends that packet from another node to end the fault.
 
-What it needs lies in /run, which is in memory: a node that is rebooted has forgotten it, and what it was to undo.
+The timer's files are in /run, which is in memory, so a reboot removes both the timer and the fault.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.timing.waiting import attempts
 
 FOLDER = "/run/evenkeel"
-PORT = 47_118
-LONGEST_S = 180  # longer than any fault that cuts a node off is observed
-GRACE_S = 30.0  # from then on, until the node must answer again
-LOOK_S = 1.0
-ANSWER_S = 2.0  # of a node that can be reached
-KNOCK_EVERY = 5  # attempts
-SILENT = 124  # the exit code of `timeout` when time is over
+WAKEUP_PORT = 47_118
+ROLLBACK_TIMEOUT_S = 180  # longer than any fault that cuts a node off is observed
+GRACE_S = 30.0  # after the timeout, until the node must respond again
+POLL_INTERVAL_S = 1.0
+RESPONSE_TIMEOUT_S = 2.0  # of a reachable node
+WAKEUP_EVERY = 5  # attempts
+TIMED_OUT = 124  # the exit code of `timeout` when the command timed out
 
 # $1: name of the fault, $2: seconds
-_WAIT = f"""\
+_WAIT_SCRIPT = f"""\
 cd {FOLDER} || exit
 echo $$ > "$1.pid"
 seconds() {{ read -r up _ < /proc/uptime; echo "${{up%%.*}}"; }}
@@ -41,7 +41,7 @@ end=$(( $(seconds) + $2 ))
 while [ -e "$1.undo" ] && [ "$(seconds)" -lt "$end" ] && ! knocked; do sleep 0.3; done
 while [ -e "$1.undo" ]; do sh "./$1.undo" && break; sleep 1; done
 """
-_KNOCKS = f"""\
+_ADD_WAKEUP_RULE = f"""\
 if command -v nft > /dev/null; then
   nft -f - << 'END'
 add table inet evenkeel_knock
@@ -49,22 +49,22 @@ delete table inet evenkeel_knock
 table inet evenkeel_knock {{
   chain in {{
     type filter hook prerouting priority -500;
-    udp dport {PORT} counter comment "evenkeel-knock"
+    udp dport {WAKEUP_PORT} counter comment "evenkeel-knock"
   }}
 }}
 END
 else
-  iptables -w -t raw -D PREROUTING -p udp --dport {PORT} -m comment --comment evenkeel-knock 2> /dev/null || :
-  iptables -w -t raw -I PREROUTING -p udp --dport {PORT} -m comment --comment evenkeel-knock
+  iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null || :
+  iptables -w -t raw -I PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock
 fi
 """
-_DEAF = f"""\
+_REMOVE_WAKEUP_RULE = f"""\
 nft delete table inet evenkeel_knock 2> /dev/null
-iptables -w -t raw -D PREROUTING -p udp --dport {PORT} -m comment --comment evenkeel-knock 2> /dev/null
+iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null
 """
-# Out of the control groups of the pod or session that it was started from, into those of process 1: version 1 has a
-# line for each controller, version 2 one for all. Groups that take no processes are passed over.
-_LEAVE = """\
+# Moves the shell from the cgroups of its pod or session into those of process 1. cgroup v1 has one line for each
+# controller, and v2 has a single line. Cgroups that reject processes are skipped.
+_LEAVE_CGROUPS = """\
 while IFS=: read -r _ controllers group; do
   for directory in "/sys/fs/cgroup/${controllers#name=}$group" "/sys/fs/cgroup/unified$group" "/sys/fs/cgroup$group"; do
     if [ -e "$directory/cgroup.procs" ] && echo $$ > "$directory/cgroup.procs"; then break; fi
@@ -73,28 +73,32 @@ done < /proc/1/cgroup
 """
 
 
-def start(machine: Machine, fault: str, undo: str, longest_s: int = LONGEST_S) -> None:
-    """Make the node run the script `undo` by itself, after `longest_s` at the latest. It replaces an earlier script for
-    the same fault. Raises ClusterError: then nothing was changed.
+def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = ROLLBACK_TIMEOUT_S) -> None:
+    """Start a timer on the node that runs `rollback_script` after at most `timeout_s` seconds.
+
+    It replaces an earlier timer for the same fault.
+
+    Raises:
+        ClusterError: The timer did not start. The node is unchanged.
     """
-    remote = machine.shell.by_network
+    needs_wakeup = machine.shell.needs_network
     files = {
-        f"{fault}.undo": f"cd {FOLDER}\n{undo}\n{_forget(fault)}",
-        f"{fault}.wait": _WAIT,
-        f"{fault}.leave": f'{_LEAVE}exec setsid sh "./$1.wait" "$@"\n',
+        f"{fault}.undo": f"cd {FOLDER}\n{rollback_script}\n{_cleanup_script(fault)}",
+        f"{fault}.wait": _WAIT_SCRIPT,
+        f"{fault}.leave": f'{_LEAVE_CGROUPS}exec setsid sh "./$1.wait" "$@"\n',
     }
-    written = "".join(f"printf %s {shlex.quote(text)} > {name}\n" for name, text in files.items())
-    machine.do(
+    write_files = "".join(f"printf %s {shlex.quote(text)} > {name}\n" for name, text in files.items())
+    machine.check_output(
         f"""\
 set -e
 mkdir -p {FOLDER}
 cd {FOLDER}
 if [ -e {fault}.pid ]; then kill "$(cat {fault}.pid)" 2> /dev/null || :; rm -f {fault}.pid; fi
-{written}{_KNOCKS if remote else ""}
+{write_files}{_ADD_WAKEUP_RULE if needs_wakeup else ""}
 if [ -d /run/systemd/system ]; then
-  systemd-run --quiet --collect --setenv=PATH="$PATH" sh "$PWD/{fault}.wait" {fault} {longest_s}
+  systemd-run --quiet --collect --setenv=PATH="$PATH" sh "$PWD/{fault}.wait" {fault} {timeout_s}
 else
-  sh ./{fault}.leave {fault} {longest_s} > /dev/null 2>&1 &
+  sh ./{fault}.leave {fault} {timeout_s} > /dev/null 2>&1 &
 fi
 for attempt in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30; do
   if [ -s {fault}.pid ] && kill -0 "$(cat {fault}.pid)"; then exit 0; fi
@@ -107,45 +111,54 @@ exit 1
     )
 
 
-def finish(
-    machine: Machine, fault: str, undo: str, knock: Callable[[Machine], None], off: Callable[[str], bool]
+def roll_back(
+    machine: Machine,
+    fault: str,
+    rollback_script: str,
+    send_wakeup: Callable[[Machine], None],
+    is_off: Callable[[str], bool],
 ) -> None:
-    """Undo a fault now, whether or not its timer waits; undone already is fine. `knock` is to reach the node when its
-    shell can't. Returns when the node answers and nothing of the fault is left, or when it is `off`: it forgets the
-    fault with its memory. That is only asked about a node that does not answer. Raises ClusterError."""
-    script = f"mkdir -p {FOLDER} && cd {FOLDER}\n{undo}\n{_forget(fault)}"
-    if not machine.shell.by_network:
+    """Roll a fault back now, whether or not its timer is running or it was already rolled back.
+
+    `send_wakeup` is called while the node's shell is unreachable. This returns when the rollback script has succeeded,
+    or when `is_off` reports an unreachable node as powered off, which also removes the fault.
+
+    Raises:
+        ClusterError: The rollback script failed, or the node stayed unreachable beyond the timer's timeout.
+    """
+    script = f"mkdir -p {FOLDER} && cd {FOLDER}\n{rollback_script}\n{_cleanup_script(fault)}"
+    if not machine.shell.needs_network:
         try:
-            machine.do(script)
+            machine.check_output(script)
         except ClusterError:
-            if not off(machine.name):
+            if not is_off(machine.name):
                 raise
         return
-    said = ""
-    for number in attempts(LONGEST_S + GRACE_S, LOOK_S):
+    last_error = ""
+    for attempt in attempts(ROLLBACK_TIMEOUT_S + GRACE_S, POLL_INTERVAL_S):
         try:
-            machine.do(script, timeout_s=ANSWER_S)
+            machine.check_output(script, timeout_s=RESPONSE_TIMEOUT_S)
             return
         except ClusterError as error:
-            said = str(error)
-        if number % KNOCK_EVERY == 1:
-            knock(machine)
-            if off(machine.name):
+            last_error = str(error)
+        if attempt % WAKEUP_EVERY == 1:
+            send_wakeup(machine)
+            if is_off(machine.name):
                 return
-    raise ClusterError(f"{said}; its own timer should have undone the fault by now")
+    raise ClusterError(f"{last_error}; its own timer should have undone the fault by now")
 
 
-def knock(target: Machine) -> str:
-    """What another node runs to send it one packet."""
+def wakeup_script(target: Machine) -> str:
+    """Return the script with which another node sends the wake-up packet to `target`."""
     address = target.node.address
     return (
-        f"if command -v bash; then bash -c 'echo > /dev/udp/{address}/{PORT}'; "
-        f"else echo | nc -u -w 1 {address} {PORT}; fi"
+        f"if command -v bash; then bash -c 'echo > /dev/udp/{address}/{WAKEUP_PORT}'; "
+        f"else echo | nc -u -w 1 {address} {WAKEUP_PORT}; fi"
     )
 
 
-def call(target: Machine, port: int) -> str:
-    """What another node runs to see whether it answers; the exit code is `SILENT` when nothing came back."""
+def probe_script(target: Machine, port: int) -> str:
+    """Return the script with which another node probes a TCP port of `target`. It exits with 124 without a response."""
     address = target.node.address
     return (
         f"if command -v bash; then timeout 2 bash -c ': < /dev/tcp/{address}/{port}'; "
@@ -153,14 +166,14 @@ def call(target: Machine, port: int) -> str:
     )
 
 
-def _forget(fault: str) -> str:
-    """How a script that undoes a fault ends: it removes its files and, after the last fault, the packet rule."""
+def _cleanup_script(fault: str) -> str:
+    """Return the end of a rollback script, which removes its files and, after the last fault, the wake-up rule."""
     return f"""\
 result=$?
 [ $result = 0 ] || exit $result
 rm -f {fault}.*
 if [ -z "$(ls {FOLDER})" ]; then
-{_DEAF}cd / && rmdir {FOLDER}
+{_REMOVE_WAKEUP_RULE}cd / && rmdir {FOLDER}
 fi
 exit 0
 """

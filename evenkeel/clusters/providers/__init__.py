@@ -1,1 +1,1 @@
-"""One module for each provider of clusters, named as in `--cluster NAME`."""
+"""The built-in cluster providers. Each module is named as in `--cluster NAME`."""

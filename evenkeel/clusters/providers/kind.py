@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 from evenkeel.clusters import kind
-from evenkeel.clusters.kind.kind import during, find
+from evenkeel.clusters.kind.kind import find, provision
 from evenkeel.clusters.provider import Provider
 
 PROVIDER = Provider(
-    about="a kind cluster",
+    description="a kind cluster",
     open=find,
     profile="kind",
     waivers=Path(kind.__path__[0], "waivers.yaml"),
-    during=during,
+    provision=provision,
 )

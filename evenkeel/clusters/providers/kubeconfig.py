@@ -9,9 +9,9 @@ from evenkeel.clusters.provider import Provider
 
 
 def _open(kubeconfig: Path | None, context: str | None) -> Cluster:
-    from evenkeel.clusters.kubeconfig import KubeconfigCluster  # not needed to judge manifests, and slow to import
+    from evenkeel.clusters.kubeconfig import KubeconfigCluster  # slow to import, and not needed for manifests
 
     return KubeconfigCluster.open(kubeconfig, context)
 
 
-PROVIDER = Provider(about="the cluster of a kubeconfig", open=_open)
+PROVIDER = Provider(description="the cluster of a kubeconfig", open=_open)

@@ -1,1 +1,1 @@
-"""One module for each system that can be checked."""
+"""The supported databases and queues, one in each module."""

@@ -1,7 +1,7 @@
-"""MySQL and MariaDB: one row a write, in a table of the run's own.
+"""The data check for MySQL and MariaDB: each write is one row in a table created for the run.
 
-Of several hosts the first is taken that may be written to: `mysql://USER:PASSWORD@HOST,HOST/DATABASE`. With `?ca=FILE`
-the connection is encrypted, and the server must have a certificate of that authority.
+With several hosts, the first writable one is used: `mysql://USER:PASSWORD@HOST,HOST/DATABASE`. With `?ca=FILE` the
+connection is encrypted, and the server's certificate must be signed by that CA.
 """
 
 from __future__ import annotations
@@ -9,16 +9,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from evenkeel.data.system import Connection, DataError, Refused, System, first, shut
+from evenkeel.data.system import Connection, DataError, RefusedWriteError, System, connect_first, shutdown_socket
 
 PORT = 3306
-ONLY_READS = "this server only takes reads"
-UNSURE = {1053, 1105, 1180, 1317, 1927}
-"""Errors that may come after the commit: a shutdown, an unknown one, one while committing, an interrupted statement, a
-killed connection. With every other one the statement was rolled back."""
+READ_ONLY_MESSAGE = "the server is read-only"
+IN_DOUBT_CODES = {1053, 1105, 1180, 1317, 1927}
+"""Error codes that may occur after the commit: shutdown, unknown error, error during commit, interrupted statement and
+killed connection. After any other server error the statement was rolled back.
+"""
 
 
 class MySQL(System):
+    """A MySQL or MariaDB server or cluster."""
+
     schemes = ("mysql", "mariadb")
     extra = "mysql"
     advice = (
@@ -27,7 +30,7 @@ class MySQL(System):
 
     def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
         super().__init__(url, run, clients, timeout_s)
-        import pymysql  # noqa: F401 - so that a missing library is said before anything is asked
+        import pymysql  # noqa: F401 - reports a missing library before any request
 
         self.options: dict[str, Any] = {
             "user": self.user or None,
@@ -37,65 +40,66 @@ class MySQL(System):
             "autocommit": True,
         }
         if not self.path:
-            raise DataError("name a database in which a table may be made, as in mysql://USER@HOST/DATABASE")
+            raise DataError("name a database in which a table may be created, as in mysql://USER@HOST/DATABASE")
         if "ca" in self.query:
             self.options["ssl_ca"] = self.query["ca"]
 
-    def connect(self) -> Table:
-        return first(self.places(PORT), lambda server: Table(self, *server))
+    def connect(self) -> MySQLConnection:
+        return connect_first(self.endpoints(PORT), lambda server: MySQLConnection(self, *server))
 
 
-class Table(Connection):
-    """A connection, and the table of the run."""
+class MySQLConnection(Connection):
+    """A connection to a writable MySQL server, for the run's table."""
 
     def __init__(self, system: MySQL, host: str, port: int) -> None:
         import pymysql
 
-        self._said_no, self._by_row = pymysql.err.MySQLError, pymysql.cursors.SSCursor
+        self._server_error = pymysql.err.MySQLError
+        self._streaming_cursor = pymysql.cursors.SSCursor
         self._name = f"evenkeel_{system.run}"
         self._connection: Any = pymysql.connect(host=host, port=port, **system.options)
-        if self._do("SELECT @@global.read_only")[0][0]:
+        if self._execute("SELECT @@global.read_only")[0][0]:
             self.close()
-            raise ConnectionError(ONLY_READS)
+            raise ConnectionError(READ_ONLY_MESSAGE)
 
-    def _do(self, statement: str, *values: int) -> list[tuple[Any, ...]]:
-        """One transaction."""
+    def _execute(self, statement: str, *values: int) -> list[tuple[Any, ...]]:
+        """Execute a statement in its own transaction, and return its rows."""
         with self._connection.cursor() as cursor:
             try:
                 cursor.execute(statement, values)
-            except self._said_no as error:
+            except self._server_error as error:
                 code = error.args[0] if error.args else 0
-                if 1000 <= code < 2000 and code not in UNSURE:  # from 2000 on they are the client's own
-                    raise Refused(str(error)) from error
+                if 1000 <= code < 2000 and code not in IN_DOUBT_CODES:  # codes from 2000 are client errors
+                    raise RefusedWriteError(str(error)) from error
                 raise
             return list(cursor.fetchall())
 
     def prepare(self) -> None:
-        self._do(
+        self._execute(
             f"CREATE TABLE {self._name} (id BIGINT AUTO_INCREMENT PRIMARY KEY, client BIGINT NOT NULL, "
             "number BIGINT NOT NULL) ENGINE = InnoDB"
         )
 
     def write(self, client: int, number: int) -> None:
-        self._do(f"INSERT INTO {self._name} (client, number) VALUES (%s, %s)", client, number)
+        self._execute(f"INSERT INTO {self._name} (client, number) VALUES (%s, %s)", client, number)
 
-    def found(self) -> Iterator[tuple[int, int]]:
-        with self._connection.cursor(self._by_row) as rows:
+    def stored_writes(self) -> Iterator[tuple[int, int]]:
+        with self._connection.cursor(self._streaming_cursor) as rows:
             rows.execute(f"SELECT client, number FROM {self._name} ORDER BY client, id")
             yield from rows
 
     def remove(self) -> None:
-        self._do(f"DROP TABLE IF EXISTS {self._name}")
+        self._execute(f"DROP TABLE IF EXISTS {self._name}")
 
     def identity(self) -> str:
-        """Only members of a Galera cluster or of a replication group have a name in common."""
-        galera = self._do("SHOW GLOBAL STATUS LIKE 'wsrep_cluster_state_uuid'")
-        group = self._do("SHOW GLOBAL VARIABLES LIKE 'group_replication_group_name'")
+        """Return the ID of the Galera cluster or replication group. Other servers have no shared ID."""
+        galera = self._execute("SHOW GLOBAL STATUS LIKE 'wsrep_cluster_state_uuid'")
+        group = self._execute("SHOW GLOBAL VARIABLES LIKE 'group_replication_group_name'")
         return next((str(value) for _, value in (*galera, *group) if value), "")
 
-    def cut(self) -> None:
+    def interrupt(self) -> None:
         if self._connection.open:
-            shut(self._connection._sock.fileno())
+            shutdown_socket(self._connection._sock.fileno())
 
     def close(self) -> None:
         self._connection.close()

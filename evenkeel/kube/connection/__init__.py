@@ -1,1 +1,1 @@
-"""What a kubeconfig context means on the wire: address, TLS, proxy, credentials and impersonation."""
+"""Turns a kubeconfig context into a connection: address, TLS, proxy, credentials and impersonation."""

@@ -11,8 +11,8 @@ import msgspec
 
 from evenkeel.kube.access import ClusterError
 
-RETRY_S = (0.0, 1.0, 2.0, 4.0, 10.0)  # between refreshes, for as long as they do not help
-AHEAD_S = 60.0  # the most by which `refresh_ahead` precedes the expiry
+RETRY_DELAYS_S = (0.0, 1.0, 2.0, 4.0, 10.0)  # between refreshes, for as long as they do not help
+REFRESH_AHEAD_S = 60.0  # the most by which `refresh_ahead` precedes the expiry
 REJECTED = "the API server rejected the credentials (401)"
 
 
@@ -21,7 +21,7 @@ class CredentialsError(ClusterError):
 
 
 class Credentials(msgspec.Struct, frozen=True, kw_only=True):
-    """What authenticates a request."""
+    """The Authorization header and the client certificate that authenticate a request."""
 
     authorization: str = ""  # the value of the header
     certificate_file: str | None = None  # PEM, with the key
@@ -72,7 +72,7 @@ class Cache:
         """
         began = time.monotonic()
         with self._lock:
-            delay_s = RETRY_S[min(self._attempts, len(RETRY_S) - 1)]
+            delay_s = RETRY_DELAYS_S[min(self._attempts, len(RETRY_DELAYS_S) - 1)]
             if self.latest is old and began >= self._attempted + delay_s:
                 self._attempts += 1
                 self._refresh()
@@ -111,10 +111,10 @@ class Cache:
         self.latest = credentials
         # If they are expired on arrival, our clock may be wrong. The server decides, rather than one fetch a request.
         now = time.time()
-        self._valid_until = credentials.expires if credentials.expires > now else now + RETRY_S[-1]
+        self._valid_until = credentials.expires if credentials.expires > now else now + RETRY_DELAYS_S[-1]
         self._schedule()
 
     def _schedule(self) -> None:
         # Plugins with a cache of their own return the same token until shortly before it expires: keep halving.
         now = time.time()
-        self._ahead_at = max(now + 1.0, (now + self._valid_until) / 2, self._valid_until - AHEAD_S)
+        self._ahead_at = max(now + 1.0, (now + self._valid_until) / 2, self._valid_until - REFRESH_AHEAD_S)

@@ -1,4 +1,4 @@
-"""How to reach an API server as one identity at one moment. Requests, streams and probes all start from this."""
+"""The address, TLS settings, proxy and credentials with which requests, streams and probes reach an API server."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _context = lru_cache(maxsize=16)(Tls.context)
 
 
 class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
-    """Plain data that a child process can be given through a pipe. It is secret."""
+    """Serializable connection settings that can be passed to a child process. They contain secrets."""
 
     url: str  # https://host:port, perhaps with a path
     tls: Tls = Tls()
@@ -28,7 +28,8 @@ class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
 
     def serves(self, url: str) -> bool:
         """Return whether `url` is at or below this server's URL, so that it may be sent the credentials."""
-        ours, theirs = urlsplit(self.url), urlsplit(url)
+        ours = urlsplit(self.url)
+        theirs = urlsplit(url)
         if ours.scheme != theirs.scheme or proxy.address(self.url) != proxy.address(url):
             return False
         return f"{theirs.path}/".startswith(f"{ours.path}/")

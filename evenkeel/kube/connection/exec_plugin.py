@@ -26,7 +26,7 @@ from evenkeel.kube.tls import Tls
 
 TIMEOUT_S = 30.0  # a rollback may be waiting for a refresh
 LOGIN_TIMEOUT_S = 300.0  # the first run may wait for a person and a browser
-DIRECTORY = "EVENKEEL_PLUGIN_DIRECTORY"
+DIRECTORY_VARIABLE = "EVENKEEL_PLUGIN_DIRECTORY"
 """The variable that tells the watchdog the user's working directory, to which a plugin's arguments may be relative."""
 
 
@@ -55,7 +55,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
         raise CredentialsError(f"{name} has `interactiveMode: Always`, but there is no terminal")
     attended = os.isatty(2) and not detached  # plugins print login instructions there
     timeout_s = LOGIN_TIMEOUT_S if first and attended else TIMEOUT_S
-    directory = Path(os.environ.get(DIRECTORY, "."))
+    directory = Path(os.environ.get(DIRECTORY_VARIABLE, "."))
     environment = _environment(plugin, server, interactive)
     # kubectl searches its own PATH, not the one that the plugin's `env` may set.
     executable = plugin.command if os.sep in plugin.command else shutil.which(plugin.command)
@@ -64,7 +64,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
     if executable is None:
         raise missing
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             [executable, *plugin.args],
             env=environment,
             cwd=directory if directory.is_dir() else None,
@@ -80,11 +80,11 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
         raise CredentialsError(f"{name} can't be started: {error.strerror}") from None
     except subprocess.TimeoutExpired:
         raise CredentialsError(f"{name} timed out after {timeout_s:g} s; log in with kubectl first") from None
-    if done.returncode:
-        message = redact.message((done.stderr or b"").decode(errors="replace").strip())
-        raise CredentialsError(f"{name} failed with exit code {done.returncode}: {message or 'log in again'}")
+    if result.returncode:
+        message = redact.message((result.stderr or b"").decode(errors="replace").strip())
+        raise CredentialsError(f"{name} failed with exit code {result.returncode}: {message or 'log in again'}")
     try:
-        return _parse(done.stdout, plugin)
+        return _parse(result.stdout, plugin)
     except (msgspec.MsgspecError, ValueError, OSError) as error:
         raise CredentialsError(f"{name} printed no valid ExecCredential: {error}") from None
 
@@ -95,11 +95,11 @@ def _environment(plugin: Exec, server: Server, interactive: bool) -> dict[str, s
         cluster = msgspec.to_builtins(server)
         authority = pem(cluster.pop("certificate-authority"), server.certificate_authority_data)
         cluster["certificate-authority-data"] = b64encode(authority).decode()
-        extensions = {one.get("name"): one.get("extension") for one in cluster.pop("extensions")}
+        extensions = {item.get("name"): item.get("extension") for item in cluster.pop("extensions")}
         spec["cluster"] = {field: value for field, value in cluster.items() if value}
         spec["cluster"]["config"] = extensions.get("client.authentication.k8s.io/exec")
     info = msgspec.json.encode({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec})
-    return {**os.environ, **{one.name: one.value or "" for one in plugin.env}, "KUBERNETES_EXEC_INFO": info.decode()}
+    return {**os.environ, **{var.name: var.value or "" for var in plugin.env}, "KUBERNETES_EXEC_INFO": info.decode()}
 
 
 def _decode(stdout: bytes) -> Any:
@@ -119,7 +119,7 @@ def _parse(stdout: bytes, plugin: Exec) -> Credentials:
         raise ValueError(f"its apiVersion is {output.api_version}, the kubeconfig's {plugin.api_version}")
     file = None
     if status.client_certificate_data or status.client_key_data:
-        file = key_files.kept(f"{status.client_certificate_data}\n{status.client_key_data}".encode())
+        file = key_files.store(f"{status.client_certificate_data}\n{status.client_key_data}".encode())
         Tls(cert_file=file, verify=False).context()  # a broken pair must not look like a failed handshake later
     elif not status.token:
         raise ValueError("it has neither a token nor a client certificate")

@@ -26,7 +26,7 @@ def login(server: Server, user: User) -> Cache:
     """Return the user's credentials. All clients of a process share those of an exec plugin.
 
     Raises:
-        CredentialsError: There are none to be had.
+        CredentialsError: No credentials could be obtained.
     """
     if user.plugin is None:
         return Cache(_Source(server, user).fetch)
@@ -41,13 +41,15 @@ class _Source:
     """Fetches credentials. A file that is missing or half written, as during a rotation, keeps its last content."""
 
     def __init__(self, server: Server, user: User) -> None:
-        self._server, self._user = server, user
+        self._server = server
+        self._user = user
         self._token = user.token.strip()
         self._certificate_file: str | None = None
         self._first = True
 
     def fetch(self) -> Credentials:
-        first, self._first = self._first, False
+        first = self._first
+        self._first = False
         try:
             if self._user.plugin:
                 return exec_plugin.run(self._user.plugin, self._server, first=first)
@@ -82,7 +84,7 @@ class _Source:
         user = self._user
         try:
             certificate = pem(user.client_certificate, user.client_certificate_data)
-            file = key_files.kept(certificate + b"\n" + pem(user.client_key, user.client_key_data))
+            file = key_files.store(certificate + b"\n" + pem(user.client_key, user.client_key_data))
             if self._certificate_file not in (None, file):
                 Tls(cert_file=file, verify=False).context()  # the key may not have been replaced yet
             self._certificate_file = file

@@ -18,7 +18,7 @@ import urllib3
 from evenkeel.confidentiality import redact
 from evenkeel.inputs.limits import MIB
 from evenkeel.kube.connection import proxy
-from evenkeel.kube.connection.credentials import AHEAD_S, Credentials, CredentialsError
+from evenkeel.kube.connection.credentials import REFRESH_AHEAD_S, Credentials, CredentialsError
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.connection.fields import AuthProvider, pem
 from evenkeel.kube.connection.pool import Pool
@@ -35,7 +35,7 @@ def fetch(provider: AuthProvider) -> Credentials:
     """
     config = provider.config
     reason = "log in again"
-    if _expiry(config) < time.time() + AHEAD_S:
+    if _expiry(config) < time.time() + REFRESH_AHEAD_S:
         try:
             _refresh(provider)
         except KeyError as error:
@@ -64,7 +64,7 @@ def _refresh(provider: AuthProvider) -> None:
     saved = provider.config
     if Path(file).exists():
         saved = merger.config["users"].get_with_name(user)["user"]["auth-provider"]["config"].value
-    if _expiry(saved) < time.time() + AHEAD_S:
+    if _expiry(saved) < time.time() + REFRESH_AHEAD_S:
         saved.update(_new_tokens(saved))
     provider.config.update(saved)
     if os.access(file, os.W_OK):
@@ -88,7 +88,8 @@ def _new_tokens(config: dict[str, str]) -> dict[str, str]:
 def _request(url: str, tls: Tls, headers: dict[str, str], form: dict[str, str] | None = None) -> Any:
     parts = urlsplit(url)
     origin = f"{parts.scheme}://{parts.netloc}"
-    method, body = ("POST", urlencode(form).encode()) if form else ("GET", None)
+    method = "POST" if form else "GET"
+    body = urlencode(form).encode() if form else None
     fields = [*headers.items(), ("Content-Type", "application/x-www-form-urlencoded")]
     with Pool(Endpoint(url=origin, tls=tls, proxy=proxy.choose(url))) as pool:
         response = pool.send(method, url.removeprefix(origin), fields, TIMEOUT, body)

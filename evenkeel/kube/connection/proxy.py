@@ -22,7 +22,7 @@ from evenkeel.kube.tls import Tls
 
 PORTS = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _CHUNK = 65536  # more than a TLS record, so that no decrypted bytes wait where `select` can't see them
-_LOGIN = "check the user and password in the proxy's URL"
+_LOGIN_HINT = "check the user and password in the proxy's URL"
 
 
 class ProxyError(OSError):
@@ -101,7 +101,8 @@ def _matches(entry: str, host: str, port: int) -> bool:
 def _socks(proxy: str, destination: tuple[str, int], timeout_s: float | None) -> socket.socket:
     import socks
 
-    parts, name = urlsplit(proxy), f"proxy {redact.address(proxy)}"
+    parts = urlsplit(proxy)
+    name = f"proxy {redact.address(proxy)}"
     host, port = address(proxy)
     try:
         stream = socks.create_connection(
@@ -119,7 +120,7 @@ def _socks(proxy: str, destination: tuple[str, int], timeout_s: float | None) ->
     except socks.ProxyError as error:
         cause = error.socket_err or error
         if isinstance(cause, socks.SOCKS5AuthError):
-            raise ProxyError(f"{name} refused the login; {_LOGIN}") from None
+            raise ProxyError(f"{name} refused the login; {_LOGIN_HINT}") from None
         if isinstance(cause, TimeoutError):
             raise cause from None
         raise ConnectionRefusedError(f"{name} can't reach the server: {cause}") from None
@@ -153,7 +154,8 @@ def _context(tls: Tls) -> ssl.SSLContext:
 
 
 def _request_tunnel(stream: socket.socket, proxy: str, destination: tuple[str, int]) -> None:
-    parts, name = urlsplit(proxy), f"proxy {redact.address(proxy)}"
+    parts = urlsplit(proxy)
+    name = f"proxy {redact.address(proxy)}"
     host, port = destination
     authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
     lines = [f"CONNECT {authority} HTTP/1.1", f"Host: {authority}"]
@@ -169,7 +171,7 @@ def _request_tunnel(stream: socket.socket, proxy: str, destination: tuple[str, i
     if response.status >= 500:
         raise ConnectionRefusedError(f"{name} can't reach the server ({response.status})")
     if response.status in (401, 407):
-        raise ProxyError(f"{name} refused the login ({response.status}); {_LOGIN}")
+        raise ProxyError(f"{name} refused the login ({response.status}); {_LOGIN_HINT}")
     if response.status != 200:
         raise ProxyError(f"{name} refused a tunnel to {authority} ({response.status})")
 

@@ -1,19 +1,23 @@
-"""Nodes, namespaces, leases and configuration."""
+"""Nodes, Namespaces, Leases, ConfigMaps and Secrets."""
 
 from __future__ import annotations
 
 import msgspec
 
-from evenkeel.kube.objects.base import Kind, Metadata, Model, Object, Status, Text, empty
+from evenkeel.kube.objects.base import FreeText, Kind, Metadata, Model, Object, Status, default_instance
 
 
 class Taint(Model):
+    """An entry of a node's `spec.taints`."""
+
     key: str = ""
     value: str = ""
     effect: str = ""
 
 
 class NodeSpec(Model):
+    """The spec of a Node."""
+
     unschedulable: bool = False
     taints: list[Taint] | None = None
     provider_id: str = msgspec.field(default="", name="providerID")
@@ -21,11 +25,15 @@ class NodeSpec(Model):
 
 
 class NodeAddress(Model):
+    """An entry in a Node's `status.addresses`."""
+
     type: str = ""
     address: str = ""
 
 
 class NodeInfo(Model):
+    """The `status.nodeInfo` of a Node."""
+
     kubelet_version: str = ""
     kube_proxy_version: str = ""
     os_image: str = ""
@@ -34,8 +42,10 @@ class NodeInfo(Model):
 
 
 class NodeStatus(Status):
+    """The status of a Node."""
+
     addresses: list[NodeAddress] | None = None
-    node_info: NodeInfo = empty(NodeInfo)
+    node_info: NodeInfo = default_instance(NodeInfo)
     allocatable: dict[str, str] | None = None
     capacity: dict[str, str] | None = None
 
@@ -46,48 +56,62 @@ ZONE_LABELS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io
 
 @Kind("nodes", namespaced=False)
 class Node(Object):
-    spec: NodeSpec = empty(NodeSpec)
-    status: NodeStatus = empty(NodeStatus)
+    """A Node resource."""
+
+    spec: NodeSpec = default_instance(NodeSpec)
+    status: NodeStatus = default_instance(NodeStatus)
 
     @property
     def ready(self) -> bool:
-        return self.status.holds("Ready")
+        """Whether the node's Ready condition is true."""
+        return self.status.condition_is_true("Ready")
 
     @property
     def control_plane(self) -> bool:
+        """Whether the node has a control-plane role label."""
         return any(label in self.labels for label in CONTROL_PLANE_LABELS)
 
     @property
     def schedulable(self) -> bool:
-        """Would take a pod that tolerates nothing: not cordoned, and no taint that keeps pods out."""
+        """Whether a pod without tolerations may be scheduled here: no cordon, no NoSchedule or NoExecute taint.
+
+        Source: Kubernetes documentation, "Taints and Tolerations".
+        """
         if self.spec.unschedulable:
             return False
         return not any(t.effect in ("NoSchedule", "NoExecute") for t in self.spec.taints or ())
 
     @property
     def zone(self) -> str:
+        """The value of the node's zone label, or an empty string."""
         return next((self.labels[label] for label in ZONE_LABELS if self.labels.get(label)), "")
 
     @property
     def addresses(self) -> list[str]:
+        """All addresses in the node's status, of any type."""
         return [a.address for a in self.status.addresses or ()]
 
     @property
     def address(self) -> str:
-        """The one within the cluster; empty when it has none yet."""
+        """The node's first InternalIP, or an empty string if it has none yet."""
         return next((a.address for a in self.status.addresses or () if a.type == "InternalIP"), "")
 
     @property
     def role(self) -> str:
+        """The node's role, which is "control-plane" or "worker"."""
         return "control-plane" if self.control_plane else "worker"
 
 
 @Kind("namespaces", namespaced=False)
 class Namespace(Object):
-    status: Status = empty(Status)
+    """A Namespace resource."""
+
+    status: Status = default_instance(Status)
 
 
 class LeaseSpec(Model):
+    """The spec of a Lease."""
+
     holder_identity: str | None = None
     lease_duration_seconds: int | None = None
     acquire_time: str | None = None
@@ -97,7 +121,9 @@ class LeaseSpec(Model):
 
 @Kind("leases", "coordination.k8s.io")
 class Lease(Object):
-    spec: LeaseSpec = empty(LeaseSpec)
+    """A Lease resource, as used for leader election and heartbeats."""
+
+    spec: LeaseSpec = default_instance(LeaseSpec)
 
 
 class _Versioned(Metadata):
@@ -105,19 +131,21 @@ class _Versioned(Metadata):
 
 
 class VersionedLease(Lease):
-    """A Lease as it was at one version."""
+    """A Lease that includes its `metadata.resourceVersion`."""
 
-    metadata: _Versioned = empty(_Versioned)
+    metadata: _Versioned = default_instance(_Versioned)
 
 
 @Kind("configmaps")
 class ConfigMap(Object):
-    data: dict[str, Text] | None = None
+    """A ConfigMap resource, without its binary data."""
+
+    data: dict[str, FreeText] | None = None
     immutable: bool | None = None
 
 
 @Kind("secrets", metadata_only=True)
 class Secret(Object):
-    """Name, labels and type only. There is no field for contents, so none can be kept, saved or printed."""
+    """The metadata and type of a Secret. There is no field for its data, so none can be kept, saved or printed."""
 
     type: str = ""

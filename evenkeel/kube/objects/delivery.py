@@ -1,45 +1,45 @@
-"""What brings applications into clusters: Argo CD, KubeVela, Open Cluster Management, Flux."""
+"""Custom resources of delivery tools: Argo CD, KubeVela, Open Cluster Management and Flux."""
 
 from __future__ import annotations
 
-from evenkeel.kube.objects.base import Custom, Kind
+from evenkeel.kube.objects.base import CustomResource, Kind
 
 
-@Kind("applications", "argoproj.io", "v1alpha1", name="Application", makes_pods=True)
-class ArgoApplication(Custom):
-    """Argo CD's."""
+@Kind("applications", "argoproj.io", "v1alpha1", name="Application", creates_pods=True)
+class ArgoApplication(CustomResource):
+    """An Argo CD Application resource."""
 
 
-@Kind("applicationsets", "argoproj.io", "v1alpha1", makes_pods=True)
-class ApplicationSet(Custom):
-    """Argo CD's template of Applications."""
+@Kind("applicationsets", "argoproj.io", "v1alpha1", creates_pods=True)
+class ApplicationSet(CustomResource):
+    """An Argo CD ApplicationSet resource, which generates Applications from a template."""
 
 
-@Kind("applications", "core.oam.dev", "v1beta1", name="Application", makes_pods=True)
-class VelaApplication(Custom):
-    """KubeVela's, after the Open Application Model."""
+@Kind("applications", "core.oam.dev", "v1beta1", name="Application", creates_pods=True)
+class VelaApplication(CustomResource):
+    """A KubeVela Application resource, which follows the Open Application Model."""
 
 
 @Kind("managedclusters", "cluster.open-cluster-management.io", namespaced=False)
-class ManagedCluster(Custom):
-    """A cluster as Open Cluster Management's hub knows it. Its namespace on the hub has its name."""
+class ManagedCluster(CustomResource):
+    """An Open Cluster Management ManagedCluster resource. The hub has a namespace of the same name."""
 
 
 @Kind("placements", "cluster.open-cluster-management.io", "v1beta1")
-class Placement(Custom):
-    """Which clusters are chosen for something."""
+class Placement(CustomResource):
+    """An Open Cluster Management Placement resource, which selects managed clusters."""
 
 
 @Kind("clustermanagers", "operator.open-cluster-management.io", namespaced=False)
-class ClusterManager(Custom):
-    """The hub itself, installed by its operator."""
+class ClusterManager(CustomResource):
+    """An Open Cluster Management ClusterManager resource, from which the operator installs the hub."""
 
 
-@Kind("kustomizations", "kustomize.toolkit.fluxcd.io", "v1", also=("v1beta2",), makes_pods=True)
-class Kustomization(Custom):
-    """Flux's. kustomize's own file of that name has another API group."""
+@Kind("kustomizations", "kustomize.toolkit.fluxcd.io", "v1", other_versions=("v1beta2",), creates_pods=True)
+class Kustomization(CustomResource):
+    """A Flux Kustomization resource. Kustomize's own file of that kind has another API group."""
 
 
-@Kind("helmreleases", "helm.toolkit.fluxcd.io", "v2", also=("v2beta2", "v2beta1"), makes_pods=True)
-class HelmRelease(Custom):
-    """Flux's."""
+@Kind("helmreleases", "helm.toolkit.fluxcd.io", "v2", other_versions=("v2beta2", "v2beta1"), creates_pods=True)
+class HelmRelease(CustomResource):
+    """A Flux HelmRelease resource."""

@@ -1,4 +1,4 @@
-"""What extends the API: webhooks that it asks, APIs that others serve, and kinds that others bring."""
+"""Resources that extend the API: admission webhooks, APIServices and CustomResourceDefinitions."""
 
 from __future__ import annotations
 
@@ -6,28 +6,33 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.kube.objects.base import Condition, Kind, Model, Object, Reference, Status, Text, empty
+from evenkeel.kube.objects.base import Condition, FreeText, Kind, Model, Object, Reference, Status, default_instance
 from evenkeel.kube.objects.pod import LabelSelector
 
 
 class ServiceReference(Reference):
-    path: Text | None = None
+    """A reference to the Service behind a webhook or an APIService."""
+
+    path: FreeText | None = None
     port: int | None = None
 
     @property
     def key(self) -> tuple[str, str]:
+        """The Service's namespace and name."""
         return self.namespace, self.name
 
 
 class WebhookClient(Model):
-    """`url` for a webhook outside the cluster; its CA's certificate, base64, is public."""
+    """A webhook's `clientConfig`: a Service or an external `url`. `ca_bundle` is base64 and not secret."""
 
     service: ServiceReference | None = None
-    url: Text | None = None
+    url: FreeText | None = None
     ca_bundle: str | None = None
 
 
 class WebhookRule(Model):
+    """A rule that selects the API requests for which an admission webhook is called."""
+
     api_groups: list[str] | None = None
     api_versions: list[str] | None = None
     operations: list[str] | None = None
@@ -36,10 +41,13 @@ class WebhookRule(Model):
 
 
 class Webhook(Model):
-    """Times in seconds."""
+    """One admission webhook, with the defaults of admissionregistration.k8s.io/v1.
+
+    Source: Kubernetes documentation, "Dynamic Admission Control".
+    """
 
     name: str = ""
-    client_config: WebhookClient = empty(WebhookClient)
+    client_config: WebhookClient = default_instance(WebhookClient)
     rules: list[WebhookRule] | None = None
     failure_policy: str = "Fail"
     timeout_seconds: int = 10
@@ -49,21 +57,23 @@ class Webhook(Model):
 
 
 class WebhookConfiguration(Object):
+    """The base class of validating and mutating webhook configurations."""
+
     webhooks: list[Webhook] | None = None
 
 
 @Kind("validatingwebhookconfigurations", "admissionregistration.k8s.io", namespaced=False)
 class ValidatingWebhookConfiguration(WebhookConfiguration):
-    pass
+    """A ValidatingWebhookConfiguration resource."""
 
 
 @Kind("mutatingwebhookconfigurations", "admissionregistration.k8s.io", namespaced=False)
 class MutatingWebhookConfiguration(WebhookConfiguration):
-    pass
+    """A MutatingWebhookConfiguration resource."""
 
 
 class APIServiceSpec(Model):
-    """`service` None: the API server serves it itself."""
+    """The spec of an APIService. `service` is None if the API server serves the group itself."""
 
     service: ServiceReference | None = None
     group: str = ""
@@ -74,14 +84,17 @@ class APIServiceSpec(Model):
 
 @Kind("apiservices", "apiregistration.k8s.io", namespaced=False)
 class APIService(Object):
-    spec: APIServiceSpec = empty(APIServiceSpec)
-    status: Status = empty(Status)
+    """An APIService resource."""
+
+    spec: APIServiceSpec = default_instance(APIServiceSpec)
+    status: Status = default_instance(Status)
 
     @property
     def available(self) -> Condition | None:
+        """The Available condition, or None."""
         return self.status.condition("Available")
 
 
 @Kind("customresourcedefinitions", "apiextensions.k8s.io", namespaced=False, metadata_only=True)
 class CustomResourceDefinition(Object):
-    """Metadata only: its schemas are the largest objects of many clusters, and no control reads them."""
+    """The metadata of a CustomResourceDefinition. Its schemas are very large, and no control reads them."""

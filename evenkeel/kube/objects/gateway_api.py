@@ -1,22 +1,22 @@
-"""The Gateway API: gateways, and routes from them to Services."""
+"""Gateway API resources: Gateways, routes and ReferenceGrants."""
 
 from __future__ import annotations
 
 import msgspec
 
-from evenkeel.kube.objects.base import Kind, Model, Object, Reference, Status, empty
+from evenkeel.kube.objects.base import Kind, Model, Object, Reference, Status, default_instance
 
 GROUP = "gateway.networking.k8s.io"
 
 
 class GroupReference(Reference):
-    """To an object of a kind of this API group, in any version."""
+    """A reference to an object by API group and kind, without a version."""
 
     group: str = ""
 
 
 class ParentReference(GroupReference):
-    """What a route hangs on: a Gateway unless it says otherwise (in a mesh, a Service)."""
+    """The parent that a route attaches to: a Gateway by default, or a Service in a mesh."""
 
     group: str = GROUP
     kind: str = "Gateway"
@@ -25,32 +25,44 @@ class ParentReference(GroupReference):
 
 
 class BackendReference(GroupReference):
+    """A backend of a route rule: a Service by default."""
+
     kind: str = "Service"
     port: int | None = None
     weight: int = 1
 
 
 class Mirror(Model):
-    backend_ref: BackendReference = empty(BackendReference)
+    """The `requestMirror` setting of a route filter."""
+
+    backend_ref: BackendReference = default_instance(BackendReference)
 
 
 class RouteFilter(Model):
+    """A filter of a Gateway API route rule."""
+
     type: str = ""
     request_mirror: Mirror | None = None
-    extension_ref: Reference | None = None  # to an object of the gateway's own kind
+    extension_ref: Reference | None = None  # to an implementation-specific resource
 
 
 class RouteTimeouts(Model):
+    """The timeouts of a route rule, as Gateway API duration strings."""
+
     request: str = ""
     backend_request: str = ""
 
 
 class RouteRetry(Model):
+    """The retry policy of a route rule."""
+
     attempts: int | None = None
     backoff: str = ""
 
 
 class RouteRule(Model):
+    """A rule of a Gateway API route."""
+
     name: str = ""
     backend_refs: list[BackendReference] | None = None
     filters: list[RouteFilter] | None = None
@@ -59,55 +71,63 @@ class RouteRule(Model):
 
 
 class RouteSpec(Model):
+    """The spec of a Gateway API route."""
+
     parent_refs: list[ParentReference] | None = None
     hostnames: list[str] | None = None
     rules: list[RouteRule] | None = None
 
 
 class RouteParentStatus(Status):
-    parent_ref: ParentReference = empty(ParentReference)
+    """The status of a route with respect to one of its parents."""
+
+    parent_ref: ParentReference = default_instance(ParentReference)
 
 
 class RouteStatus(Model):
+    """The status of a Gateway API route."""
+
     parents: list[RouteParentStatus] | None = None
 
 
 class Route(Object):
-    """What the kinds of routes share."""
+    """The base class of all Gateway API route kinds."""
 
-    spec: RouteSpec = empty(RouteSpec)
-    status: RouteStatus = empty(RouteStatus)
+    spec: RouteSpec = default_instance(RouteSpec)
+    status: RouteStatus = default_instance(RouteStatus)
 
 
-@Kind("httproutes", GROUP, "v1", also=("v1beta1",), optional=True)
+@Kind("httproutes", GROUP, "v1", other_versions=("v1beta1",), optional=True)
 class HTTPRoute(Route):
-    pass
+    """A Gateway API HTTPRoute resource."""
 
 
-@Kind("grpcroutes", GROUP, "v1", also=("v1alpha2",), optional=True)
+@Kind("grpcroutes", GROUP, "v1", other_versions=("v1alpha2",), optional=True)
 class GRPCRoute(Route):
-    pass
+    """A Gateway API GRPCRoute resource."""
 
 
-@Kind("tlsroutes", GROUP, "v1", also=("v1alpha3", "v1alpha2"), optional=True)
+@Kind("tlsroutes", GROUP, "v1", other_versions=("v1alpha3", "v1alpha2"), optional=True)
 class TLSRoute(Route):
-    pass
+    """A Gateway API TLSRoute resource."""
 
 
 @Kind("tcproutes", GROUP, "v1alpha2", optional=True)
 class TCPRoute(Route):
-    pass
+    """A Gateway API TCPRoute resource."""
 
 
 @Kind("udproutes", GROUP, "v1alpha2", optional=True)
 class UDPRoute(Route):
-    pass
+    """A Gateway API UDPRoute resource."""
 
 
 ROUTES = (HTTPRoute, GRPCRoute, TLSRoute, TCPRoute, UDPRoute)
 
 
 class Listener(Model):
+    """A listener of a Gateway."""
+
     name: str = ""
     port: int = 0
     protocol: str = ""
@@ -115,22 +135,28 @@ class Listener(Model):
 
 
 class GatewaySpec(Model):
+    """The spec of a Gateway."""
+
     gateway_class_name: str = ""
     listeners: list[Listener] | None = None
 
 
-@Kind("gateways", GROUP, "v1", also=("v1beta1",), optional=True)
+@Kind("gateways", GROUP, "v1", other_versions=("v1beta1",), optional=True)
 class Gateway(Object):
-    spec: GatewaySpec = empty(GatewaySpec)
+    """A Gateway resource of the Gateway API."""
+
+    spec: GatewaySpec = default_instance(GatewaySpec)
 
 
 class GrantSpec(Model):
+    """The spec of a ReferenceGrant."""
+
     from_: list[GroupReference] | None = msgspec.field(default=None, name="from")
     to: list[GroupReference] | None = None  # without a name all objects of the kind are meant
 
 
-@Kind("referencegrants", GROUP, "v1beta1", also=("v1", "v1alpha2"), optional=True)
+@Kind("referencegrants", GROUP, "v1beta1", other_versions=("v1", "v1alpha2"), optional=True)
 class ReferenceGrant(Object):
-    """Lets routes of another namespace point into this one."""
+    """A ReferenceGrant resource, which allows references from other namespaces into its own."""
 
-    spec: GrantSpec = empty(GrantSpec)
+    spec: GrantSpec = default_instance(GrantSpec)

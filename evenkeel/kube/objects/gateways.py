@@ -1,8 +1,8 @@
-"""What gateways are configured with, beside Ingress and Gateway API: each product's own kinds."""
+"""Product-specific custom resources of Traefik, Kong, Envoy Gateway, Tyk and APISIX."""
 
 from __future__ import annotations
 
-from evenkeel.kube.objects.base import Custom, Kind, Object
+from evenkeel.kube.objects.base import CustomResource, Kind, Object
 
 TRAEFIK = "traefik.io"
 KONG = "configuration.konghq.com"
@@ -10,23 +10,23 @@ ENVOY = "gateway.envoyproxy.io"
 
 
 @Kind("middlewares", TRAEFIK, "v1alpha1")
-class Middleware(Custom):
-    pass
+class Middleware(CustomResource):
+    """A Traefik Middleware resource."""
 
 
 @Kind("ingressroutes", TRAEFIK, "v1alpha1")
-class IngressRoute(Custom):
-    pass
+class IngressRoute(CustomResource):
+    """A Traefik IngressRoute resource."""
 
 
 @Kind("serverstransports", TRAEFIK, "v1alpha1")
-class ServersTransport(Custom):
-    pass
+class ServersTransport(CustomResource):
+    """A Traefik ServersTransport resource."""
 
 
 @Kind("kongplugins", KONG, optional=True)
 class KongPlugin(Object):
-    """Its fields stand beside the metadata, not below a spec."""
+    """A KongPlugin resource. Its fields are at the top level, not under `spec`."""
 
     plugin: str = ""
     disabled: bool = False
@@ -34,30 +34,32 @@ class KongPlugin(Object):
 
 @Kind("kongclusterplugins", KONG, namespaced=False, optional=True)
 class KongClusterPlugin(Object):
+    """A cluster-scoped Kong plugin resource."""
+
     plugin: str = ""
     disabled: bool = False
 
 
 @Kind("kongupstreampolicies", KONG, "v1beta1")
-class KongUpstreamPolicy(Custom):
-    pass
+class KongUpstreamPolicy(CustomResource):
+    """A KongUpstreamPolicy resource."""
 
 
 @Kind("securitypolicies", ENVOY, "v1alpha1")
-class SecurityPolicy(Custom):
-    pass
+class SecurityPolicy(CustomResource):
+    """An Envoy Gateway SecurityPolicy resource."""
 
 
 @Kind("backendtrafficpolicies", ENVOY, "v1alpha1")
-class BackendTrafficPolicy(Custom):
-    pass
+class BackendTrafficPolicy(CustomResource):
+    """An Envoy Gateway BackendTrafficPolicy resource."""
 
 
 @Kind("apidefinitions", "tyk.tyk.io", "v1alpha1", name="ApiDefinition")
-class TykApi(Custom):
-    pass
+class TykApi(CustomResource):
+    """A Tyk ApiDefinition resource."""
 
 
 @Kind("apisixroutes", "apisix.apache.org", "v2")
-class ApisixRoute(Custom):
-    pass
+class ApisixRoute(CustomResource):
+    """An Apache APISIX route resource."""

@@ -1,7 +1,7 @@
-"""Istio's kinds. `spec` stays as it came, so that fields nobody knows can be told; `declared` is it, read strictly.
+"""Istio resources. `spec` stays unstructured so that unknown fields can be found, and `typed_spec` is its typed form.
 
-Fields that later versions dropped are missing here: ACC-32 finds them. An object whose known fields have the wrong type
-does not decode, as the API server would refuse it.
+Fields that later Istio versions removed are deliberately missing, so that ACC-32 reports them. An object with a wrongly
+typed known field does not decode, because the API server would reject it.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Any, ClassVar, Generic, TypeVar, cast
 
 import msgspec
 
-from evenkeel.kube.objects.base import Custom, Kind, Model, empty
+from evenkeel.kube.objects.base import CustomResource, Kind, Model, default_instance
 from evenkeel.kube.objects.pod import LabelSelector
 
 Spec = TypeVar("Spec", bound=Model)
@@ -19,36 +19,45 @@ NETWORKING = "networking.istio.io"
 SECURITY = "security.istio.io"
 
 
-class Strict(Custom, Generic[Spec], dict=True, gc=True):
-    """A wrong type anywhere in `declared` is an error of decoding."""
+class TypedResource(CustomResource, Generic[Spec], dict=True, gc=True):
+    """A custom resource whose spec is validated against `spec_type` when it is decoded."""
 
-    shape: ClassVar[type[Any]]  # of `declared`
+    spec_type: ClassVar[type[Any]]  # of `typed_spec`
 
     def __post_init__(self) -> None:
-        self.declared  # noqa: B018 - read now, kept by cached_property
+        self.typed_spec  # noqa: B018 - read now, kept by cached_property
 
     @cached_property
-    def declared(self) -> Spec:
-        return cast(Spec, msgspec.convert(self.spec, self.shape))
+    def typed_spec(self) -> Spec:
+        """The spec, converted to `spec_type`."""
+        return cast(Spec, msgspec.convert(self.spec, self.spec_type))
 
 
 class PortSelector(Model):
+    """The port of an Istio destination."""
+
     number: int = 0
 
 
 class Destination(Model):
+    """The host, subset and port to which a VirtualService routes."""
+
     host: str = ""
     subset: str = ""
     port: PortSelector | None = None
 
 
 class WeightedDestination(Model):
-    destination: Destination = empty(Destination)
+    """A destination of a VirtualService route, with its share of the traffic."""
+
+    destination: Destination = default_instance(Destination)
     weight: int = 0
     headers: dict[str, Any] | None = None
 
 
 class Retries(Model):
+    """The retry policy of a VirtualService route."""
+
     attempts: int | None = None
     per_try_timeout: str = ""
     retry_on: str = ""
@@ -58,23 +67,29 @@ class Retries(Model):
 
 
 class Delegate(Model):
+    """A reference to the VirtualService to which a route is delegated."""
+
     name: str = ""
     namespace: str = ""
 
 
 class MirrorDestination(Model):
-    destination: Destination = empty(Destination)
+    """A destination to which a VirtualService mirrors requests."""
+
+    destination: Destination = default_instance(Destination)
     percentage: dict[str, Any] | None = None
 
 
 class StreamRoute(Model):
-    """A TCP or TLS route."""
+    """A TCP or TLS route of a VirtualService."""
 
     match: list[dict[str, Any]] | None = None
     route: list[WeightedDestination] | None = None
 
 
 class HTTPRoute(StreamRoute):
+    """An HTTP route of a VirtualService."""
+
     name: str = ""
     redirect: dict[str, Any] | None = None
     direct_response: dict[str, Any] | None = None
@@ -91,6 +106,8 @@ class HTTPRoute(StreamRoute):
 
 
 class VirtualServiceSpec(Model):
+    """The spec of a VirtualService."""
+
     hosts: list[str] | None = None
     gateways: list[str] | None = None
     http: list[HTTPRoute] | None = None
@@ -99,12 +116,16 @@ class VirtualServiceSpec(Model):
     export_to: list[str] | None = None
 
 
-@Kind("virtualservices", NETWORKING, "v1", also=("v1beta1", "v1alpha3"))
-class VirtualService(Strict[VirtualServiceSpec]):
-    shape = VirtualServiceSpec
+@Kind("virtualservices", NETWORKING, "v1", other_versions=("v1beta1", "v1alpha3"))
+class VirtualService(TypedResource[VirtualServiceSpec]):
+    """An Istio VirtualService resource."""
+
+    spec_type = VirtualServiceSpec
 
 
 class TCPPool(Model):
+    """The TCP settings of a DestinationRule's connection pool."""
+
     max_connections: int | None = None
     connect_timeout: str = ""
     tcp_keepalive: dict[str, Any] | None = None
@@ -113,6 +134,8 @@ class TCPPool(Model):
 
 
 class HTTPPool(Model):
+    """The HTTP settings of a DestinationRule's connection pool."""
+
     http1_max_pending_requests: int | None = None
     http2_max_requests: int | None = None
     max_requests_per_connection: int | None = None
@@ -124,12 +147,14 @@ class HTTPPool(Model):
 
 
 class ConnectionPool(Model):
+    """The `connectionPool` settings of a traffic policy."""
+
     tcp: TCPPool | None = None
     http: HTTPPool | None = None
 
     @property
     def limited(self) -> bool:
-        """Whether it bounds what waits for or works on the service; how long a connection is used bounds nothing."""
+        """Whether connections, pending requests or concurrent requests are limited. Lifetimes don't count."""
         bounds = []
         if self.tcp is not None:
             bounds.append(self.tcp.max_connections)
@@ -139,6 +164,8 @@ class ConnectionPool(Model):
 
 
 class OutlierDetection(Model):
+    """The settings by which a DestinationRule ejects failing endpoints."""
+
     split_external_local_origin_errors: bool | None = None
     consecutive_local_origin_failures: int | None = None
     consecutive_gateway_errors: int | None = None
@@ -150,6 +177,8 @@ class OutlierDetection(Model):
 
 
 class LoadBalancer(Model):
+    """The load balancing settings of a DestinationRule."""
+
     simple: str = ""
     consistent_hash: dict[str, Any] | None = None
     locality_lb_setting: dict[str, Any] | None = None
@@ -157,6 +186,8 @@ class LoadBalancer(Model):
 
 
 class Policy(Model):
+    """The settings that a traffic policy and its port-level overrides have in common."""
+
     load_balancer: LoadBalancer | None = None
     connection_pool: ConnectionPool | None = None
     outlier_detection: OutlierDetection | None = None
@@ -164,10 +195,14 @@ class Policy(Model):
 
 
 class PortPolicy(Policy):
+    """The traffic policy of a DestinationRule for one port."""
+
     port: PortSelector | None = None
 
 
 class TrafficPolicy(Policy):
+    """The traffic policy of a DestinationRule or of one of its subsets."""
+
     port_level_settings: list[PortPolicy] | None = None
     tunnel: dict[str, Any] | None = None
     proxy_protocol: dict[str, Any] | None = None
@@ -175,12 +210,16 @@ class TrafficPolicy(Policy):
 
 
 class Subset(Model):
+    """A named subset of a service's endpoints in a DestinationRule."""
+
     name: str = ""
     labels: dict[str, str] | None = None
     traffic_policy: TrafficPolicy | None = None
 
 
 class DestinationRuleSpec(Model):
+    """The spec of a DestinationRule."""
+
     host: str = ""
     traffic_policy: TrafficPolicy | None = None
     subsets: list[Subset] | None = None
@@ -188,12 +227,16 @@ class DestinationRuleSpec(Model):
     workload_selector: LabelSelector | None = None
 
 
-@Kind("destinationrules", NETWORKING, "v1", also=("v1beta1", "v1alpha3"))
-class DestinationRule(Strict[DestinationRuleSpec]):
-    shape = DestinationRuleSpec
+@Kind("destinationrules", NETWORKING, "v1", other_versions=("v1beta1", "v1alpha3"))
+class DestinationRule(TypedResource[DestinationRuleSpec]):
+    """An Istio DestinationRule resource."""
+
+    spec_type = DestinationRuleSpec
 
 
 class WorkloadEndpoint(Model):
+    """An endpoint of a ServiceEntry."""
+
     address: str = ""
     ports: dict[str, int] | None = None
     labels: dict[str, str] | None = None
@@ -204,6 +247,8 @@ class WorkloadEndpoint(Model):
 
 
 class ServiceEntrySpec(Model):
+    """The spec of a ServiceEntry."""
+
     hosts: list[str] | None = None
     location: str = "MESH_EXTERNAL"
     resolution: str = "NONE"
@@ -215,55 +260,69 @@ class ServiceEntrySpec(Model):
     subject_alt_names: list[str] | None = None
 
 
-@Kind("serviceentries", NETWORKING, "v1", also=("v1beta1", "v1alpha3"), name="ServiceEntry")
-class ServiceEntry(Strict[ServiceEntrySpec]):
-    shape = ServiceEntrySpec
+@Kind("serviceentries", NETWORKING, "v1", other_versions=("v1beta1", "v1alpha3"), name="ServiceEntry")
+class ServiceEntry(TypedResource[ServiceEntrySpec]):
+    """An Istio ServiceEntry resource."""
+
+    spec_type = ServiceEntrySpec
 
 
-@Kind("gateways", NETWORKING, "v1", also=("v1beta1", "v1alpha3"), name="Gateway")
-class IstioGateway(Custom):
+@Kind("gateways", NETWORKING, "v1", other_versions=("v1beta1", "v1alpha3"), name="Gateway")
+class IstioGateway(CustomResource):
+    """An Istio Gateway resource, as distinct from the Gateway API's."""
+
     @property
     def selector(self) -> dict[str, str]:
-        """Labels of the proxies that it configures."""
-        found = self.spec.get("selector")
-        return {str(k): str(v) for k, v in found.items()} if isinstance(found, dict) else {}
+        """The labels of the proxy pods that the Gateway configures."""
+        labels = self.spec.get("selector")
+        return {str(k): str(v) for k, v in labels.items()} if isinstance(labels, dict) else {}
 
 
 @Kind("envoyfilters", NETWORKING, "v1alpha3")
-class EnvoyFilter(Custom):
-    pass
+class EnvoyFilter(CustomResource):
+    """An Istio EnvoyFilter resource."""
 
 
 class WorkloadSelector(Model):
+    """The labels of the pods to which an Istio policy applies."""
+
     match_labels: dict[str, str] | None = None
 
 
 class MutualTLS(Model):
+    """The mutual TLS mode of a PeerAuthentication."""
+
     mode: str = "UNSET"
 
 
 class PeerAuthenticationSpec(Model):
+    """The spec of a PeerAuthentication."""
+
     selector: WorkloadSelector | None = None
     mtls: MutualTLS | None = None
     port_level_mtls: dict[str | int, MutualTLS] | None = None
 
 
-@Kind("peerauthentications", SECURITY, "v1", also=("v1beta1",))
-class PeerAuthentication(Strict[PeerAuthenticationSpec]):
-    shape = PeerAuthenticationSpec
+@Kind("peerauthentications", SECURITY, "v1", other_versions=("v1beta1",))
+class PeerAuthentication(TypedResource[PeerAuthenticationSpec]):
+    """An Istio PeerAuthentication resource."""
+
+    spec_type = PeerAuthenticationSpec
 
     @property
     def mode(self) -> str:
-        """STRICT, PERMISSIVE or DISABLE; UNSET inherits from the namespace, then from the mesh."""
-        return self.declared.mtls.mode if self.declared.mtls else "UNSET"
+        """The mTLS mode: STRICT, PERMISSIVE, DISABLE, or UNSET to inherit from the namespace and then the mesh."""
+        return self.typed_spec.mtls.mode if self.typed_spec.mtls else "UNSET"
 
     @property
-    def of_namespace(self) -> bool:
-        """Whether it holds for all of its namespace: it selects no workload."""
-        return self.declared.selector is None or not self.declared.selector.match_labels
+    def namespace_wide(self) -> bool:
+        """Whether the policy has no workload selector, and so applies to its whole namespace."""
+        return self.typed_spec.selector is None or not self.typed_spec.selector.match_labels
 
 
 class Source(Model):
+    """The source of a request in an AuthorizationPolicy rule."""
+
     principals: list[str] | None = None
     not_principals: list[str] | None = None
     request_principals: list[str] | None = None
@@ -279,16 +338,22 @@ class Source(Model):
 
 
 class From(Model):
-    source: Source = empty(Source)
+    """An entry in the `from` list of an AuthorizationPolicy rule."""
+
+    source: Source = default_instance(Source)
 
 
 class AuthorizationRule(Model):
+    """A rule of an AuthorizationPolicy."""
+
     from_: list[From] | None = msgspec.field(default=None, name="from")
     to: list[dict[str, Any]] | None = None
     when: list[dict[str, Any]] | None = None
 
 
 class AuthorizationPolicySpec(Model):
+    """The spec of an AuthorizationPolicy."""
+
     selector: WorkloadSelector | None = None
     target_ref: dict[str, Any] | None = None
     target_refs: list[dict[str, Any]] | None = None
@@ -297,21 +362,23 @@ class AuthorizationPolicySpec(Model):
     provider: dict[str, Any] | None = None
 
 
-@Kind("authorizationpolicies", SECURITY, "v1", also=("v1beta1",))
-class AuthorizationPolicy(Strict[AuthorizationPolicySpec]):
-    shape = AuthorizationPolicySpec
+@Kind("authorizationpolicies", SECURITY, "v1", other_versions=("v1beta1",))
+class AuthorizationPolicy(TypedResource[AuthorizationPolicySpec]):
+    """An Istio AuthorizationPolicy resource."""
+
+    spec_type = AuthorizationPolicySpec
 
 
-@Kind("requestauthentications", SECURITY, "v1", also=("v1beta1",))
-class RequestAuthentication(Custom):
-    pass
+@Kind("requestauthentications", SECURITY, "v1", other_versions=("v1beta1",))
+class RequestAuthentication(CustomResource):
+    """An Istio RequestAuthentication resource."""
 
 
-@Kind("istiooperators", "install.istio.io", "v1alpha1", makes_pods=True)
-class IstioOperator(Custom):
-    """What istioctl installs Istio from."""
+@Kind("istiooperators", "install.istio.io", "v1alpha1", creates_pods=True)
+class IstioOperator(CustomResource):
+    """An IstioOperator resource, from which istioctl installs Istio."""
 
 
-@Kind("istios", "sailoperator.io", "v1", also=("v1alpha1",), namespaced=False, makes_pods=True)
-class Istio(Custom):
-    """What the Sail operator installs Istio from."""
+@Kind("istios", "sailoperator.io", "v1", other_versions=("v1alpha1",), namespaced=False, creates_pods=True)
+class Istio(CustomResource):
+    """An Istio resource, from which the Sail operator installs Istio."""

@@ -1,47 +1,47 @@
-"""What watches applications: Prometheus and Alertmanager, Jaeger, Tempo, OpenTelemetry, as their operators see them."""
+"""Custom resources of the Prometheus, Jaeger, Tempo and OpenTelemetry operators."""
 
 from __future__ import annotations
 
-from evenkeel.kube.objects.base import Custom, Kind
+from evenkeel.kube.objects.base import CustomResource, Kind
 
 MONITORING = "monitoring.coreos.com"
 
 
-@Kind("prometheuses", MONITORING, makes_pods=True)
-class Prometheus(Custom):
-    pass
+@Kind("prometheuses", MONITORING, creates_pods=True)
+class Prometheus(CustomResource):
+    """A Prometheus resource of the Prometheus Operator."""
 
 
-@Kind("alertmanagers", MONITORING, makes_pods=True)
-class Alertmanager(Custom):
-    pass
+@Kind("alertmanagers", MONITORING, creates_pods=True)
+class Alertmanager(CustomResource):
+    """An Alertmanager resource of the Prometheus Operator."""
 
 
 @Kind("servicemonitors", MONITORING)
-class ServiceMonitor(Custom):
-    pass
+class ServiceMonitor(CustomResource):
+    """A ServiceMonitor resource of the Prometheus Operator."""
 
 
 @Kind("podmonitors", MONITORING)
-class PodMonitor(Custom):
-    pass
+class PodMonitor(CustomResource):
+    """A PodMonitor resource of the Prometheus Operator."""
 
 
 @Kind("prometheusrules", MONITORING)
-class PrometheusRule(Custom):
-    pass
+class PrometheusRule(CustomResource):
+    """A PrometheusRule resource of the Prometheus Operator."""
 
 
-@Kind("jaegers", "jaegertracing.io", makes_pods=True)
-class Jaeger(Custom):
-    pass
+@Kind("jaegers", "jaegertracing.io", creates_pods=True)
+class Jaeger(CustomResource):
+    """A Jaeger resource of the Jaeger operator."""
 
 
-@Kind("tempostacks", "tempo.grafana.com", "v1alpha1", makes_pods=True)
-class TempoStack(Custom):
-    pass
+@Kind("tempostacks", "tempo.grafana.com", "v1alpha1", creates_pods=True)
+class TempoStack(CustomResource):
+    """A TempoStack resource of the Tempo operator."""
 
 
-@Kind("opentelemetrycollectors", "opentelemetry.io", "v1beta1", also=("v1alpha1",), makes_pods=True)
-class OpenTelemetryCollector(Custom):
-    pass
+@Kind("opentelemetrycollectors", "opentelemetry.io", "v1beta1", other_versions=("v1alpha1",), creates_pods=True)
+class OpenTelemetryCollector(CustomResource):
+    """An OpenTelemetryCollector resource of the OpenTelemetry operator."""

@@ -1,34 +1,52 @@
-"""Pods, and the template every workload makes them from."""
+"""Pods and pod templates."""
 
 from __future__ import annotations
 
 import msgspec
 
-from evenkeel.kube.objects.base import ImageReference, Kind, Metadata, Model, Object, Status, Text, empty, numbered
+from evenkeel.kube.objects.base import (
+    FreeText,
+    ImageReference,
+    Kind,
+    Metadata,
+    Model,
+    Object,
+    Status,
+    default_instance,
+    with_field_paths,
+)
 
 
 class HTTPGet(Model):
-    path: Text = "/"
+    """The `httpGet` action of a probe or lifecycle hook."""
+
+    path: FreeText = "/"
     port: int | str = 0
     scheme: str = "HTTP"
-    host: Text = ""  # the pod's own address unless said otherwise
+    host: FreeText = ""  # defaults to the pod's IP address
 
 
 class TCPSocket(Model):
+    """The `tcpSocket` action of a probe or lifecycle hook."""
+
     port: int | str = 0
 
 
 class GRPC(Model):
+    """The `grpc` action of a probe."""
+
     port: int = 0
-    service: Text | None = None
+    service: FreeText | None = None
 
 
 class Exec(Model):
-    command: list[Text] | None = None
+    """The `exec` action of a probe or lifecycle hook."""
+
+    command: list[FreeText] | None = None
 
 
 class Action(Model):
-    """What a kubelet does to a container."""
+    """The actions that probes and lifecycle hooks have in common."""
 
     exec: Exec | None = None
     http_get: HTTPGet | None = None
@@ -36,7 +54,10 @@ class Action(Model):
 
 
 class Probe(Action):
-    """Times in seconds."""
+    """A liveness, readiness or startup probe, with the API's defaults.
+
+    Source: Kubernetes documentation, "Configure Liveness, Readiness and Startup Probes".
+    """
 
     grpc: GRPC | None = None
     initial_delay_seconds: int = 0
@@ -47,6 +68,8 @@ class Probe(Action):
 
 
 class ContainerPort(Model):
+    """A port that a container declares."""
+
     container_port: int = 0
     name: str = ""
     protocol: str = "TCP"
@@ -62,41 +85,57 @@ class NamedReference(Model):
 
 
 class EnvSource(Model):
+    """The `valueFrom` of an environment variable."""
+
     config_map_key_ref: NamedReference | None = None
     secret_key_ref: NamedReference | None = None
 
 
 class EnvVar(Model):
+    """An environment variable of a container."""
+
     name: str = ""
-    value: Text = ""
+    value: FreeText = ""
     value_from: EnvSource | None = None
 
 
 class EnvFrom(Model):
+    """An entry of a container's `envFrom`."""
+
     prefix: str = ""
     config_map_ref: NamedReference | None = None
     secret_ref: NamedReference | None = None
 
 
 class Resources(Model):
+    """Resource requests and limits, as quantities by resource name."""
+
     requests: dict[str, str | int | float] | None = None
     limits: dict[str, str | int | float] | None = None
 
 
 class Sleep(Model):
+    """The `sleep` action of a lifecycle hook."""
+
     seconds: int = 0
 
 
 class Handler(Action):
+    """The action of a `postStart` or `preStop` hook."""
+
     sleep: Sleep | None = None
 
 
 class Lifecycle(Model):
+    """The lifecycle hooks of a container."""
+
     post_start: Handler | None = None
     pre_stop: Handler | None = None
 
 
 class VolumeMount(Model):
+    """The mount of a volume in a container."""
+
     name: str = ""
     mount_path: str = ""
     sub_path: str = ""
@@ -104,18 +143,22 @@ class VolumeMount(Model):
 
 
 class SecurityContext(Model):
+    """The fields of a security context that controls read."""
+
     privileged: bool | None = None
 
 
 class Container(Model):
+    """A container or init container of a pod."""
+
     name: str = ""
     image: ImageReference = ""
-    command: list[Text] | None = None
-    args: list[Text] | None = None
+    command: list[FreeText] | None = None
+    args: list[FreeText] | None = None
     ports: list[ContainerPort] | None = None
     env: list[EnvVar] | None = None
     env_from: list[EnvFrom] | None = None
-    resources: Resources = empty(Resources)
+    resources: Resources = default_instance(Resources)
     readiness_probe: Probe | None = None
     liveness_probe: Probe | None = None
     startup_probe: Probe | None = None
@@ -125,55 +168,70 @@ class Container(Model):
     restart_policy: str | None = None  # "Always" makes an init container a sidecar
 
     @property
-    def words(self) -> list[str]:
-        """Its command line, a shell's script split at blanks."""
-        given = [*(self.command or ()), *(self.args or ())]
-        return [word.strip("\"'") for text in given for word in text.split()]
+    def command_words(self) -> list[str]:
+        """The words of `command` and `args`. An inline shell script is split at whitespace."""
+        arguments = [*(self.command or ()), *(self.args or ())]
+        return [word.strip("\"'") for text in arguments for word in text.split()]
 
     @property
     def flags(self) -> dict[str, str]:
-        """What its command line sets: `--name=value`, `--name value`, and bare `--name` ("true")."""
-        found: dict[str, str] = {}
-        last = ""
-        for word in self.words:
+        """The command-line flags by name: `--name=value`, `--name value`, and a bare `--name` as "true"."""
+        flags: dict[str, str] = {}
+        pending_flag = ""
+        for word in self.command_words:
             if word.startswith("-"):
-                last, equals, value = word.lstrip("-").partition("=")
-                found[last] = value if equals else "true"
-                last = "" if equals else last
-            elif last:
-                found[last], last = word, ""
-        return found
+                pending_flag, equals, value = word.lstrip("-").partition("=")
+                flags[pending_flag] = value if equals else "true"
+                pending_flag = "" if equals else pending_flag
+            elif pending_flag:
+                flags[pending_flag] = word
+                pending_flag = ""
+        return flags
 
 
 class SecretVolume(Model):
+    """A volume with the content of a Secret."""
+
     secret_name: str = ""
     optional: bool | None = False
 
 
 class ClaimVolume(Model):
+    """A volume that refers to a PersistentVolumeClaim."""
+
     claim_name: str = ""
     read_only: bool = False
 
 
 class HostPath(Model):
+    """A volume with a path of the node's file system."""
+
     path: str = ""
     type: str = ""
 
 
 class EmptyDir(Model):
+    """A volume that lasts as long as its pod."""
+
     medium: str = ""
 
 
 class ProjectedSource(Model):
+    """One source of a projected volume."""
+
     config_map: NamedReference | None = None
     secret: NamedReference | None = None
 
 
 class Projected(Model):
+    """A volume that combines several sources."""
+
     sources: list[ProjectedSource] | None = None
 
 
 class Volume(Model):
+    """An entry of a pod's `volumes`."""
+
     name: str = ""
     config_map: NamedReference | None = None
     secret: SecretVolume | None = None
@@ -184,7 +242,7 @@ class Volume(Model):
 
 
 class Requirement(Model):
-    """One expression of a label selector."""
+    """One match expression of a label selector or node selector term."""
 
     key: str = ""
     operator: str = ""
@@ -192,11 +250,18 @@ class Requirement(Model):
 
 
 class LabelSelector(Model):
+    """A label selector, whose labels and expressions must all match."""
+
     match_labels: dict[str, str] | None = None
     match_expressions: list[Requirement] | None = None
 
 
 class Toleration(Model):
+    """An entry of a pod's `tolerations`.
+
+    Source: Kubernetes documentation, "Taints and Tolerations".
+    """
+
     key: str = ""
     operator: str = "Equal"
     value: str = ""
@@ -205,6 +270,11 @@ class Toleration(Model):
 
 
 class SpreadConstraint(Model):
+    """An entry of a pod's `topologySpreadConstraints`.
+
+    Source: Kubernetes documentation, "Pod Topology Spread Constraints".
+    """
+
     max_skew: int = 1
     topology_key: str = ""
     when_unsatisfiable: str = "DoNotSchedule"
@@ -216,6 +286,8 @@ class SpreadConstraint(Model):
 
 
 class PodAffinityTerm(Model):
+    """A term of pod affinity or anti-affinity."""
+
     label_selector: LabelSelector | None = None
     topology_key: str = ""
     namespaces: list[str] | None = None
@@ -224,11 +296,15 @@ class PodAffinityTerm(Model):
 
 
 class WeightedPodAffinityTerm(Model):
+    """A preferred term of pod affinity or anti-affinity."""
+
     weight: int = 0
-    pod_affinity_term: PodAffinityTerm = empty(PodAffinityTerm)
+    pod_affinity_term: PodAffinityTerm = default_instance(PodAffinityTerm)
 
 
 class PodAntiAffinity(Model):
+    """The required and preferred anti-affinity terms of a pod."""
+
     required: list[PodAffinityTerm] | None = msgspec.field(
         default=None, name="requiredDuringSchedulingIgnoredDuringExecution"
     )
@@ -238,24 +314,34 @@ class PodAntiAffinity(Model):
 
 
 class NodeSelectorTerm(Model):
+    """A term of a node selector, whose requirements must all hold."""
+
     match_expressions: list[Requirement] | None = None
     match_fields: list[Requirement] | None = None
 
 
 class NodeSelector(Model):
+    """A node selector, of whose terms at least one must hold."""
+
     node_selector_terms: list[NodeSelectorTerm] | None = None
 
 
 class NodeAffinity(Model):
+    """The required node affinity of a pod. Preferred terms are not read."""
+
     required: NodeSelector | None = msgspec.field(default=None, name="requiredDuringSchedulingIgnoredDuringExecution")
 
 
 class Affinity(Model):
+    """The scheduling affinities of a pod."""
+
     node_affinity: NodeAffinity | None = None
-    pod_anti_affinity: PodAntiAffinity = empty(PodAntiAffinity)
+    pod_anti_affinity: PodAntiAffinity = default_instance(PodAntiAffinity)
 
 
 class PodSpec(Model):
+    """The `spec` of a pod or pod template."""
+
     containers: list[Container] | None = None
     init_containers: list[Container] | None = None
     volumes: list[Volume] | None = None
@@ -263,77 +349,100 @@ class PodSpec(Model):
     termination_grace_period_seconds: int | None = None
     node_name: str = ""
     node_selector: dict[str, str] | None = None
-    affinity: Affinity = empty(Affinity)
+    affinity: Affinity = default_instance(Affinity)
     tolerations: list[Toleration] | None = None
     topology_spread_constraints: list[SpreadConstraint] | None = None
     priority_class_name: str = ""
     priority: int | None = None
     service_account_name: str = ""
-    service_account: str = ""  # its older name, which is still served
+    service_account: str = ""  # the deprecated alias of serviceAccountName
     host_network: bool = False
     dns_policy: str = "ClusterFirst"
     automount_service_account_token: bool | None = None
-    resources: Resources = empty(Resources)  # of the pod as a whole
+    resources: Resources = default_instance(Resources)  # pod-level resources
 
     @property
-    def account(self) -> str:
-        """The service account that it runs as."""
+    def effective_service_account(self) -> str:
+        """The name of the service account that the pod runs as; "default" if none is set.
+
+        Source: Kubernetes documentation, "Service Accounts".
+        """
         return self.service_account_name or self.service_account or "default"
 
     @property
     def grace_seconds(self) -> int:
-        """Seconds between SIGTERM and SIGKILL; 30 unless said otherwise."""
+        """The termination grace period in seconds; 30 by default.
+
+        Source: Kubernetes documentation, "Pod Lifecycle".
+        """
         return 30 if self.termination_grace_period_seconds is None else self.termination_grace_period_seconds
 
     @property
     def all_containers(self) -> list[tuple[str, Container]]:
-        """Every container, also those that only run at the start, with its field."""
-        return numbered("initContainers", self.init_containers) + numbered("containers", self.containers)
+        """All init containers and regular containers, each with its field path within the spec."""
+        return with_field_paths("initContainers", self.init_containers) + with_field_paths(
+            "containers", self.containers
+        )
 
     @property
     def sidecars(self) -> list[Container]:
-        """Init containers that keep running beside the others (restartPolicy Always)."""
+        """The init containers with `restartPolicy: Always`, which keep running beside the others.
+
+        Source: Kubernetes documentation, "Sidecar Containers".
+        """
         return [c for c in self.init_containers if c.restart_policy == "Always"] if self.init_containers else []
 
     @property
     def running_containers(self) -> list[Container]:
-        """Containers that run for the pod's whole life: the ordinary ones, then the sidecars."""
+        """The containers that run for the pod's whole life: regular containers, then sidecars."""
         return [*(self.containers or ()), *self.sidecars] if self.init_containers else self.containers or []
 
 
 class PodTemplate(Model):
-    metadata: Metadata = empty(Metadata)
-    spec: PodSpec = empty(PodSpec)
+    """The template from which a workload creates its pods."""
+
+    metadata: Metadata = default_instance(Metadata)
+    spec: PodSpec = default_instance(PodSpec)
 
 
 class Terminated(Model):
+    """The state of a container that has terminated."""
+
     reason: str = ""
     exit_code: int = 0
     finished_at: str | None = None
 
 
 class Waiting(Model):
+    """The state of a container that is not running yet."""
+
     reason: str = ""
-    message: Text = ""
+    message: FreeText = ""
 
 
 class ContainerState(Model):
+    """The current or last state of a container."""
+
     waiting: Waiting | None = None
     terminated: Terminated | None = None
 
 
 class ContainerStatus(Model):
+    """The status of one container of a pod."""
+
     name: str = ""
     restart_count: int = 0
     container_id: str = msgspec.field(default="", name="containerID")
-    state: ContainerState = empty(ContainerState)
-    last_state: ContainerState = empty(ContainerState)
+    state: ContainerState = default_instance(ContainerState)
+    last_state: ContainerState = default_instance(ContainerState)
 
 
 class PodStatus(Status):
+    """The status of a Pod."""
+
     phase: str = "Pending"
-    reason: str = ""  # why it failed as a whole: "Evicted"
-    message: Text = ""
+    reason: str = ""  # why the pod failed, such as "Evicted"
+    message: FreeText = ""
     container_statuses: list[ContainerStatus] | None = None
     init_container_statuses: list[ContainerStatus] | None = None
     pod_ip: str = msgspec.field(default="", name="podIP")
@@ -343,25 +452,31 @@ class PodStatus(Status):
 
 @Kind("pods")
 class Pod(Object):
-    spec: PodSpec = empty(PodSpec)
-    status: PodStatus = empty(PodStatus)
+    """A Pod resource."""
+
+    spec: PodSpec = default_instance(PodSpec)
+    status: PodStatus = default_instance(PodStatus)
 
     @property
     def ready(self) -> bool:
-        """In the sense of endpoints: the Ready condition holds and the pod is not being deleted."""
-        return not self.metadata.deletion_timestamp and self.status.holds("Ready")
+        """Whether the pod counts as a ready endpoint: its Ready condition is true and it is not terminating."""
+        return not self.metadata.deletion_timestamp and self.status.condition_is_true("Ready")
 
     @property
     def finished(self) -> bool:
+        """Whether the pod is in the phase Succeeded or Failed."""
         return self.status.phase in ("Succeeded", "Failed")
 
     @property
     def restarts(self) -> int:
-        """Of all its containers."""
+        """The total restart count of the pod's regular containers."""
         return sum(c.restart_count for c in self.status.container_statuses or ())
 
     @property
     def static(self) -> bool:
-        """Made by a kubelet from a file on its node; the API only shows a mirror of it."""
+        """Whether this is the mirror of a static pod, which a kubelet runs from a file on its node.
+
+        Source: Kubernetes documentation, "Create static Pods".
+        """
         owner = self.controller
         return "kubernetes.io/config.mirror" in self.annotations or (owner is not None and owner.kind == "Node")

@@ -1,4 +1,4 @@
-"""What bounds workloads: disruption budgets, autoscalers, quotas, network policies."""
+"""PodDisruptionBudgets, autoscalers, PriorityClasses, quotas and network policies."""
 
 from __future__ import annotations
 
@@ -6,12 +6,17 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.kube.objects.base import Custom, Kind, Model, Object, Reference, Status, empty
+from evenkeel.kube.objects.base import CustomResource, Kind, Model, Object, Reference, Status, default_instance
 from evenkeel.kube.objects.pod import LabelSelector
 
 
 class BudgetSpec(Model):
-    """`selector` None selects nothing, an empty one every pod of the namespace (policy/v1)."""
+    """The spec of a PodDisruptionBudget.
+
+    In policy/v1, an absent `selector` selects no pod and an empty one selects every pod in the namespace.
+
+    Source: Kubernetes documentation, "Specifying a Disruption Budget for your Application".
+    """
 
     min_available: int | str | None = None
     max_unavailable: int | str | None = None
@@ -20,6 +25,8 @@ class BudgetSpec(Model):
 
 
 class BudgetStatus(Status):
+    """The status of a PodDisruptionBudget."""
+
     current_healthy: int = 0
     desired_healthy: int = 0
     disruptions_allowed: int = 0
@@ -28,12 +35,16 @@ class BudgetStatus(Status):
 
 @Kind("poddisruptionbudgets", "policy")
 class PodDisruptionBudget(Object):
-    spec: BudgetSpec = empty(BudgetSpec)
+    """A PodDisruptionBudget resource."""
+
+    spec: BudgetSpec = default_instance(BudgetSpec)
     status: BudgetStatus | None = None
 
 
 class HorizontalPodAutoscalerSpec(Model):
-    scale_target_ref: Reference = empty(Reference)
+    """The spec of a HorizontalPodAutoscaler."""
+
+    scale_target_ref: Reference = default_instance(Reference)
     min_replicas: int | None = None
     max_replicas: int = 0
     metrics: list[dict[str, Any]] | None = None
@@ -41,60 +52,76 @@ class HorizontalPodAutoscalerSpec(Model):
 
 
 class HorizontalPodAutoscalerStatus(Status):
+    """The status of a HorizontalPodAutoscaler."""
+
     current_replicas: int | None = None
     desired_replicas: int | None = None
 
 
-@Kind("horizontalpodautoscalers", "autoscaling", "v2", also=("v1",))
+@Kind("horizontalpodautoscalers", "autoscaling", "v2", other_versions=("v1",))
 class HorizontalPodAutoscaler(Object):
-    spec: HorizontalPodAutoscalerSpec = empty(HorizontalPodAutoscalerSpec)
-    status: HorizontalPodAutoscalerStatus = empty(HorizontalPodAutoscalerStatus)
+    """A HorizontalPodAutoscaler resource."""
+
+    spec: HorizontalPodAutoscalerSpec = default_instance(HorizontalPodAutoscalerSpec)
+    status: HorizontalPodAutoscalerStatus = default_instance(HorizontalPodAutoscalerStatus)
 
     @property
     def target(self) -> Reference:
+        """The workload that is scaled."""
         return self.spec.scale_target_ref
 
     @property
-    def floor(self) -> int:
-        """The fewest replicas it will leave; 1 unless said otherwise."""
+    def min_replicas(self) -> int:
+        """The minimum number of replicas; 1 by default.
+
+        Source: Kubernetes documentation, "HorizontalPodAutoscaler" in the API reference.
+        """
         return 1 if self.spec.min_replicas is None else self.spec.min_replicas
 
     @property
-    def ceiling(self) -> int:
+    def max_replicas(self) -> int:
+        """The maximum number of replicas."""
         return self.spec.max_replicas
 
 
 class ScaledObjectSpec(Model):
-    scale_target_ref: Reference = empty(Reference)
+    """The spec of a KEDA ScaledObject."""
+
+    scale_target_ref: Reference = default_instance(Reference)
     min_replica_count: int | None = None
     max_replica_count: int | None = None
 
 
 @Kind("scaledobjects", "keda.sh", "v1alpha1", optional=True)
 class ScaledObject(Object):
-    """KEDA's autoscaler."""
+    """A KEDA ScaledObject resource.
 
-    spec: ScaledObjectSpec = empty(ScaledObjectSpec)
+    Source of the defaults: KEDA documentation, "ScaledObject specification".
+    """
+
+    spec: ScaledObjectSpec = default_instance(ScaledObjectSpec)
 
     @property
     def target(self) -> Reference:
-        """A Deployment unless said otherwise."""
+        """The workload that is scaled. Its kind defaults to Deployment."""
         target = self.spec.scale_target_ref
         return Reference(api_version=target.api_version, kind=target.kind or "Deployment", name=target.name)
 
     @property
-    def floor(self) -> int:
-        """The fewest replicas it will leave; 0, scale to zero, unless said otherwise."""
+    def min_replicas(self) -> int:
+        """The minimum number of replicas; 0 (scale to zero) by default."""
         return self.spec.min_replica_count or 0
 
     @property
-    def ceiling(self) -> int:
-        """The most replicas it will make; 100 unless said otherwise."""
+    def max_replicas(self) -> int:
+        """The maximum number of replicas; 100 by default."""
         return 100 if self.spec.max_replica_count is None else self.spec.max_replica_count
 
 
 @Kind("priorityclasses", "scheduling.k8s.io", namespaced=False)
 class PriorityClass(Object):
+    """A PriorityClass resource."""
+
     value: int = 0
     global_default: bool = False
     preemption_policy: str = "PreemptLowerPriority"
@@ -102,33 +129,41 @@ class PriorityClass(Object):
 
 @Kind("resourcequotas")
 class ResourceQuota(Object):
+    """A ResourceQuota resource, with an unstructured spec."""
+
     spec: dict[str, Any] = msgspec.field(default_factory=dict)
 
 
 class LimitRangeSpec(Model):
+    """The spec of a LimitRange."""
+
     limits: list[dict[str, Any]] | None = None
 
 
 @Kind("limitranges")
 class LimitRange(Object):
-    spec: LimitRangeSpec = empty(LimitRangeSpec)
+    """A LimitRange resource."""
+
+    spec: LimitRangeSpec = default_instance(LimitRangeSpec)
 
 
 @Kind("networkpolicies", "networking.k8s.io")
 class NetworkPolicy(Object):
+    """A NetworkPolicy resource, with an unstructured spec."""
+
     spec: dict[str, Any] = msgspec.field(default_factory=dict)
 
 
 @Kind("ciliumnetworkpolicies", "cilium.io", "v2")
-class CiliumNetworkPolicy(Custom):
-    pass
+class CiliumNetworkPolicy(CustomResource):
+    """A namespaced Cilium network policy."""
 
 
 @Kind("ciliumclusterwidenetworkpolicies", "cilium.io", "v2", namespaced=False)
-class CiliumClusterwideNetworkPolicy(Custom):
-    pass
+class CiliumClusterwideNetworkPolicy(CustomResource):
+    """A cluster-scoped Cilium network policy."""
 
 
 @Kind("globalnetworkpolicies", "crd.projectcalico.org", "v1", namespaced=False)
-class GlobalNetworkPolicy(Custom):
-    """Calico's."""
+class GlobalNetworkPolicy(CustomResource):
+    """A Calico GlobalNetworkPolicy resource."""

@@ -1,77 +1,77 @@
-"""State that an operator keeps: message queues, caches and databases."""
+"""Custom resources of operators for message queues, caches and databases."""
 
 from __future__ import annotations
 
-from evenkeel.kube.objects.base import Custom, Kind
+from evenkeel.kube.objects.base import CustomResource, Kind
 
 STRIMZI = "kafka.strimzi.io"
 OPSTREE = "redis.redis.opstreelabs.in"
 CNPG = "postgresql.cnpg.io"
 
 
-@Kind("kafkas", STRIMZI, "v1", also=("v1beta2",), makes_pods=True)
-class Kafka(Custom):
-    pass
+@Kind("kafkas", STRIMZI, "v1", other_versions=("v1beta2",), creates_pods=True)
+class Kafka(CustomResource):
+    """A Strimzi Kafka resource."""
 
 
-@Kind("kafkanodepools", STRIMZI, "v1", also=("v1beta2",), makes_pods=True)
-class KafkaNodePool(Custom):
-    pass
+@Kind("kafkanodepools", STRIMZI, "v1", other_versions=("v1beta2",), creates_pods=True)
+class KafkaNodePool(CustomResource):
+    """A Strimzi KafkaNodePool resource."""
 
 
-@Kind("kafkatopics", STRIMZI, "v1", also=("v1beta2",))
-class KafkaTopic(Custom):
-    pass
+@Kind("kafkatopics", STRIMZI, "v1", other_versions=("v1beta2",))
+class KafkaTopic(CustomResource):
+    """A Strimzi KafkaTopic resource."""
 
 
-@Kind("rabbitmqclusters", "rabbitmq.com", "v1beta1", makes_pods=True)
-class RabbitmqCluster(Custom):
-    pass
+@Kind("rabbitmqclusters", "rabbitmq.com", "v1beta1", creates_pods=True)
+class RabbitmqCluster(CustomResource):
+    """A RabbitmqCluster resource of the RabbitMQ Cluster Operator."""
 
 
-@Kind("redisfailovers", "databases.spotahome.com", makes_pods=True)
-class RedisFailover(Custom):
-    pass
+@Kind("redisfailovers", "databases.spotahome.com", creates_pods=True)
+class RedisFailover(CustomResource):
+    """A RedisFailover resource of Spotahome's Redis operator."""
 
 
-@Kind("redis", OPSTREE, "v1beta2", also=("v1beta1",), name="Redis", makes_pods=True)
-class RedisStandalone(Custom):
-    pass
+@Kind("redis", OPSTREE, "v1beta2", other_versions=("v1beta1",), name="Redis", creates_pods=True)
+class RedisStandalone(CustomResource):
+    """A standalone Redis resource of Opstree's Redis operator."""
 
 
-@Kind("redisreplications", OPSTREE, "v1beta2", also=("v1beta1",), makes_pods=True)
-class RedisReplication(Custom):
-    pass
+@Kind("redisreplications", OPSTREE, "v1beta2", other_versions=("v1beta1",), creates_pods=True)
+class RedisReplication(CustomResource):
+    """A RedisReplication resource of Opstree's Redis operator."""
 
 
-@Kind("redissentinels", OPSTREE, "v1beta2", also=("v1beta1",), makes_pods=True)
-class RedisSentinel(Custom):
-    pass
+@Kind("redissentinels", OPSTREE, "v1beta2", other_versions=("v1beta1",), creates_pods=True)
+class RedisSentinel(CustomResource):
+    """A RedisSentinel resource of Opstree's Redis operator."""
 
 
-@Kind("redisclusters", OPSTREE, "v1beta2", also=("v1beta1",), makes_pods=True)
-class RedisCluster(Custom):
-    pass
+@Kind("redisclusters", OPSTREE, "v1beta2", other_versions=("v1beta1",), creates_pods=True)
+class RedisCluster(CustomResource):
+    """A RedisCluster resource of Opstree's Redis operator."""
 
 
-@Kind("clusters", CNPG, name="Cluster", makes_pods=True)
-class PostgresCluster(Custom):
-    """CloudNativePG's."""
+@Kind("clusters", CNPG, name="Cluster", creates_pods=True)
+class PostgresCluster(CustomResource):
+    """A CloudNativePG Cluster resource."""
 
 
-@Kind("poolers", CNPG, makes_pods=True)
-class Pooler(Custom):
-    """CloudNativePG's PgBouncer, through which clients reach a cluster."""
+@Kind("poolers", CNPG, creates_pods=True)
+class Pooler(CustomResource):
+    """A CloudNativePG Pooler resource, which runs PgBouncer in front of a cluster."""
 
 
 @Kind("scheduledbackups", CNPG)
-class ScheduledBackup(Custom):
-    """CloudNativePG's."""
+class ScheduledBackup(CustomResource):
+    """A CloudNativePG ScheduledBackup resource."""
 
 
-@Kind("postgresqls", "acid.zalan.do", name="postgresql", makes_pods=True)
-class ZalandoPostgres(Custom):
-    pass
+@Kind("postgresqls", "acid.zalan.do", name="postgresql", creates_pods=True)
+class ZalandoPostgres(CustomResource):
+    """A postgresql resource of Zalando's Postgres operator."""
 
 
 @Kind(
@@ -79,37 +79,37 @@ class ZalandoPostgres(Custom):
     "postgres-operator.crunchydata.com",
     "v1beta1",
     name="PostgresCluster",
-    makes_pods=True,
+    creates_pods=True,
 )
-class CrunchyPostgres(Custom):
-    pass
+class CrunchyPostgres(CustomResource):
+    """A PostgresCluster resource of Crunchy Data's Postgres operator."""
 
 
-@Kind("innodbclusters", "mysql.oracle.com", "v2", makes_pods=True)
-class InnoDBCluster(Custom):
-    pass
+@Kind("innodbclusters", "mysql.oracle.com", "v2", creates_pods=True)
+class InnoDBCluster(CustomResource):
+    """An InnoDBCluster resource of Oracle's MySQL operator."""
 
 
-@Kind("perconaxtradbclusters", "pxc.percona.com", makes_pods=True)
-class PerconaXtraDBCluster(Custom):
-    pass
+@Kind("perconaxtradbclusters", "pxc.percona.com", creates_pods=True)
+class PerconaXtraDBCluster(CustomResource):
+    """A PerconaXtraDBCluster resource of Percona's MySQL operator."""
 
 
-@Kind("mariadbs", "k8s.mariadb.com", "v1alpha1", makes_pods=True)
-class MariaDB(Custom):
-    pass
+@Kind("mariadbs", "k8s.mariadb.com", "v1alpha1", creates_pods=True)
+class MariaDB(CustomResource):
+    """A MariaDB resource of the MariaDB operator."""
 
 
 @Kind("backups", "k8s.mariadb.com", "v1alpha1", name="Backup")
-class MariaDBBackup(Custom):
-    pass
+class MariaDBBackup(CustomResource):
+    """A Backup resource of the MariaDB operator."""
 
 
-@Kind("perconaservermongodbs", "psmdb.percona.com", makes_pods=True)
-class PerconaServerMongoDB(Custom):
-    pass
+@Kind("perconaservermongodbs", "psmdb.percona.com", creates_pods=True)
+class PerconaServerMongoDB(CustomResource):
+    """A PerconaServerMongoDB resource of Percona's MongoDB operator."""
 
 
-@Kind("mongodbcommunity", "mongodbcommunity.mongodb.com", makes_pods=True)
-class MongoDBCommunity(Custom):
-    pass
+@Kind("mongodbcommunity", "mongodbcommunity.mongodb.com", creates_pods=True)
+class MongoDBCommunity(CustomResource):
+    """A MongoDBCommunity resource of the MongoDB Community operator."""

@@ -1,32 +1,38 @@
-"""Claims, volumes and classes."""
+"""PersistentVolumeClaims, PersistentVolumes and StorageClasses."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.kube.objects.base import Kind, Model, Object, Text, empty
+from evenkeel.kube.objects.base import FreeText, Kind, Model, Object, default_instance
 from evenkeel.kube.objects.pod import HostPath, Resources
 
 
 class ClaimSpec(Model):
+    """The spec of a PersistentVolumeClaim."""
+
     access_modes: list[str] | None = None
     storage_class_name: str | None = None
     volume_name: str = ""
-    resources: Resources = empty(Resources)
+    resources: Resources = default_instance(Resources)
 
 
 class ClaimStatus(Model):
+    """The status of a PersistentVolumeClaim."""
+
     phase: str = ""
 
 
 @Kind("persistentvolumeclaims")
 class PersistentVolumeClaim(Object):
-    spec: ClaimSpec = empty(ClaimSpec)
-    status: ClaimStatus = empty(ClaimStatus)
+    """A PersistentVolumeClaim resource, or a StatefulSet's claim template."""
+
+    spec: ClaimSpec = default_instance(ClaimSpec)
+    status: ClaimStatus = default_instance(ClaimStatus)
 
 
 class VolumeSpec(Model):
-    """A persistent volume's. `host_path` and `local` live on one node, and die with it."""
+    """The spec of a PersistentVolume. `host_path` and `local` volumes are lost with their node."""
 
     storage_class_name: str = ""
     access_modes: list[str] | None = None
@@ -37,12 +43,19 @@ class VolumeSpec(Model):
 
 @Kind("persistentvolumes", namespaced=False)
 class PersistentVolume(Object):
-    spec: VolumeSpec = empty(VolumeSpec)
+    """A PersistentVolume resource."""
+
+    spec: VolumeSpec = default_instance(VolumeSpec)
 
 
 @Kind("storageclasses", "storage.k8s.io", namespaced=False)
 class StorageClass(Object):
+    """A StorageClass resource, with the API's defaults.
+
+    Source: Kubernetes documentation, "Storage Classes".
+    """
+
     provisioner: str = ""
     volume_binding_mode: str = "Immediate"
     reclaim_policy: str = "Delete"
-    parameters: dict[str, Text] | None = None
+    parameters: dict[str, FreeText] | None = None

@@ -1,26 +1,32 @@
-"""The built-in controllers that make pods."""
+"""The built-in workload resources."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.kube.objects.base import Kind, Model, Object, Status, empty
+from evenkeel.kube.objects.base import Kind, Model, Object, Status, default_instance
 from evenkeel.kube.objects.pod import LabelSelector, PodTemplate
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 
 
 class RollingUpdate(Model):
+    """The parameters of a workload's rolling update strategy."""
+
     max_unavailable: int | str | None = None
     max_surge: int | str | None = None
     partition: int | None = None
 
 
 class Strategy(Model):
+    """The update strategy of a Deployment, StatefulSet or DaemonSet."""
+
     type: str = "RollingUpdate"
     rolling_update: RollingUpdate | None = None
 
 
 class WorkloadStatus(Status):
+    """The status of a replicated workload."""
+
     replicas: int = 0
     ready_replicas: int = 0
     available_replicas: int = 0
@@ -28,72 +34,91 @@ class WorkloadStatus(Status):
     observed_generation: int = 0
 
 
-class RunningSpec(Model):
-    """What all workloads share that run for ever."""
+class LongRunningSpec(Model):
+    """The spec fields that Deployments, StatefulSets, ReplicaSets and DaemonSets have in common."""
 
     selector: LabelSelector | None = None
-    template: PodTemplate = empty(PodTemplate)
+    template: PodTemplate = default_instance(PodTemplate)
     min_ready_seconds: int = 0
     revision_history_limit: int | None = None
 
 
-class WorkloadSpec(RunningSpec):
-    """Of a replicated one. `replicas` None means that the API server will say 1."""
+class WorkloadSpec(LongRunningSpec):
+    """The spec of a replicated workload. If `replicas` is None, the API server defaults it to 1.
+
+    Source: Kubernetes documentation, "Deployments".
+    """
 
     replicas: int | None = None
 
 
 class DeploymentSpec(WorkloadSpec):
-    strategy: Strategy = empty(Strategy)
+    """The spec of a Deployment."""
+
+    strategy: Strategy = default_instance(Strategy)
     progress_deadline_seconds: int | None = None
     paused: bool = False
 
 
 @Kind("deployments", "apps")
 class Deployment(Object):
-    spec: DeploymentSpec = empty(DeploymentSpec)
-    status: WorkloadStatus = empty(WorkloadStatus)
+    """A Deployment resource."""
+
+    spec: DeploymentSpec = default_instance(DeploymentSpec)
+    status: WorkloadStatus = default_instance(WorkloadStatus)
 
 
 class StatefulSetSpec(WorkloadSpec):
+    """The spec of a StatefulSet."""
+
     service_name: str = ""
-    update_strategy: Strategy = empty(Strategy)
+    update_strategy: Strategy = default_instance(Strategy)
     pod_management_policy: str = "OrderedReady"
     volume_claim_templates: list[PersistentVolumeClaim] | None = None
 
 
 @Kind("statefulsets", "apps")
 class StatefulSet(Object):
-    spec: StatefulSetSpec = empty(StatefulSetSpec)
-    status: WorkloadStatus = empty(WorkloadStatus)
+    """A StatefulSet resource."""
+
+    spec: StatefulSetSpec = default_instance(StatefulSetSpec)
+    status: WorkloadStatus = default_instance(WorkloadStatus)
 
 
 @Kind("replicasets", "apps")
 class ReplicaSet(Object):
-    spec: WorkloadSpec = empty(WorkloadSpec)
-    status: WorkloadStatus = empty(WorkloadStatus)
+    """A ReplicaSet resource."""
+
+    spec: WorkloadSpec = default_instance(WorkloadSpec)
+    status: WorkloadStatus = default_instance(WorkloadStatus)
 
 
 class ReplicationControllerSpec(Model):
-    """Its selector is a plain map, unlike everyone else's."""
+    """The spec of a ReplicationController, whose selector is a plain map and not a LabelSelector."""
 
     replicas: int | None = None
     selector: dict[str, str] | None = None
-    template: PodTemplate = empty(PodTemplate)
+    template: PodTemplate = default_instance(PodTemplate)
     min_ready_seconds: int = 0
 
 
 @Kind("replicationcontrollers")
 class ReplicationController(Object):
-    spec: ReplicationControllerSpec = empty(ReplicationControllerSpec)
-    status: WorkloadStatus = empty(WorkloadStatus)
+    """A ReplicationController resource."""
+
+    spec: ReplicationControllerSpec = default_instance(ReplicationControllerSpec)
+    status: WorkloadStatus = default_instance(WorkloadStatus)
 
 
-class DaemonSetSpec(RunningSpec):
-    update_strategy: Strategy = empty(Strategy)
+class DaemonSetSpec(LongRunningSpec):
+    """The spec of a DaemonSet."""
+
+    update_strategy: Strategy = default_instance(Strategy)
 
 
 class DaemonSetStatus(Model):
+    """The status of a DaemonSet."""
+
     desired_number_scheduled: int = 0
     number_ready: int = 0
     number_misscheduled: int = 0
@@ -102,11 +127,15 @@ class DaemonSetStatus(Model):
 
 @Kind("daemonsets", "apps")
 class DaemonSet(Object):
-    spec: DaemonSetSpec = empty(DaemonSetSpec)
-    status: DaemonSetStatus = empty(DaemonSetStatus)
+    """A DaemonSet resource."""
+
+    spec: DaemonSetSpec = default_instance(DaemonSetSpec)
+    status: DaemonSetStatus = default_instance(DaemonSetStatus)
 
 
 class JobSpec(Model):
+    """The spec of a Job."""
+
     parallelism: int | None = None
     completions: int | None = None
     backoff_limit: int | None = None
@@ -115,37 +144,47 @@ class JobSpec(Model):
     active_deadline_seconds: int | None = None
     ttl_seconds_after_finished: int | None = None
     suspend: bool | None = None
-    template: PodTemplate = empty(PodTemplate)
+    template: PodTemplate = default_instance(PodTemplate)
 
 
 @Kind("jobs", "batch")
 class Job(Object):
-    spec: JobSpec = empty(JobSpec)
-    status: Status = empty(Status)
+    """A Job resource."""
+
+    spec: JobSpec = default_instance(JobSpec)
+    status: Status = default_instance(Status)
 
     @property
-    def ended(self) -> bool:
-        """Complete or given up: it makes no more pods."""
-        return self.status.holds("Complete") or self.status.holds("Failed")
+    def finished(self) -> bool:
+        """Whether the Job has the condition Complete or Failed, so that it creates no more pods."""
+        return self.status.condition_is_true("Complete") or self.status.condition_is_true("Failed")
 
 
 class JobTemplate(Model):
-    spec: JobSpec = empty(JobSpec)
+    """The template from which a CronJob creates Jobs."""
+
+    spec: JobSpec = default_instance(JobSpec)
 
 
 class CronJobSpec(Model):
+    """The spec of a CronJob."""
+
     schedule: str = ""
     suspend: bool | None = None
     concurrency_policy: str = "Allow"
     starting_deadline_seconds: int | None = None
-    job_template: JobTemplate = empty(JobTemplate)
+    job_template: JobTemplate = default_instance(JobTemplate)
 
 
 class CronStatus(Model):
+    """The status of a CronJob."""
+
     last_successful_time: str | None = None
 
 
 @Kind("cronjobs", "batch")
 class CronJob(Object):
-    spec: CronJobSpec = empty(CronJobSpec)
-    status: CronStatus = empty(CronStatus)
+    """A CronJob resource."""
+
+    spec: CronJobSpec = default_instance(CronJobSpec)
+    status: CronStatus = default_instance(CronStatus)

@@ -1,8 +1,8 @@
 """`python -m evenkeel.lab.artifacts`: prepare the lab's binaries and images, or show which are ready.
 
---status           what is there and what is not; changes nothing
---where-possible   where the lab can't run, say why and end well (under CI=true: not well)
---extra NAME       also the images whose names contain NAME: what only some tests want
+--status           list the missing artifacts without changing anything
+--where-possible   if the lab can't run here, print the reason and exit with 0 (with 1 if CI=true)
+--extra NAME       also build the extra images whose names contain NAME
 --remove           remove the cache
 """
 
@@ -17,29 +17,31 @@ from evenkeel.lab.artifacts import ArtifactError, absent, prepare
 from evenkeel.lab.artifacts.cache import cache_root
 from evenkeel.lab.artifacts.extras.catalogue import EXTRAS
 from evenkeel.lab.artifacts.extras.extra import archive
-from evenkeel.lab.artifacts.needs import refuse_unless_possible
+from evenkeel.lab.artifacts.requirements import check_host
 
-# Only what is ours by name: EVENKEEL_CACHE may have been pointed at a directory with other things in it.
-_OURS = ("apt", "binaries", "bin", "debian", "extras", "template", "go")
+# Only these directories are removed, because EVENKEEL_CACHE may point to a directory with other content.
+_CACHE_DIRECTORIES = ("apt", "binaries", "bin", "debian", "extras", "template", "go")
 
 
 def main(arguments: list[str]) -> int:
-    """0: done. 1: something can't be had, and the last line says what to do instead. 4: called wrongly."""
+    """Run the command, and return 0 on success, 1 if an artifact is unavailable, 4 for bad arguments, 130 if
+    interrupted.
+    """
     try:
         match arguments:
             case ["--status"]:
-                refuse_unless_possible()
+                check_host()
                 missing = absent()
                 sys.stdout.write(f"absent: {', '.join(missing)}\n" if missing else "everything is there\n")
                 return 1 if missing else 0
             case ["--remove"]:
-                for name in _OURS:
+                for name in _CACHE_DIRECTORIES:
                     shutil.rmtree(cache_root() / name, ignore_errors=True)
                 (cache_root() / "prepare.lock").unlink(missing_ok=True)
                 sys.stdout.write(f"removed the lab's binaries and images from {cache_root()}\n")
             case ["--where-possible"]:
                 try:
-                    refuse_unless_possible()
+                    check_host()
                 except ArtifactError as error:
                     sys.stderr.write(f"{error}\n")
                     return 1 if os.environ.get("CI") == "true" else 0
@@ -49,8 +51,8 @@ def main(arguments: list[str]) -> int:
             case ["--extra", name]:
                 _prepare(name)
             case _:
-                known = "--status, --where-possible, --extra NAME, --remove"
-                sys.stderr.write(f"unknown arguments {' '.join(arguments)}; known: {known}\n")
+                valid = "--status, --where-possible, --extra NAME, --remove"
+                sys.stderr.write(f"unknown arguments {' '.join(arguments)}; known: {valid}\n")
                 return 4
     except ArtifactError as error:
         sys.stderr.write(f"{error}\n")
@@ -67,11 +69,13 @@ def _prepare(extra: str = "") -> None:
     def progress(text: str) -> None:
         sys.stderr.write(f"[{time.monotonic() - started:5.0f} s] {text}\n")
 
-    supply = prepare(progress)
+    artifacts = prepare(progress)
     for reference, image in EXTRAS.items():
         if extra and extra in reference:
-            archive(image, supply, progress)
-    progress(f"the lab's binaries and images are ready: Kubernetes {supply.kubernetes}, {len(supply.images)} images")
+            archive(image, artifacts, progress)
+    progress(
+        f"the lab's binaries and images are ready: Kubernetes {artifacts.kubernetes}, {len(artifacts.images)} images"
+    )
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The paths of the lab's binaries, programs and images once all are ready."""
+"""The paths of the lab's prepared binaries, programs and images, and helpers for preparing them."""
 
 from __future__ import annotations
 
@@ -17,47 +17,54 @@ _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 class ArtifactError(ClusterError):
-    """Something that the lab needs is not available; the text says what, why, and what to do instead."""
+    """Something that the lab needs is unavailable. The message says what, why, and what to do instead."""
 
 
 class Artifacts(msgspec.Struct, frozen=True, kw_only=True):
-    """Binaries, programs and images, every path absolute. Nothing in it is installed on the host."""
+    """The absolute paths of the lab's binaries, programs and images. None of them is installed on the host."""
 
     binaries: Path  # kube-apiserver, kubelet, kubeadm, kubectl, etcdctl, …
     root: Path  # the "/" of the unpacked Debian packages
     path: str  # PATH with the above before the host's own
     library_path: str  # LD_LIBRARY_PATH for the unpacked programs
-    env: Mapping[str, str]  # what else the unpacked programs must find in their environment
+    env: Mapping[str, str]  # other environment variables that the unpacked programs need
     programs: Mapping[str, Path]  # name → absolute path: containerd, runc, haproxy, …
     template: Path  # a containerd root with every image imported and unpacked; see `machines.node.clone`
     images: Mapping[str, str]  # short name → full reference
     kubernetes: str  # "v1.36.3"
 
     def environment(self) -> dict[str, str]:
-        """This process's own with everything set that the unpacked programs need to run."""
+        """Return this process's environment plus the variables that the unpacked programs need."""
         libraries = {"LD_LIBRARY_PATH": self.library_path} if self.library_path else {}
         return {**os.environ, **self.env, "PATH": self.path, **libraries}
 
 
 def architecture(machine: str = "") -> str:
-    """Go's and Kubernetes' name for this machine's architecture."""
+    """Return the Go name of this machine's architecture, or of `machine`: amd64 or arm64.
+
+    Raises:
+        ArtifactError: The lab does not support the architecture.
+    """
     machine = machine or platform.machine()
     if machine not in _ARCHITECTURES:
         raise ArtifactError(f"the lab runs on {' and '.join(_ARCHITECTURES)}, not on {machine}")
     return _ARCHITECTURES[machine]
 
 
-def told(
-    what: str,
+def run_tool(
+    failure_message: str,
     argv: Sequence[str | Path],
     *,
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
     timeout_s: float | None = None,
 ) -> str:
-    """What a program writes to its standard output. Raises SupplyError when it fails: `what` it could not do, and its
-    last words."""
-    done = subprocess.run(
+    """Run a program, and return its standard output.
+
+    Raises:
+        ArtifactError: The program failed. The message is `failure_message` followed by the end of its output.
+    """
+    result = subprocess.run(
         argv,
         env=env,
         cwd=cwd,
@@ -67,6 +74,6 @@ def told(
         timeout=timeout_s,
         check=False,
     )
-    if done.returncode:
-        raise ArtifactError(f"{what}: {(done.stdout + done.stderr).strip()[-500:] or 'no output'}")
-    return done.stdout
+    if result.returncode:
+        raise ArtifactError(f"{failure_message}: {(result.stdout + result.stderr).strip()[-500:] or 'no output'}")
+    return result.stdout

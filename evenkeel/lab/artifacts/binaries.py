@@ -6,54 +6,72 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.lab.artifacts import downloads, gotools, packaged
+from evenkeel.lab.artifacts import conda_kubernetes, downloads, gotools
 from evenkeel.lab.artifacts.artifacts import Progress
-from evenkeel.lab.artifacts.cache import cache_root, key, made, sweep
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry, key, prune_siblings
 from evenkeel.lab.artifacts.products import PRODUCTS, Binary, Product
 
-Needed = Sequence[tuple[Product, Binary]]
+BinaryList = Sequence[tuple[Product, Binary]]
 
 
-def built(product: Product, progress: Progress) -> Path:
-    """The directory with the programs of a product that not every lab needs. Builds those that are missing."""
+def ensure_built(product: Product, progress: Progress) -> Path:
+    """Return the directory with the binaries of an optional product, after building those that are missing.
+
+    Raises:
+        ArtifactError: The build fails.
+    """
     product.home.mkdir(parents=True, exist_ok=True)
     _build(missing([(product, binary) for binary in product.binaries]), progress)
     return product.home
 
 
-def needed(images_pulled: bool, kubernetes_packaged: bool = False) -> Needed:
-    """Every binary; where images are pulled, only those that are run outside of images."""
-    every = [(p, b) for p in PRODUCTS for b in p.binaries if b.outside or not images_pulled]
-    return [(packaged.KUBERNETES if kubernetes_packaged and b.of_kubernetes else p, b) for p, b in every]
+def required(images_pulled: bool, kubernetes_packaged: bool = False) -> BinaryList:
+    """Return the binaries that the lab needs. If images are pulled, these are only the ones that run outside images."""
+    binaries = [
+        (product, binary)
+        for product in PRODUCTS
+        for binary in product.binaries
+        if binary.runs_on_host or not images_pulled
+    ]
+    return [
+        (conda_kubernetes.KUBERNETES if kubernetes_packaged and binary.in_kubernetes_release else product, binary)
+        for product, binary in binaries
+    ]
 
 
-def missing(what: Needed) -> Needed:
-    homes = {product: product.home for product, _ in what}
-    return [(product, binary) for product, binary in what if not (homes[product] / binary.name).exists()]
+def missing(binaries: BinaryList) -> BinaryList:
+    """Return those of the binaries that are not in the cache."""
+    homes = {product: product.home for product, _ in binaries}
+    return [(product, binary) for product, binary in binaries if not (homes[product] / binary.name).exists()]
 
 
-def gather(what: Needed, progress: Progress) -> Path:
-    """Download or build what is missing, and return the directory that has them all."""
-    if todo := missing(what):
-        for product in dict.fromkeys(product for product, _ in todo):
+def collect(binaries: BinaryList, progress: Progress) -> Path:
+    """Download or build the missing binaries, and return a directory that contains all of them.
+
+    Raises:
+        ArtifactError: A download or a build fails.
+    """
+    if pending := missing(binaries):
+        for product in dict.fromkeys(product for product, _ in pending):
             product.home.mkdir(parents=True, exist_ok=True)
-        if any(product is packaged.KUBERNETES for product, _ in todo):
-            packaged.fetch(packaged.KUBERNETES.home, progress)
-        _download({binary.name for _, binary in missing(what)}, progress)
-        _build(missing(what), progress)
+        if any(product is conda_kubernetes.KUBERNETES for product, _ in pending):
+            conda_kubernetes.fetch(conda_kubernetes.KUBERNETES.home, progress)
+        _download({binary.name for _, binary in missing(binaries)}, progress)
+        _build(missing(binaries), progress)
 
-    def join(building: Path) -> None:
-        """By hard links; the products keep their own, so that one can change."""
-        for product, binary in what:
-            os.link(product.home / binary.name, building / binary.name)
+    def link_all(staging: Path) -> None:
+        """Hard-link the binaries. Each product keeps its own directory, so it can change independently."""
+        for product, binary in binaries:
+            os.link(product.home / binary.name, staging / binary.name)
 
-    for product in dict.fromkeys(product for product, _ in what):
-        sweep(product.home)
-    return made(cache_root() / "bin" / joined_key(what), join)
+    for product in dict.fromkeys(product for product, _ in binaries):
+        prune_siblings(product.home)
+    return ensure_entry(cache_root() / "bin" / combined_key(binaries), link_all)
 
 
-def joined_key(what: Needed) -> str:
-    return key([f"{product.key()} {binary.name}" for product, binary in what])
+def combined_key(binaries: BinaryList) -> str:
+    """Return the cache key of the directory that contains these binaries."""
+    return key([f"{product.key()} {binary.name}" for product, binary in binaries])
 
 
 def _download(absent: set[str], progress: Progress) -> None:
@@ -68,10 +86,10 @@ def _download(absent: set[str], progress: Progress) -> None:
                 downloads.fetch(release, product.home)
 
 
-def _build(todo: Needed, progress: Progress) -> None:
-    """Those of one module together."""
-    for module in dict.fromkeys(product.module for product, _ in todo):
-        wanted = {binary: product.home for product, binary in todo if product.module == module}
-        names = ", ".join(binary.name for binary in wanted)
+def _build(pending: BinaryList, progress: Progress) -> None:
+    """Build the binaries with one `go build` for each module."""
+    for module in dict.fromkeys(product.module for product, _ in pending):
+        destinations = {binary: product.home for product, binary in pending if product.module == module}
+        names = ", ".join(binary.name for binary in destinations)
         progress(f"building with Go, which takes minutes the first time: {names}")
-        gotools.toolchain(progress).build(module, wanted, progress)
+        gotools.toolchain(progress).build(module, destinations, progress)

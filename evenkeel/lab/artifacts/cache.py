@@ -16,20 +16,20 @@ from filelock import FileLock, Timeout
 
 from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress
 
-_UNUSED_S = 7 * 24 * 3600.0
+_MAX_UNUSED_S = 7 * 24 * 3600.0
 
 
 def cache_root() -> Path:
-    """`$EVENKEEL_CACHE`, else `$XDG_CACHE_HOME/evenkeel`, else `~/.cache/evenkeel`."""
-    if chosen := os.environ.get("EVENKEEL_CACHE"):
-        return Path(chosen).absolute()
+    """Return `$EVENKEEL_CACHE`, otherwise `$XDG_CACHE_HOME/evenkeel`, otherwise `~/.cache/evenkeel`."""
+    if configured := os.environ.get("EVENKEEL_CACHE"):
+        return Path(configured).absolute()
     if base := os.environ.get("XDG_CACHE_HOME"):
         return Path(base).absolute() / "evenkeel"
     return Path.home() / ".cache" / "evenkeel"
 
 
 def key(parts: Iterable[str | bytes]) -> str:
-    """16 hex digits that change when any part does, or when a boundary between two parts moves."""
+    """Return 16 hex digits that change if any part changes or a boundary between two parts moves."""
     digest = hashlib.sha256()
     for part in parts:
         raw = part.encode() if isinstance(part, str) else part
@@ -38,7 +38,7 @@ def key(parts: Iterable[str | bytes]) -> str:
 
 
 def sha256_of(file: IO[bytes]) -> str:
-    """Of the whole file, in hex; then it stands at its beginning."""
+    """Return the SHA-256 of the whole file in hex, and rewind the file."""
     digest = hashlib.sha256()
     file.seek(0)
     while block := file.read(1 << 20):
@@ -49,14 +49,18 @@ def sha256_of(file: IO[bytes]) -> str:
 
 @contextmanager
 def lock(root: Path, progress: Progress) -> Iterator[None]:
-    """One preparation at a time in one cache; the second waits and then finds everything done."""
-    guard = FileLock(root / "prepare.lock")
+    """Hold the lock that serializes changes to the cache directory `root`, waiting for another holder if necessary.
+
+    Raises:
+        ArtifactError: The directory is not writable.
+    """
+    file_lock = FileLock(root / "prepare.lock")
     try:
         root.mkdir(parents=True, exist_ok=True)
-        guard.acquire(timeout=0)
+        file_lock.acquire(timeout=0)
     except Timeout:  # an OSError too
         progress(f"another setup is filling {root}; waiting for it")
-        guard.acquire()
+        file_lock.acquire()
     except OSError as error:
         raise ArtifactError(
             f"the cache {root} can't be written ({error}); choose another directory with EVENKEEL_CACHE"
@@ -64,48 +68,49 @@ def lock(root: Path, progress: Progress) -> Iterator[None]:
     try:
         yield
     finally:
-        guard.release()
+        file_lock.release()
 
 
 @contextmanager
-def directory(final: Path) -> Iterator[Path]:
-    """A new directory that appears as `final` when the block ends well, and not at all when it doesn't."""
-    final.parent.mkdir(parents=True, exist_ok=True)
-    building = Path(tempfile.mkdtemp(prefix=f".{final.name}.", dir=final.parent))
-    building.chmod(0o755)
+def atomic_directory(destination: Path) -> Iterator[Path]:
+    """Yield a temporary directory that is renamed to `destination` if the block succeeds, and deleted otherwise."""
+    destination.parent.mkdir(parents=True, exist_ok=True)
+    staging = Path(tempfile.mkdtemp(prefix=f".{destination.name}.", dir=destination.parent))
+    staging.chmod(0o755)
     try:
-        yield building
-        shutil.rmtree(final, ignore_errors=True)
-        building.rename(final)
+        yield staging
+        shutil.rmtree(destination, ignore_errors=True)
+        staging.rename(destination)
     except BaseException:
-        shutil.rmtree(building, ignore_errors=True)
+        shutil.rmtree(staging, ignore_errors=True)
         raise
 
 
-def made(final: Path, fill: Callable[[Path], None]) -> Path:
-    """The directory `final`, filled first if it isn't there, and marked as used now. Call under the lock."""
-    if not final.is_dir():
-        with directory(final) as building:
-            fill(building)
-    sweep(final)
-    return final
+def ensure_entry(destination: Path, fill: Callable[[Path], None]) -> Path:
+    """Return the cache entry `destination`, created with `fill` if missing, and mark it as used. Hold the lock."""
+    if not destination.is_dir():
+        with atomic_directory(destination) as staging:
+            fill(staging)
+    prune_siblings(destination)
+    return destination
 
 
-def filled(final: Path, guard: Path, progress: Progress, fill: Callable[[Path], None]) -> Path:
-    """The same with `guard` locked meanwhile: only one process fills it, and nobody waits for what is there."""
-    if not final.is_dir():
-        with lock(guard, progress):
-            made(final, fill)
-    return final
+def ensure_entry_with_lock(destination: Path, lock_dir: Path, progress: Progress, fill: Callable[[Path], None]) -> Path:
+    """Return the cache entry `destination`, and lock `lock_dir` only if the entry must be created with `fill`."""
+    if not destination.is_dir():
+        with lock(lock_dir, progress):
+            ensure_entry(destination, fill)
+    return destination
 
 
-def sweep(used: Path) -> None:
-    """Mark `used` as used now, and remove what killed runs and long unused versions left beside it.
+def prune_siblings(used: Path) -> None:
+    """Mark the entry `used` as used now, and remove sibling entries that are unfinished or unused for a week.
 
-    A version used within a week stays: another checkout may run a lab from it. Call under the lock.
+    Newer entries stay, because another checkout may be running a lab from them. Hold the lock.
     """
     os.utime(used)
     for entry in used.parent.iterdir():
-        unfinished, unused_s = entry.name.startswith("."), time.time() - entry.stat().st_mtime
-        if entry.is_dir() and (unfinished or unused_s > _UNUSED_S):
+        unfinished = entry.name.startswith(".")
+        unused_s = time.time() - entry.stat().st_mtime
+        if entry.is_dir() and (unfinished or unused_s > _MAX_UNUSED_S):
             shutil.rmtree(entry, ignore_errors=True)

@@ -1,4 +1,4 @@
-"""Programs of conda-forge: exactly one build of each, for Linux on x86-64."""
+"""Fetches pinned builds of conda-forge packages for Linux on x86-64."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, architecture, told
-from evenkeel.lab.artifacts.cache import cache_root, filled, key
+from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, architecture, run_tool
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry_with_lock, key
 
-_FETCHERS = ("micromamba", "mamba", "conda")  # they know the same options
-_FETCH_S = 600.0
+_CLIENTS = ("micromamba", "mamba", "conda")  # all accept the same options
+_FETCH_TIMEOUT_S = 600.0
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True):
-    """One build, of which the checksum is known."""
+    """One build of a conda-forge package, pinned by its checksum."""
 
     name: str
     version: str
@@ -24,25 +24,35 @@ class Package(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def home(self) -> Path:
-        """Where its files are in the cache once they were fetched."""
+        """The package's directory in the cache, which exists once it has been fetched."""
         return cache_root() / self.name / key([self.sha256])
 
     def unpacked(self, progress: Progress) -> Path:
-        """The same, fetched at the first need. Raises `SupplyError`."""
-        return filled(self.home, self.home.parent, progress, lambda building: self.fetch(building, progress))
+        """Return the package's directory in the cache, after fetching it if necessary.
+
+        Raises:
+            ArtifactError: The package cannot be fetched.
+        """
+        return ensure_entry_with_lock(
+            self.home, self.home.parent, progress, lambda staging: self.fetch(staging, progress)
+        )
 
     def fetch(self, target: Path, progress: Progress) -> None:
-        """Install it there. Raises `SupplyError`."""
+        """Install the package, without its dependencies, into `target`.
+
+        Raises:
+            ArtifactError: This machine is not x86-64, has no conda client, or the installation fails.
+        """
         if architecture() != "amd64":
             raise ArtifactError(f"{self.name} is taken from conda-forge, and only for x86-64")
-        if not (program := fetcher()):
+        if not (program := find_client()):
             raise ArtifactError(
-                f"{self.name} comes from conda-forge, and {', '.join(_FETCHERS)} are not on PATH: install one of them"
+                f"{self.name} comes from conda-forge, and {', '.join(_CLIENTS)} are not on PATH: install one of them"
             )
         progress(f"fetching {self.name} {self.version} from conda-forge")
         build = f"{self.name}[version={self.version},sha256={self.sha256}]"
         with tempfile.TemporaryDirectory(dir=target.parent) as downloads:
-            places = [f"--root-prefix={downloads}"] if program.endswith("micromamba") else []
+            prefix_options = [f"--root-prefix={downloads}"] if program.endswith("micromamba") else []
             argv = [
                 program,
                 "create",
@@ -50,12 +60,12 @@ class Package(msgspec.Struct, frozen=True, kw_only=True):
                 "--no-deps",
                 "--channel=conda-forge",
                 f"--prefix={target}",
-                *places,
+                *prefix_options,
                 build,
             ]
-            told(f"{program} could not install {self.name}", argv, timeout_s=_FETCH_S)
+            run_tool(f"{program} could not install {self.name}", argv, timeout_s=_FETCH_TIMEOUT_S)
 
 
-def fetcher() -> str:
-    """The first program on PATH that installs such packages; empty: there is none."""
-    return next((found for name in _FETCHERS if (found := shutil.which(name))), "")
+def find_client() -> str:
+    """Return the path of the first conda client on PATH, or an empty string if there is none."""
+    return next((path for name in _CLIENTS if (path := shutil.which(name))), "")

@@ -14,8 +14,8 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
-from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, told
-from evenkeel.lab.artifacts.cache import cache_root, key, made
+from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, run_tool
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry, key
 
 PACKAGES: tuple[str, ...] = (
     "catatonit",
@@ -35,36 +35,36 @@ PACKAGES: tuple[str, ...] = (
     "stress",
     "tini",
 )
-# What only a web page or a maintainer script would need.
-_LEFT_OUT = re.compile(r"^(libjs-|fonts-|javascript-|.*-helper$|adduser$|init-system-helpers$|perl)")
-# What a package needs to be installed, and its programs don't need to run.
-_ONLY_TO_INSTALL = re.compile(
+# Packages that only a web UI or a maintainer script needs.
+_UNNEEDED_PACKAGES = re.compile(r"^(libjs-|fonts-|javascript-|.*-helper$|adduser$|init-system-helpers$|perl)")
+# Packages that are needed to install others, but not to run their programs.
+_INSTALL_TIME_PACKAGES = re.compile(
     r"^(perl|lib(perl|file-find-rule|number-compare|text-glob|json)-?.*perl|libperl|dpkg|debconf|adduser|passwd|usrmerge|"
     r"ucf$|sensible-utils|install-info|libsemanage|init-system-helpers|sysvinit-utils|lsb-base|debianutils|tar$|cron|"
     r"logrotate|ssl-cert|java-common|ca-certificates-java)"
 )
-# Two C libraries in one process don't work: the loader is the host's.
-_MUST_BE_THE_HOSTS = frozenset({"libc6", "libc-bin"})
-_LISTS_S = 3600.0
-_RECIPE = "1"  # to be raised when what is done with the packages below changes
+# The dynamic loader is the host's, so the C library must be the host's too.
+_HOST_LIBC_PACKAGES = frozenset({"libc6", "libc-bin"})
+_LISTS_MAX_AGE_S = 3600.0
+_RECIPE_VERSION = "1"  # increment when the processing of the packages changes
 
 _INST = re.compile(r"^Inst (\S+)(?: \[[^\]]+\])? \((\S+)", re.M)
 _REMV = re.compile(r"^Remv (\S+)", re.M)
 
 
 def parse_simulation(output: str) -> tuple[dict[str, str], set[str]]:
-    """What `apt-get --simulate install` would install (name → version), and what it would remove."""
+    """Return the packages that `apt-get --simulate install` would install, with versions, and those it would remove."""
     return dict(_INST.findall(output)), set(_REMV.findall(output))
 
 
-def without(status: str, packages: Collection[str]) -> str:
-    """dpkg's status file without these packages."""
+def status_without(status: str, packages: Collection[str]) -> str:
+    """Return the text of dpkg's status file without these packages."""
     stanzas = re.split(r"(?m)^(?=Package: )", status)
-    return "".join(one for one in stanzas if one.partition("\n")[0].removeprefix("Package: ") not in packages)
+    return "".join(stanza for stanza in stanzas if stanza.partition("\n")[0].removeprefix("Package: ") not in packages)
 
 
-# Read after the host's own configuration, so that proxies, mirrors and keys stay the host's. Its hooks after an update
-# (which clear its archive, wake its desktop) don't run.
+# apt reads this after the host's configuration, so the host's proxies, mirrors and keys apply. The host's update hooks,
+# which may clear its archive or notify its desktop, are disabled.
 _SETTINGS = """\
 #clear APT::Update;
 #clear DPkg;
@@ -79,10 +79,10 @@ Acquire::http::Timeout "20";
 
 
 class Apt:
-    """apt-get on a private state: may update, resolve and download; never touches the host's."""
+    """Runs apt-get with a private state directory, to update, resolve and download without changing the host."""
 
     def __init__(self, base: Path, status: str | None = None) -> None:
-        """`status` says what is installed, as dpkg's status file does; None: what the host has."""
+        """`status` is the text of a dpkg status file with the installed packages, or None for the host's."""
         self._base = base
         for name in ("state/lists/partial", "cache/archives/partial", "log"):
             (base / name).mkdir(parents=True, exist_ok=True)
@@ -92,67 +92,80 @@ class Apt:
 
     def _run(self, *arguments: str, cwd: Path | None = None) -> str:
         argv = ["apt-get", "-q", f"--config-file={self._base}/apt.conf", *arguments]
-        return told(f"apt-get {arguments[0]}", argv, env={**os.environ, "LC_ALL": "C"}, cwd=cwd)
+        return run_tool(f"apt-get {arguments[0]}", argv, env={**os.environ, "LC_ALL": "C"}, cwd=cwd)
 
     def update(self) -> None:
-        """Read the archive's lists, unless they have just been read: several images are made from one reading."""
-        mark = self._base / "updated"
-        if not mark.exists() or time.time() - mark.stat().st_mtime > _LISTS_S:
+        """Update the package lists, unless they were updated within the last hour."""
+        marker = self._base / "updated"
+        if not marker.exists() or time.time() - marker.stat().st_mtime > _LISTS_MAX_AGE_S:
             self._run("update")
-            mark.touch()
+            marker.touch()
 
     def plan(self, packages: Sequence[str]) -> dict[str, str]:
-        """What these packages need that the host lacks. What stands in their way is left out of the private status
-        (Docker's containerd.io and what depends on it), for nothing is going to be installed beside it."""
+        """Return the versions of the packages that must be added to install `packages`, by name.
+
+        Conflicting packages, such as Docker's containerd.io, are hidden from the private status: nothing is really
+        installed.
+
+        Raises:
+            ArtifactError: The conflicts cannot be resolved.
+        """
         hidden: set[str] = set()
         for _ in range(5):
-            (self._base / "status").write_text(without(self._status, hidden))
+            (self._base / "status").write_text(status_without(self._status, hidden))
             install, remove = parse_simulation(self._run("install", "--simulate", "--no-install-recommends", *packages))
             if not remove:
                 return install
             hidden |= remove
         raise ArtifactError(f"apt would have to remove {', '.join(sorted(remove))}")
 
-    def extract(self, fetch: Mapping[str, str], target: Path) -> None:
+    def extract(self, versions: Mapping[str, str], target: Path) -> None:
         """Download packages and unpack them into a directory."""
-        with tempfile.TemporaryDirectory(dir=self._base) as fetched:
-            self._run("download", *(f"{name}={version}" for name, version in fetch.items()), cwd=Path(fetched))
-            for package in sorted(Path(fetched).glob("*.deb")):
-                told(f"{package.name} could not be unpacked", ["dpkg-deb", "-x", package, target])
+        with tempfile.TemporaryDirectory(dir=self._base) as download_dir:
+            self._run("download", *(f"{name}={version}" for name, version in versions.items()), cwd=Path(download_dir))
+            for package in sorted(Path(download_dir).glob("*.deb")):
+                run_tool(f"{package.name} could not be unpacked", ["dpkg-deb", "-x", package, target])
 
 
-def to_fetch(plan: Mapping[str, str]) -> dict[str, str]:
-    """The packages to download. Refuses what can't work from a directory beside the host's own."""
-    wanted = {name: version for name, version in plan.items() if not _LEFT_OUT.match(name)}
-    if broken := sorted(_MUST_BE_THE_HOSTS & wanted.keys()):
+def packages_to_download(plan: Mapping[str, str]) -> dict[str, str]:
+    """Return the packages of a plan that must be downloaded.
+
+    Raises:
+        ArtifactError: The plan needs a newer C library than the host has.
+    """
+    required = {name: version for name, version in plan.items() if not _UNNEEDED_PACKAGES.match(name)}
+    if too_old := sorted(_HOST_LIBC_PACKAGES & required.keys()):
         raise ArtifactError(
-            f"the packages need a newer {', '.join(broken)} than this machine has: bring it up to date "
+            f"the packages need a newer {', '.join(too_old)} than this machine has: bring it up to date "
             "(apt-get update && apt-get upgrade) and try again"
         )
-    return wanted
+    return required
 
 
 def home() -> Path:
+    """Return the cache directory of the unpacked packages."""
     release = Path("/etc/os-release")
-    return cache_root() / "debian" / key([_RECIPE, *PACKAGES, release.read_text() if release.exists() else ""])
+    return cache_root() / "debian" / key([_RECIPE_VERSION, *PACKAGES, release.read_text() if release.exists() else ""])
 
 
-def gather(progress: Progress) -> Path:
-    """The directory the packages are unpacked in."""
-    return made(home(), lambda building: unpack(PACKAGES, building, progress))
+def ensure_unpacked(progress: Progress) -> Path:
+    """Return the directory of the unpacked packages, after fetching them if necessary."""
+    return ensure_entry(home(), lambda target: unpack(PACKAGES, target, progress))
 
 
-def unpack(packages: Sequence[str], building: Path, progress: Progress) -> None:
-    """Packages, and what they need that the host lacks, into a directory."""
-    with tempfile.TemporaryDirectory(dir=building) as base:
+def unpack(packages: Sequence[str], target: Path, progress: Progress) -> None:
+    """Unpack packages, and those of their dependencies that the host lacks, into a directory."""
+    with tempfile.TemporaryDirectory(dir=target) as base:
         apt = Apt(Path(base))
         progress("reading Debian's package lists into the cache; the host's are not changed")
         apt.update()
-        fetch = to_fetch(apt.plan(packages))
-        progress(f"fetching {len(fetch)} packages into the cache, without installing them: {', '.join(sorted(fetch))}")
-        apt.extract(fetch, building)
+        versions = packages_to_download(apt.plan(packages))
+        progress(
+            f"fetching {len(versions)} packages into the cache, without installing them: {', '.join(sorted(versions))}"
+        )
+        apt.extract(versions, target)
     # The names that update-alternatives would have made, had the maintainer scripts run.
-    sbin = building / "usr" / "sbin"
+    sbin = target / "usr" / "sbin"
     if (sbin / "xtables-nft-multi").exists():
         for name in (
             f"{family}{suffix}" for family in ("iptables", "ip6tables") for suffix in ("", "-save", "-restore")
@@ -161,21 +174,24 @@ def unpack(packages: Sequence[str], building: Path, progress: Progress) -> None:
                 (sbin / name).symlink_to("xtables-nft-multi")
 
 
-def unpack_whole(packages: Sequence[str], left_out: str, building: Path, progress: Progress) -> None:
-    """Packages and everything that they need into an empty directory, which can then be the "/" of a container. What
-    only their installation needs stays away, and packages whose whole name the expression `left_out` matches."""
+def unpack_rootfs(packages: Sequence[str], excluded: str, target: Path, progress: Progress) -> None:
+    """Unpack packages and all their dependencies into an empty directory, as the root file system of a container.
+
+    Packages that only an installation needs are omitted, and so are those whose whole name matches the regular
+    expression `excluded`.
+    """
     apt = Apt(cache_root() / "apt", status="")
     apt.update()
-    unwanted = re.compile(left_out)
-    fetch = {
+    unwanted = re.compile(excluded)
+    versions = {
         name: version
         for name, version in apt.plan(packages).items()
-        if not _ONLY_TO_INSTALL.match(name) and not unwanted.fullmatch(name)
+        if not _INSTALL_TIME_PACKAGES.match(name) and not unwanted.fullmatch(name)
     }
-    progress(f"fetching {len(fetch)} packages for an image: {', '.join(packages)} and what they need")
-    apt.extract(fetch, building)
-    for name in ("bin", "sbin", "lib", "lib64"):  # where a package still says so, it means the one in /usr
-        if (building / name).is_dir():
-            shutil.copytree(building / name, building / "usr" / name, symlinks=True, dirs_exist_ok=True)
-            shutil.rmtree(building / name)
-        (building / name).symlink_to(f"usr/{name}")
+    progress(f"fetching {len(versions)} packages for an image: {', '.join(packages)} and what they need")
+    apt.extract(versions, target)
+    for name in ("bin", "sbin", "lib", "lib64"):  # merge these directories into /usr
+        if (target / name).is_dir():
+            shutil.copytree(target / name, target / "usr" / name, symlinks=True, dirs_exist_ok=True)
+            shutil.rmtree(target / name)
+        (target / name).symlink_to(f"usr/{name}")

@@ -1,4 +1,4 @@
-"""A container image as `docker save` would write it, from files of this machine: one layer, always the same bytes."""
+"""Writes a reproducible single-layer container image from local files, in the format of `docker save`."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class File(msgspec.Struct, frozen=True, kw_only=True):
 # The values of security.capability: version 2, effective, one permitted bit (linux/capability.h).
 _CAPABILITIES = {"cap_net_bind_service": bytes.fromhex("0100000200040000000000000000000000000000")}
 
-# What any program expects, and most images have.
+# Defaults that programs expect and most images have.
 PATH = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 TMP = {"/tmp": 0o1777}
 ETC = {
@@ -43,11 +43,11 @@ NOBODY = "65534:65534"
 
 
 class Recipe(msgspec.Struct, frozen=True, kw_only=True):
-    """One image: what is in it beside `ETC` (absolute path → file) and how it runs."""
+    """The description of an image: its files by absolute path, in addition to `ETC`, and its runtime configuration."""
 
     reference: str
     files: Mapping[str, File]
-    links: Mapping[str, str] = {}  # absolute path → what the symbolic link says
+    links: Mapping[str, str] = {}  # absolute path → target of the symbolic link
     directories: Mapping[str, int] = msgspec.field(default_factory=TMP.copy)  # absolute path → mode
     entrypoint: tuple[str, ...] = ()
     cmd: tuple[str, ...] = ()
@@ -65,7 +65,8 @@ def write_layer(recipe: Recipe, out: IO[bytes]) -> str:
             tar.addfile(entry)
         for path, target in sorted(recipe.links.items()):
             entry = _entry(path, 0o777)
-            entry.type, entry.linkname = tarfile.SYMTYPE, target
+            entry.type = tarfile.SYMTYPE
+            entry.linkname = target
             tar.addfile(entry)
         for path, file in sorted({**ETC, **recipe.files}.items()):
             entry = _entry(path, file.mode)
@@ -78,7 +79,7 @@ def write_layer(recipe: Recipe, out: IO[bytes]) -> str:
 
 
 def save(recipe: Recipe, archive: Path) -> str:
-    """Write the image as a docker-save archive; returns its id, sha256:…"""
+    """Write the image as a docker-save archive, and return its id in the form `sha256:HEX`."""
     with tempfile.TemporaryFile(dir=archive.parent) as layer:
         digest = write_layer(recipe, layer)
         config = json.dumps(
@@ -108,16 +109,17 @@ def save(recipe: Recipe, archive: Path) -> str:
 
 
 def _parents(recipe: Recipe) -> dict[str, int]:
-    """Every directory the image's paths need, with its mode."""
-    held = (*ETC, *recipe.files, *recipe.links, *recipe.directories)
-    modes = {str(parent): 0o755 for path in held for parent in Path(path).parents} | dict(recipe.directories)
+    """Return every directory that the image's paths need, with its mode."""
+    paths = (*ETC, *recipe.files, *recipe.links, *recipe.directories)
+    modes = {str(parent): 0o755 for path in paths for parent in Path(path).parents} | dict(recipe.directories)
     modes.pop("/", None)
     return modes
 
 
 def _entry(path: str, mode: int) -> tarfile.TarInfo:
     entry = tarfile.TarInfo(path.lstrip("/"))
-    entry.mode, entry.mtime = mode, 0
+    entry.mode = mode
+    entry.mtime = 0
     return entry
 
 

@@ -14,19 +14,19 @@ from typing import IO
 
 import msgspec
 
-from evenkeel.lab.artifacts import versions
+from evenkeel.clusters import versions
 from evenkeel.lab.artifacts.artifacts import ArtifactError, architecture
 from evenkeel.lab.artifacts.cache import sha256_of
 from evenkeel.lab.artifacts.products import Product
 
 KUBERNETES_HOST = "https://dl.k8s.io"
 GITHUB = "https://github.com"
-_CONNECT_S = 4.0
-_READ_S = 60.0
+_CONNECT_TIMEOUT_S = 4.0
+_READ_TIMEOUT_S = 60.0
 
 
 class Release(msgspec.Struct, frozen=True):
-    """One published file: where it is, where its SHA-256 stands, and what it holds (name in archive → file name)."""
+    """A published file: its URL, the URL of its checksum file, and its binaries (name in the archive → file name)."""
 
     url: str
     checksums: str
@@ -34,20 +34,21 @@ class Release(msgspec.Struct, frozen=True):
 
     @property
     def host(self) -> str:
+        """The scheme and host of the URL."""
         return "/".join(self.url.split("/")[:3])
 
 
 def releases(product: Product) -> list[Release]:
-    """What is published of this product. agnhost, resource-consumer and metrics-server are not: only as images."""
+    """Return the product's published files. agnhost, resource-consumer and metrics-server exist only as images."""
     arch = architecture()
     if product.name == "kubernetes":
         base = f"{KUBERNETES_HOST}/{versions.KUBERNETES}/bin/linux/{arch}"
-        programs = [binary.name for binary in product.binaries if binary.of_kubernetes]
+        programs = [binary.name for binary in product.binaries if binary.in_kubernetes_release]
         coredns = f"{GITHUB}/coredns/coredns/releases/download/{versions.COREDNS}"
-        packed = f"{coredns}/coredns_{versions.COREDNS[1:]}_linux_{arch}.tgz"
+        archive_url = f"{coredns}/coredns_{versions.COREDNS[1:]}_linux_{arch}.tgz"
         return [
             *(Release(f"{base}/{name}", f"{base}/{name}.sha256", {"": name}) for name in programs),
-            Release(packed, f"{packed}.sha256", {"coredns": "coredns"}),
+            Release(archive_url, f"{archive_url}.sha256", {"coredns": "coredns"}),
         ]
     if product.name == "etcd":
         base = f"{GITHUB}/etcd-io/etcd/releases/download/{versions.ETCD}"
@@ -58,9 +59,9 @@ def releases(product: Product) -> list[Release]:
 
 
 def reachable(url: str) -> bool:
-    """Whether anything answers there, an HTTP error included. Takes at most a few seconds."""
+    """Return whether the URL's server responds within four seconds, even with an HTTP error."""
     try:
-        urllib.request.urlopen(urllib.request.Request(url, method="HEAD"), timeout=_CONNECT_S).close()
+        urllib.request.urlopen(urllib.request.Request(url, method="HEAD"), timeout=_CONNECT_TIMEOUT_S).close()
     except urllib.error.HTTPError:
         return True
     except (OSError, ValueError):
@@ -69,51 +70,63 @@ def reachable(url: str) -> bool:
 
 
 def fetch(release: Release, target: Path) -> None:
-    """Put the release's binaries into `target`; each appears there complete and checked."""
-    sums = io.BytesIO()
-    _read(release.checksums, sums)
-    published = checksum(sums.getvalue().decode(), release.url.rsplit("/", 1)[1])
+    """Download and verify a release, and move each of its binaries into `target` atomically.
+
+    Raises:
+        ArtifactError: The download fails, or its checksum is wrong.
+    """
+    checksum_file = io.BytesIO()
+    _download(release.checksums, checksum_file)
+    published = checksum(checksum_file.getvalue().decode(), release.url.rsplit("/", 1)[1])
     with tempfile.NamedTemporaryFile(dir=target, prefix=".download.") as file:
-        copy(release.url, published, file)
-        if alone := release.members.get(""):
-            _place(file, target / alone)
+        download_verified(release.url, published, file)
+        if single_binary := release.members.get(""):
+            _install_binary(file, target / single_binary)
             return
         with tarfile.open(fileobj=file, mode="r:*") as archive:
             for member, name in release.members.items():
                 source = archive.extractfile(member)
                 assert source is not None
-                _place(source, target / name)
+                _install_binary(source, target / name)
 
 
-def copy(url: str, sha256: str, file: IO[bytes]) -> None:
-    """Write what is published there into the file, and go back to its start. Raises SupplyError for another sum."""
-    _read(url, file)
-    if (found := sha256_of(file)) != sha256:
+def download_verified(url: str, sha256: str, file: IO[bytes]) -> None:
+    """Download the URL into `file`, and rewind the file.
+
+    Raises:
+        ArtifactError: The download fails, or its SHA-256 is not `sha256`.
+    """
+    _download(url, file)
+    if (actual := sha256_of(file)) != sha256:
         raise ArtifactError(
-            f"{url} has SHA-256 {found}, but {sha256} is expected: not used. "
+            f"{url} has SHA-256 {actual}, but {sha256} is expected: not used. "
             "A proxy that changes downloads does this; try again, or from another network."
         )
 
 
 def checksum(text: str, file: str) -> str:
-    """The SHA-256 of `file` in a checksum file: either bare, or in the lines of sha256sum."""
-    found = re.search(rf"^([0-9a-f]{{64}})(\s+\*?(\S*/)?{re.escape(file)})?$", text, re.M | re.I)
-    if found is None:
+    """Return the SHA-256 of `file` from a checksum file, which has either a bare digest or sha256sum's format.
+
+    Raises:
+        ArtifactError: The text has no such checksum.
+    """
+    match = re.search(rf"^([0-9a-f]{{64}})(\s+\*?(\S*/)?{re.escape(file)})?$", text, re.M | re.I)
+    if match is None:
         raise ArtifactError(f"no SHA-256 of {file} in its checksum file: {text[:80]!r}")
-    return found[1].lower()
+    return match[1].lower()
 
 
-def _place(source: IO[bytes], final: Path) -> None:
-    partial = final.with_name(f".{final.name}.part")
+def _install_binary(source: IO[bytes], destination: Path) -> None:
+    partial = destination.with_name(f".{destination.name}.part")
     with partial.open("wb") as out:
         shutil.copyfileobj(source, out)
     partial.chmod(0o755)
-    partial.rename(final)
+    partial.rename(destination)
 
 
-def _read(url: str, into: IO[bytes]) -> None:
+def _download(url: str, into: IO[bytes]) -> None:
     try:
-        with urllib.request.urlopen(url, timeout=_READ_S) as response:
+        with urllib.request.urlopen(url, timeout=_READ_TIMEOUT_S) as response:
             shutil.copyfileobj(response, into)
     except OSError as error:
         raise ArtifactError(f"{url} could not be fetched: {error}") from error

@@ -15,146 +15,178 @@ from pathlib import Path
 
 import psutil
 
-from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, architecture, told
-from evenkeel.lab.artifacts.cache import cache_root, directory, key
-from evenkeel.lab.artifacts.downloads import copy
+from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, architecture, run_tool
+from evenkeel.lab.artifacts.cache import atomic_directory, cache_root, key
+from evenkeel.lab.artifacts.downloads import download_verified
 from evenkeel.lab.artifacts.products import MODULES, Binary, Product
 
-# What the Go project publishes for those whose Go is older: `go` itself takes it from there.
+# The toolchain that is downloaded from the module proxy if the host's Go is missing or too old.
 TOOLCHAIN = "1.26.8"
-SUMS = {
+TOOLCHAIN_SHA256 = {
     "amd64": "30c2b1bf7dcc88d3eb0a1364e47ddd9128edb3110a30e8a0ef61cd5856b31de7",
     "arm64": "02b36b6787b3ac767668f630e2998df45a3b1f9ffee08d1bf3ef6487cd658d99",
 }
 _PROXY = "https://proxy.golang.org"
-_TELL_S = 30.0
+_PROGRESS_INTERVAL_S = 30.0
 _BYTES_PER_COMPILER = 2 << 30  # what one `go build` action may take; linking kube-apiserver is the largest
 
 
 class Toolchain:
-    """A `go` that is new enough, and the environment that makes its output depend on nothing but the module."""
+    """A sufficiently new `go`, with an environment that makes builds depend only on the module."""
 
-    def __init__(self, go: Path, own: Path | None = None) -> None:
+    def __init__(self, go: Path, cache_dir: Path | None = None) -> None:
         self._go = str(go)
-        self._own = own  # where its caches go when the toolchain is ours and not the user's
+        self._cache_dir = cache_dir  # set only for a downloaded toolchain
 
     def environment(self) -> dict[str, str]:
+        """Return the environment variables for running `go`."""
         env = {name: value for name, value in os.environ.items() if name not in ("GOOS", "GOARCH", "GOEXPERIMENT")} | {
             "CGO_ENABLED": "0",
             "GOFLAGS": "-buildvcs=false -mod=readonly",
             "GOWORK": "off",
             "GOTOOLCHAIN": "local",
             "GO111MODULE": "on",
-            "GOGC": "400",  # memory for time: `workers` leaves room for it
+            "GOGC": "400",  # trades memory for speed; `build_parallelism` accounts for it
         }
-        if self._own is not None:
-            places = {"GOCACHE": "build", "GOPATH": "path", "XDG_CONFIG_HOME": "config"}
-            env |= {variable: str(self._own / name) for variable, name in places.items()}
+        if self._cache_dir is not None:
+            subdirectories = {"GOCACHE": "build", "GOPATH": "path", "XDG_CONFIG_HOME": "config"}
+            env |= {variable: str(self._cache_dir / name) for variable, name in subdirectories.items()}
             env["GOFLAGS"] += " -modcacherw"  # or `make clean` could not remove it
         return env
 
     def source(self, product: Product, module: str) -> Path:
-        """Where the source of a module is that the product was built from. Raises `SupplyError`."""
+        """Return the source directory of one of the modules that the product depends on.
+
+        Raises:
+            ArtifactError: The module cannot be found.
+        """
         argv = [self._go, "list", "-m", "-f", "{{.Dir}}", module]
-        what = f"the source of {module} can't be found"
-        return Path(told(what, argv, cwd=product.module, env=self.environment()).strip())
+        failure_message = f"the source of {module} can't be found"
+        return Path(run_tool(failure_message, argv, cwd=product.module, env=self.environment()).strip())
 
     def module(self, name: str, checksum: str) -> Path:
-        """The source of a module, NAME@VERSION, of which nothing is built. `SupplyError`: another checksum."""
-        argv = [self._go, "mod", "download", "-json", name]
-        with tempfile.TemporaryDirectory() as outside:  # of any module, or its go.mod would be asked for the version
-            found = json.loads(told(f"{name} can't be had", argv, cwd=Path(outside), env=self.environment()))
-        if found["Sum"] != checksum:
-            raise ArtifactError(f"{name} can't be had with checksum {checksum}: {found['Sum']}")
-        return Path(found["Dir"])
+        """Download the module `NAME@VERSION`, and return its source directory.
 
-    def build(self, module: Path, wanted: Mapping[Binary, Path], progress: Progress) -> None:
-        """Build programs of one module into their directories, where they appear complete.
-
-        All at once: what they share is compiled once, and one is linked while others are compiled. Go keeps what an
-        interrupted build has compiled, so that the next one goes on where it stopped.
+        Raises:
+            ArtifactError: The download fails, or the module's checksum is not `checksum`.
         """
-        packages = [binary.package for binary in wanted]
-        cores = workers(len(os.sched_getaffinity(0)), psutil.virtual_memory().available)
-        # The linker would throw away what debuggers need; so it is not made.
+        argv = [self._go, "mod", "download", "-json", name]
+        with tempfile.TemporaryDirectory() as outside:  # outside any module, whose go.mod would override the version
+            module_info = json.loads(
+                run_tool(f"{name} can't be downloaded", argv, cwd=Path(outside), env=self.environment())
+            )
+        if module_info["Sum"] != checksum:
+            raise ArtifactError(f"{name} can't be downloaded with checksum {checksum}: {module_info['Sum']}")
+        return Path(module_info["Dir"])
+
+    def build(self, module: Path, destinations: Mapping[Binary, Path], progress: Progress) -> None:
+        """Build binaries of one module, and move each into its directory atomically.
+
+        One `go build` builds them all, so shared packages are compiled once and linking overlaps with compiling. Go's
+        build cache lets an interrupted build resume.
+
+        Raises:
+            ArtifactError: The build fails.
+        """
+        packages = [binary.package for binary in destinations]
+        cores = build_parallelism(len(os.sched_getaffinity(0)), psutil.virtual_memory().available)
+        # The linker strips debug information, so the compiler need not generate it.
         argv = ["build", "-v", "-p", str(cores), "-trimpath", "-gcflags=all=-dwarf=false"]
-        argv += [f"-ldflags={binary.package}={binary.linker()}" for binary in wanted]
-        with tempfile.TemporaryDirectory(dir=next(iter(wanted.values())), prefix=".") as made:
-            if failed := self._compiled(module, [*argv, f"-o={made}/"], packages, progress):
-                names = ", ".join(binary.name for binary in wanted)
+        argv += [f"-ldflags={binary.package}={binary.linker_flags()}" for binary in destinations]
+        with tempfile.TemporaryDirectory(dir=next(iter(destinations.values())), prefix=".") as output_dir:
+            if error_message := self._run_build(module, [*argv, f"-o={output_dir}/"], packages, progress):
+                names = ", ".join(binary.name for binary in destinations)
                 raise ArtifactError(
-                    f"building {names} from {module}/go.mod failed: {failed} "
+                    f"building {names} from {module}/go.mod failed: {error_message} "
                     f"(again by hand: cd {module} && CGO_ENABLED=0 go build -o /dev/null {' '.join(packages)})"
                 )
-            for binary, target in wanted.items():
-                # Go calls a program by the last part of its package, but for a version such as v3.
-                called = re.sub(r"/v\d+$", "", binary.package).rpartition("/")[2]
-                (Path(made) / called).rename(target / binary.name)
+            for binary, target in destinations.items():
+                # Go names a binary after the last element of its package path, ignoring a major version such as v3.
+                output_name = re.sub(r"/v\d+$", "", binary.package).rpartition("/")[2]
+                (Path(output_dir) / output_name).rename(target / binary.name)
 
-    def _compiled(self, module: Path, argv: Sequence[str], packages: Sequence[str], progress: Progress) -> str:
-        """Run a build, and say from time to time how far it is. Returns what went wrong, if anything did."""
-        env, count, told_at, said = self.environment(), 0, time.monotonic(), ""
-        # How many packages these are made of. An error of Go is reported by the build, too.
-        listed = [self._go, "list", "-deps", *packages]
-        total = len(subprocess.run(listed, cwd=module, env=env, capture_output=True, check=False).stdout.split())
+    def _run_build(self, module: Path, argv: Sequence[str], packages: Sequence[str], progress: Progress) -> str:
+        """Run a build with periodic progress messages, and return its error message, or an empty string on success."""
+        env = self.environment()
+        count = 0
+        reported_at = time.monotonic()
+        last_message = ""
+        # Count the packages to compile. If this fails, the build reports the same error.
+        list_command = [self._go, "list", "-deps", *packages]
+        total = len(subprocess.run(list_command, cwd=module, env=env, capture_output=True, check=False).stdout.split())
         command = [self._go, *argv, *packages]
-        with subprocess.Popen(command, cwd=module, env=env, stderr=subprocess.PIPE, text=True) as running:
-            assert running.stderr is not None
-            for line in running.stderr:
-                if " " in line.strip():  # all others are names of packages
-                    said = line.strip()
+        with subprocess.Popen(command, cwd=module, env=env, stderr=subprocess.PIPE, text=True) as process:
+            assert process.stderr is not None
+            for line in process.stderr:
+                if " " in line.strip():  # other lines are package names
+                    last_message = line.strip()
                     continue
                 count += 1
-                if time.monotonic() - told_at > _TELL_S:
-                    told_at = time.monotonic()
+                if time.monotonic() - reported_at > _PROGRESS_INTERVAL_S:
+                    reported_at = time.monotonic()
                     progress(f"compiled {count:,} of {total:,} packages")
-        return (said or "no output") if running.returncode else ""
+        return (last_message or "no output") if process.returncode else ""
 
 
-def wanted() -> tuple[int, ...]:
-    """The newest language version any of the modules asks for, such as (1, 26, 4)."""
+def required_version() -> tuple[int, ...]:
+    """Return the newest Go version that any of the modules requires, such as (1, 26, 4)."""
     return max(_version(module.read_text(), r"^go ([\d.]+)$") for module in MODULES.glob("*/go.mod"))
 
 
 def parse_version(output: str) -> tuple[int, ...]:
-    """(1, 26, 8) from `go version go1.26.8 linux/amd64`; () when it isn't a release."""
+    """Return (1, 26, 8) for `go version go1.26.8 linux/amd64`, or an empty tuple if it is not a release."""
     return _version(output, r"\bgo(\d+(?:\.\d+)+)\b")
 
 
 def _version(text: str, pattern: str) -> tuple[int, ...]:
-    found = re.search(pattern, text, re.M)
-    return tuple(int(number) for number in found[1].split(".")) if found else ()
+    match = re.search(pattern, text, re.M)
+    return tuple(int(number) for number in match[1].split(".")) if match else ()
 
 
 def toolchain(progress: Progress) -> Toolchain:
-    """The host's Go when it is new enough, else that of the module proxy, unpacked into the cache."""
-    if found := shutil.which("go"):
+    """Return the host's Go if it is new enough, and otherwise one from the module proxy, unpacked into the cache.
+
+    Raises:
+        ArtifactError: Go must be downloaded, and the download fails.
+    """
+    if host_go := shutil.which("go"):
         env = {**os.environ, "GOTOOLCHAIN": "local"}
-        answer = subprocess.run([found, "version"], capture_output=True, text=True, check=False, env=env).stdout
-        if parse_version(answer) >= wanted():
-            return Toolchain(Path(found))
-        progress(f"{found} is {answer.strip() or 'silent'}, too old for these modules: taking a newer one instead")
-    own = cache_root() / "go" / key(SUMS.values())
-    if not own.exists():
+        version_output = subprocess.run(
+            [host_go, "version"], capture_output=True, text=True, check=False, env=env
+        ).stdout
+        if parse_version(version_output) >= required_version():
+            return Toolchain(Path(host_go))
+        progress(
+            f"{host_go} is {version_output.strip() or 'silent'}, too old for these modules: taking a newer one instead"
+        )
+    cache_dir = cache_root() / "go" / key(TOOLCHAIN_SHA256.values())
+    if not cache_dir.exists():
         progress(f"fetching Go {TOOLCHAIN} from its module proxy (70 MB) into the cache")
-        with directory(own) as building:
-            unpack(building)
-    return Toolchain(own / "bin" / "go", own.parent)
+        with atomic_directory(cache_dir) as staging:
+            unpack(staging)
+    return Toolchain(cache_dir / "bin" / "go", cache_dir.parent)
 
 
 def unpack(target: Path) -> None:
-    """The pinned toolchain, as its module holds it. GOPROXY may name another proxy."""
-    proxies = [one for one in re.split(r"[,|]", os.environ.get("GOPROXY", "")) if one.startswith("http")]
-    module, version = "golang.org/toolchain", f"v0.0.1-go{TOOLCHAIN}.linux-{architecture()}"
+    """Download the pinned toolchain from the first proxy in GOPROXY, or the default one, and unpack it into `target`.
+
+    Raises:
+        ArtifactError: The download fails.
+    """
+    proxies = [proxy for proxy in re.split(r"[,|]", os.environ.get("GOPROXY", "")) if proxy.startswith("http")]
+    module = "golang.org/toolchain"
+    version = f"v0.0.1-go{TOOLCHAIN}.linux-{architecture()}"
     try:
         with tempfile.TemporaryFile(dir=target) as file:
-            copy(f"{(*proxies, _PROXY)[0].rstrip('/')}/{module}/@v/{version}.zip", SUMS[architecture()], file)
-            with zipfile.ZipFile(file) as packed:
-                packed.extractall(target)
+            download_verified(
+                f"{(*proxies, _PROXY)[0].rstrip('/')}/{module}/@v/{version}.zip", TOOLCHAIN_SHA256[architecture()], file
+            )
+            with zipfile.ZipFile(file) as archive:
+                archive.extractall(target)
     except ArtifactError as error:
         raise ArtifactError(
             f"Go is needed to build the cluster's binaries. {error} "
-            f"Install Go {'.'.join(map(str, wanted()))} or newer (https://go.dev/dl)."
+            f"Install Go {'.'.join(map(str, required_version()))} or newer (https://go.dev/dl)."
         ) from error
     root = target / f"{module}@{version}"
     for program in (*root.glob("bin/*"), *root.glob("pkg/tool/*/*")):
@@ -164,6 +196,6 @@ def unpack(target: Path) -> None:
     shutil.rmtree(target / module.split("/")[0])
 
 
-def workers(cpus: int, memory: int) -> int:
-    """How many compilers at once: one a core, but each must find memory (bytes)."""
+def build_parallelism(cpus: int, memory: int) -> int:
+    """Return how many compilers to run at once: one for each CPU, limited by the available `memory` in bytes."""
     return max(1, min(cpus, memory // _BYTES_PER_COMPILER))

@@ -1,4 +1,4 @@
-"""The content of each image that is built without a registry: same paths, users and entry points as the original."""
+"""Describes the images that are built without a registry. Their paths, users and entry points match the originals."""
 
 from __future__ import annotations
 
@@ -10,33 +10,34 @@ from pathlib import Path
 from evenkeel.lab.artifacts.artifacts import ArtifactError, Artifacts
 from evenkeel.lab.artifacts.dockersave import TMP, File, Recipe
 
-# Without it nft calls protocols by number when it lists what is there, and kube-proxy, which knows them by name, takes
-# every rule of an earlier kube-proxy for a stale one: after a restart the node's Services are gone.
+# Without /etc/protocols, nft lists protocols by number. kube-proxy expects names, so after a restart it considers all
+# existing rules stale, and the node's Services stop working.
 _PROTOCOLS = File(
     text="ip 0 IP\nicmp 1 ICMP\ntcp 6 TCP\nudp 17 UDP\nipv6-icmp 58 IPv6-ICMP\nsctp 132 SCTP\n", mode=0o644
 )
 
 
-def recipes(supply: Artifacts) -> list[Recipe]:
-    """All of the lab's images."""
-    references, programs = supply.images, supply.programs
-    libraries = closure(supply, programs["stress"])
+def recipes(artifacts: Artifacts) -> list[Recipe]:
+    """Return the recipes of all images that every lab needs."""
+    references = artifacts.images
+    programs = artifacts.programs
+    libraries = shared_libraries(artifacts, programs["stress"])
 
     def built(name: str) -> File:
-        return File(source=supply.binaries / name)
+        return File(source=artifacts.binaries / name)
 
-    def by_path(short: str, *names: str, tools: Mapping[str, File] = {}) -> Recipe:
+    def by_path(short_name: str, *names: str, tools: Mapping[str, File] = {}) -> Recipe:
         """Static pods and kubeadm's manifests start these by name, from PATH."""
         files = {f"/usr/local/bin/{name}": built(name) for name in names}
         return Recipe(
-            reference=references[short],
-            files={**libraries, **files, **tools},  # C's library: Kubernetes of conda-forge asks for its loader
+            reference=references[short_name],
+            files={**libraries, **files, **tools},  # conda-forge's Kubernetes needs the C library's loader
             directories={**TMP, "/run": 0o755},
             entrypoint=(f"/usr/local/bin/{names[0]}",),
         )
 
     tools = {f"/usr/sbin/{name}": File(source=programs[name]) for name in ("nft", "conntrack")}
-    tools |= closure(supply, programs["nft"], programs["conntrack"])
+    tools |= shared_libraries(artifacts, programs["nft"], programs["conntrack"])
     return [
         by_path("kube-apiserver", "kube-apiserver"),
         by_path("kube-controller-manager", "kube-controller-manager"),
@@ -46,8 +47,8 @@ def recipes(supply: Artifacts) -> list[Recipe]:
         by_path("etcd", "etcd", "etcdctl", "etcdutl"),
         Recipe(
             reference=references["coredns"],
-            # Runs as nobody of importance and binds port 53: the capability is the file's, as in the released image.
-            files={"/coredns": File(source=supply.binaries / "coredns", capability="cap_net_bind_service")},
+            # It runs unprivileged and binds port 53 through a file capability, as in the official image.
+            files={"/coredns": File(source=artifacts.binaries / "coredns", capability="cap_net_bind_service")},
             user="65532:65532",
             entrypoint=("/coredns",),
         ),
@@ -77,7 +78,7 @@ def recipes(supply: Artifacts) -> list[Recipe]:
             files={
                 "/consumer": built("resource-consumer"),
                 "/consume-cpu/consume-cpu": built("consume-cpu"),
-                "/usr/bin/stress": File(source=programs["stress"]),  # what it consumes memory with
+                "/usr/bin/stress": File(source=programs["stress"]),  # used to consume memory
                 **libraries,
             },
             entrypoint=("/consumer",),
@@ -90,20 +91,38 @@ _LOADER = re.compile(r"^\s*(?P<path>/\S*/ld-linux\S*) \(0x", re.M)
 
 
 def parse_ldd(output: str) -> tuple[dict[str, Path], Path]:
-    """The shared libraries a program needs (name → file) and its loader."""
+    """Return the shared libraries (name → file) and the dynamic loader in the output of ldd.
+
+    Raises:
+        ArtifactError: A library or the loader is missing.
+    """
     loader = _LOADER.search(output)
     if "not found" in output or loader is None:
         raise ArtifactError(f"a shared library is missing: {output.strip()[:300]}")
     return {m["name"]: Path(m["path"]) for m in _RESOLVED.finditer(output)}, Path(loader["path"])
 
 
-def closure(supply: Artifacts, *programs: Path, beside: Path = Path("/none")) -> dict[str, File]:
-    """The shared libraries of programs, where the loader looks for them in an image that has nothing else. A wheel's
-    own lie in the folder `beside` and are found from there."""
-    done = subprocess.run(["ldd", *programs], env=supply.environment(), capture_output=True, text=True, check=False)
-    said = (done.stdout + done.stderr).splitlines()
-    libraries, loader = parse_ldd("\n".join(line for line in said if f"=> {beside}/" not in line))
-    # The multiarch directory is the one the loader itself searches, wherever the library lay here.
-    multiarch = next((str(p.parent) for n, p in libraries.items() if n.startswith("libc.so")), "/usr/lib")
+def shared_libraries(artifacts: Artifacts, *programs: Path, bundled_dir: Path = Path("/none")) -> dict[str, File]:
+    """Return the programs' shared libraries and loader as image files, at the paths where the loader searches.
+
+    Libraries under `bundled_dir` are skipped: wheels bundle them and find them there.
+
+    Raises:
+        ArtifactError: A library is missing.
+    """
+    result = subprocess.run(
+        ["ldd", *programs], env=artifacts.environment(), capture_output=True, text=True, check=False
+    )
+    lines = (result.stdout + result.stderr).splitlines()
+    libraries, loader = parse_ldd("\n".join(line for line in lines if f"=> {bundled_dir}/" not in line))
+    # The loader searches the multiarch directory, wherever a library is on this machine.
+    multiarch = next(
+        (
+            str(library_path.parent)
+            for library_name, library_path in libraries.items()
+            if library_name.startswith("libc.so")
+        ),
+        "/usr/lib",
+    )
     files = {f"{multiarch}/{name}": File(source=path.resolve()) for name, path in libraries.items()}
     return {**files, str(loader): File(source=loader.resolve())}

@@ -2,114 +2,122 @@
 
 from __future__ import annotations
 
+import inspect
 import shutil
 from pathlib import Path
 
 import msgspec
 
+from evenkeel.clusters import versions
 from evenkeel.lab.artifacts import (
     binaries,
+    conda_kubernetes,
     debian,
+    dockersave,
     downloads,
     images,
-    needs,
-    packaged,
     programs,
+    requirements,
     template,
-    versions,
 )
 from evenkeel.lab.artifacts.artifacts import ArtifactError, Artifacts, Progress
-from evenkeel.lab.artifacts.cache import cache_root, key, lock, made
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry, key, lock
 
-_STATUS = Path("/var/lib/dpkg/status")
-_SOURCES = ("images.py", "dockersave.py", "template.py", "versions.py")
+_DPKG_STATUS = Path("/var/lib/dpkg/status")
+_SOURCE_MODULES = (images, dockersave, template, versions)  # a change in one of them rebuilds the template
 
 
 class Origin(msgspec.Struct, frozen=True):
-    """Where the images come from: pulled from their registry, or assembled from binaries."""
+    """The source of the lab's images: pulled from their registry, or assembled from binaries."""
 
     pulled: bool = False
-    packaged: bool = False  # Kubernetes is that of conda-forge
+    packaged: bool = False  # whether Kubernetes comes from conda-forge
 
     @property
-    def needed(self) -> binaries.Needed:
-        return binaries.needed(self.pulled, self.packaged)
+    def needed(self) -> binaries.BinaryList:
+        """The binaries that a lab of this origin needs."""
+        return binaries.required(self.pulled, self.packaged)
 
     @property
     def template(self) -> Path:
-        sources = [Path(__file__).with_name(name).read_bytes() for name in _SOURCES]
-        contents = ["pulled"] if self.pulled else [binaries.joined_key(self.needed), debian.home().name]
+        """The cache directory of the containerd template with this origin's images."""
+        sources = [Path(inspect.getfile(module)).read_bytes() for module in _SOURCE_MODULES]
+        contents = ["pulled"] if self.pulled else [binaries.combined_key(self.needed), debian.home().name]
         return cache_root() / "template" / key([*contents, *sources])
 
 
 def prepare(progress: Progress) -> Artifacts:
-    """Everything the lab is made of; builds and fetches what is missing, and says so line by line.
+    """Download or build whatever the lab needs and the cache lacks, and return the paths of all artifacts.
 
-    Raises SupplyError when something can't be had. Instant when all is there; safe to call from several processes.
+    Each step is reported to `progress`. Several processes may call this at once.
+
+    Raises:
+        ArtifactError: The lab cannot run on this machine, or an artifact is unavailable.
     """
-    needs.refuse_unless_possible()
+    requirements.check_host()
     with lock(cache_root(), progress):
-        if origin := _complete():
-            return _supply(origin, progress)
+        if origin := _prepared_origin():
+            return _prepare_from(origin, progress)
         registry = f"https://{versions.REGISTRY}"
         if downloads.reachable(f"{registry}/v2/"):
             try:
-                return _supply(Origin(pulled=True), progress)
+                return _prepare_from(Origin(pulled=True), progress)
             except template.PullError as error:
                 progress(f"{error}; the images are assembled from binaries instead")
         else:
             progress(f"{registry} can't be reached from here: the images are assembled from binaries instead")
         origin = Origin()
-        if binaries.missing(origin.needed) and packaged.quickest():
+        if binaries.missing(origin.needed) and conda_kubernetes.is_preferred():
             try:
-                packaged.fetch(packaged.KUBERNETES.home, progress)
+                conda_kubernetes.fetch(conda_kubernetes.KUBERNETES.home, progress)
                 origin = Origin(packaged=True)
             except ArtifactError as error:
                 progress(f"{error}; Kubernetes is built instead")
-        return _supply(origin, progress)
+        return _prepare_from(origin, progress)
 
 
 def absent() -> list[str]:
-    """What `prepare` would have to fetch, build or assemble. Nothing is changed."""
-    if _complete():
+    """Return the names of what `prepare` would have to download, build or assemble, without changing anything."""
+    if _prepared_origin():
         return []
-    lacking = [binary.name for _, binary in binaries.missing(Origin().needed)]
+    missing_binaries = [binary.name for _, binary in binaries.missing(Origin().needed)]
     packages = [] if debian.home().is_dir() else ["Debian's packages"]
-    return [*lacking, *packages, "the images"]
+    return [*missing_binaries, *packages, "the images"]
 
 
-def _complete() -> Origin | None:
-    """What an earlier run finished."""
-    origins = [Origin(pulled=True), Origin(), *([] if packaged.newest_wanted() else [Origin(packaged=True)])]
+def _prepared_origin() -> Origin | None:
+    """Return the origin that an earlier run prepared completely, or None."""
+    origins = [Origin(pulled=True), Origin(), *([] if conda_kubernetes.newest_requested() else [Origin(packaged=True)])]
     return next((origin for origin in origins if origin.template.is_dir()), None)
 
 
-def _supply(origin: Origin, progress: Progress) -> Artifacts:
+def _prepare_from(origin: Origin, progress: Progress) -> Artifacts:
     if binaries.missing(origin.needed):
-        needs.refuse_without_disk(cache_root(), needs.DISK_TO_BUILD)
+        requirements.check_free_disk(cache_root(), requirements.DISK_TO_BUILD)
     elif not origin.template.is_dir():
-        needs.refuse_without_disk(cache_root(), needs.DISK_WHEN_BUILT)
-    debian.gather(progress)  # seconds, and it shows what will be fetched: before the minutes of building
-    supply = _checked(origin, binaries.gather(origin.needed, progress), progress)
+        requirements.check_free_disk(cache_root(), requirements.DISK_WHEN_BUILT)
+    debian.ensure_unpacked(progress)  # takes seconds, so do it before the minutes of building
+    artifacts = _verified_artifacts(origin, binaries.collect(origin.needed, progress), progress)
 
-    def fill(building: Path) -> None:
-        source = supply.images.values() if origin.pulled else images.recipes(supply)
-        template.build(building, list(source), supply, progress)
+    def fill(staging: Path) -> None:
+        source = artifacts.images.values() if origin.pulled else images.recipes(artifacts)
+        template.build(staging, list(source), artifacts, progress)
 
-    made(supply.template, fill)
-    return supply
+    ensure_entry(artifacts.template, fill)
+    return artifacts
 
 
-def _checked(origin: Origin, built: Path, progress: Progress) -> Artifacts:
-    """The supply with every program of it known to run. Packages are unpacked anew when the host under them changed."""
-    unpacked = debian.gather(progress)
+def _verified_artifacts(origin: Origin, binaries_dir: Path, progress: Progress) -> Artifacts:
+    """Return the artifacts after checking that every program runs. Packages are unpacked again if the host changed."""
+    unpacked = debian.ensure_unpacked(progress)
     # Only a change of the host's own packages can break what once ran.
-    seen, mark = str(_STATUS.stat().st_mtime_ns), unpacked / ".verified"
+    dpkg_mtime = str(_DPKG_STATUS.stat().st_mtime_ns)
+    marker = unpacked / ".verified"
     kubernetes = versions.PACKAGED_KUBERNETES if origin.packaged else versions.KUBERNETES
-    path = programs.search_path(built, unpacked)
+    path = programs.search_path(binaries_dir, unpacked)
     try:
-        supply = Artifacts(
-            binaries=built,
+        artifacts = Artifacts(
+            binaries=binaries_dir,
             root=unpacked,
             path=path,
             library_path=programs.library_path(unpacked),
@@ -119,13 +127,13 @@ def _checked(origin: Origin, built: Path, progress: Progress) -> Artifacts:
             images=versions.images(kubernetes),
             kubernetes=kubernetes,
         )
-        if not mark.exists() or mark.read_text() != seen:
-            programs.verify(supply.programs, supply.environment())
+        if not marker.exists() or marker.read_text() != dpkg_mtime:
+            programs.verify(artifacts.programs, artifacts.environment())
     except ArtifactError as error:
-        if not mark.exists():
+        if not marker.exists():
             raise
-        progress(f"{error}; unpacking the packages anew")
+        progress(f"{error}; unpacking the packages again")
         shutil.rmtree(unpacked)
-        return _checked(origin, built, progress)
-    mark.write_text(seen)
-    return supply
+        return _verified_artifacts(origin, binaries_dir, progress)
+    marker.write_text(dpkg_mtime)
+    return artifacts

@@ -1,4 +1,4 @@
-"""Which binaries the lab needs, and which pinned Go module each is built from."""
+"""Lists the binaries that the lab needs, and the pinned Go module from which each is built."""
 
 from __future__ import annotations
 
@@ -6,28 +6,29 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.clusters.versions import AGNHOST, KUBERNETES, METRICS_SERVER
 from evenkeel.lab.artifacts.artifacts import architecture
 from evenkeel.lab.artifacts.cache import cache_root, key
-from evenkeel.lab.artifacts.versions import AGNHOST, KUBERNETES, METRICS_SERVER
 
 MODULES = Path(__file__).parent / "go"
 _CLIENT_VERSION = "-X k8s.io/client-go/pkg/version.gitVersion"
 
 
 class Binary(msgspec.Struct, frozen=True):
-    """One program: its file name, and the Go package that it is."""
+    """A binary's file name and the Go package from which it is built."""
 
     name: str
     package: str
-    outside: bool = False  # run on nodes or on the host as itself; the others only inside images
+    runs_on_host: bool = False  # whether it runs directly on nodes or on the host, not only in images
     ldflags: str = ""
 
     @property
-    def of_kubernetes(self) -> bool:
-        """Whether releases of Kubernetes have it, as they have kubelet and not agnhost."""
+    def in_kubernetes_release(self) -> bool:
+        """Whether Kubernetes releases include this binary, as they include kubelet but not agnhost."""
         return self.package.startswith("k8s.io/kubernetes/cmd/")
 
-    def linker(self) -> str:
+    def linker_flags(self) -> str:
+        """Return the value of `-ldflags` for this binary."""
         return f"-s -w {self.ldflags}".strip()
 
 
@@ -36,47 +37,49 @@ class Product(msgspec.Struct, frozen=True):
 
     name: str
     binaries: tuple[Binary, ...]
-    folder: str = ""  # of its go.mod, where another product has the same
+    folder: str = ""  # the folder of its go.mod, if it shares that of another product
 
     @property
     def module(self) -> Path:
+        """The directory of the product's go.mod."""
         return MODULES / (self.folder or self.name)
 
     @property
     def home(self) -> Path:
-        """Where its programs are in the cache once they were downloaded or built."""
+        """The cache directory of the product's binaries."""
         return cache_root() / "binaries" / self.name / self.key()
 
     def key(self) -> str:
-        """Changes with go.mod, go.sum, programs of our own, the flags and the architecture.
+        """Return the cache key, which covers go.mod, go.sum, local Go sources, the flags and the architecture.
 
-        Not with the toolchain: go.mod pins the language, and a new patch release of the host's Go must not
-        cost a rebuild, nor a machine with a filled cache a Go.
+        It does not cover the toolchain. go.mod pins the language version, a patch release of Go should not cause a
+        rebuild, and a machine with a filled cache should not need Go.
         """
         files = [self.module / "go.mod", self.module / "go.sum", *sorted(self.module.rglob("*.go"))]
-        flags = [f"{b.name} {b.package} {b.linker()}" for b in self.binaries]
+        flags = [f"{b.name} {b.package} {b.linker_flags()}" for b in self.binaries]
         return key([architecture(), *(file.read_bytes() for file in files), *flags])
 
 
-def _kubernetes(name: str, outside: bool = False) -> Binary:
-    version, (major, minor, _) = "-X k8s.io/component-base/version", KUBERNETES[1:].split(".")
-    # kubeadm takes itself for v0.0.0 without these.
+def _kubernetes(name: str, runs_on_host: bool = False) -> Binary:
+    version = "-X k8s.io/component-base/version"
+    major, minor, _ = KUBERNETES[1:].split(".")
+    # Without these flags, kubeadm reports its version as v0.0.0.
     flags = (
         f"{version}.gitVersion={KUBERNETES} {version}.gitMajor={major} {version}.gitMinor={minor} "
         f"{version}.gitTreeState=clean {_CLIENT_VERSION}={KUBERNETES}"
     )
-    return Binary(name, f"k8s.io/kubernetes/cmd/{name}", outside, flags)
+    return Binary(name, f"k8s.io/kubernetes/cmd/{name}", runs_on_host, flags)
 
 
-# One go.mod for both: two thirds of what etcd is made of are also in Kubernetes, and compiled once.
+# Both products share one go.mod: two thirds of etcd's packages are also in Kubernetes, and are compiled once.
 PRODUCTS: tuple[Product, ...] = (
     Product(
         "kubernetes",
         (
             _kubernetes("kube-apiserver"),
-            _kubernetes("kubelet", outside=True),
-            _kubernetes("kubeadm", outside=True),
-            _kubernetes("kubectl", outside=True),
+            _kubernetes("kubelet", runs_on_host=True),
+            _kubernetes("kubeadm", runs_on_host=True),
+            _kubernetes("kubectl", runs_on_host=True),
             _kubernetes("kube-controller-manager"),
             _kubernetes("kube-scheduler"),
             _kubernetes("kube-proxy"),
@@ -95,8 +98,8 @@ PRODUCTS: tuple[Product, ...] = (
         "etcd",
         (
             Binary("etcd", "go.etcd.io/etcd/server/v3"),
-            Binary("etcdctl", "go.etcd.io/etcd/etcdctl/v3", outside=True),
-            Binary("etcdutl", "go.etcd.io/etcd/etcdutl/v3", outside=True),
+            Binary("etcdctl", "go.etcd.io/etcd/etcdctl/v3", runs_on_host=True),
+            Binary("etcdutl", "go.etcd.io/etcd/etcdutl/v3", runs_on_host=True),
         ),
         folder="kubernetes",
     ),

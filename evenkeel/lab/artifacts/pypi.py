@@ -1,4 +1,4 @@
-"""Programs that PyPI has as packages: unpacked into a directory, by a lock file with hashes."""
+"""Installs PyPI packages into a directory, from a lock file with hashes."""
 
 from __future__ import annotations
 
@@ -9,11 +9,13 @@ from pathlib import Path
 
 
 def install(lock: Path, target: Path, *options: str) -> str:
-    """Returns the last line of what the installer complained about; empty when all went well."""
+    """Install the locked packages into `target`, and return the last error line, or an empty string on success."""
     uv = shutil.which("uv", path=str(Path(sys.executable).parent)) or shutil.which("uv")
     installer = [uv, "pip"] if uv else [sys.executable, "-m", "pip"]  # uvx makes environments without pip
-    given = ["--quiet", "--require-hashes", "--only-binary", ":all:", *options, "--target", str(target)]
-    done = subprocess.run([*installer, "install", *given, "-r", str(lock)], capture_output=True, text=True, check=False)
-    if not done.returncode:
+    flags = ["--quiet", "--require-hashes", "--only-binary", ":all:", *options, "--target", str(target)]
+    result = subprocess.run(
+        [*installer, "install", *flags, "-r", str(lock)], capture_output=True, text=True, check=False
+    )
+    if not result.returncode:
         return ""
-    return (done.stderr.strip().splitlines() or ["no output"])[-1].strip()
+    return (result.stderr.strip().splitlines() or ["no output"])[-1].strip()

@@ -1,7 +1,7 @@
-"""A containerd directory with every image imported and unpacked, made once and hard-linked into every node.
+"""Builds a containerd root with all images imported and unpacked, which every node then hard-links.
 
-A private containerd of our own does it: own root, state and socket, own mount namespace, ended by its pid. Neither
-/run/containerd nor /var/lib/containerd is touched, so a host's own containerd or Docker never notices.
+A private containerd does the import, with its own root, state, socket and mount namespace. It touches neither
+/run/containerd nor /var/lib/containerd, so the host's containerd or Docker is unaffected.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.lab.artifacts import dockersave
-from evenkeel.lab.artifacts.artifacts import ArtifactError, Artifacts, Progress, architecture, told
+from evenkeel.lab.artifacts.artifacts import ArtifactError, Artifacts, Progress, architecture, run_tool
 from evenkeel.lab.artifacts.dockersave import Recipe
 from evenkeel.timing.waiting import attempts
 
-_START_S = 30.0
+_START_TIMEOUT_S = 30.0
 _CONFIG = """\
 version = 2
 root = "{root}"
@@ -40,23 +40,25 @@ disabled_plugins = [
 [ttrpc]
   address = "{state}/containerd.sock.ttrpc"
 """
-# What the CRI plugin sets on images it knows; with it, a node's containerd needs not write any of it at its start.
-_MANAGED = "io.cri-containerd.image=managed"
+# The label that the CRI plugin puts on its images. Setting it here saves every node's containerd the writes at start.
+_CRI_MANAGED_LABEL = "io.cri-containerd.image=managed"
 
 
 class PullError(ArtifactError):
-    """An image's registry answers, but the image can't be had from it."""
+    """An image cannot be pulled although its registry responds."""
 
 
-class Private:
-    """A running containerd of our own and the way to talk to it."""
+class ContainerdClient:
+    """A client of the private containerd."""
 
-    def __init__(self, supply: Artifacts, root: Path, socket: Path) -> None:
-        self._command = [str(supply.programs["ctr"]), "--address", str(socket), "--namespace", "k8s.io"]
-        self._env, self._root = supply.environment(), root
+    def __init__(self, artifacts: Artifacts, root: Path, socket: Path) -> None:
+        self._command = [str(artifacts.programs["ctr"]), "--address", str(socket), "--namespace", "k8s.io"]
+        self._env = artifacts.environment()
+        self._root = root
 
     def ctr(self, *arguments: str) -> str:
-        return told(f"ctr {' '.join(arguments)}", [*self._command, *arguments], env=self._env)
+        """Run `ctr` with these arguments and return its output, or raise `ArtifactError`."""
+        return run_tool(f"ctr {' '.join(arguments)}", [*self._command, *arguments], env=self._env)
 
     def load(self, recipe: Recipe) -> None:
         """Assemble an image and import it."""
@@ -64,7 +66,7 @@ class Private:
             archive = Path(scratch) / "image.tar"
             image = dockersave.save(recipe, archive)
             self.ctr("images", "import", str(archive))
-        self._known(recipe.reference, image)
+        self._register_with_cri(recipe.reference, image)
 
     def pull(self, reference: str, *options: str) -> None:
         """Pull an image from its registry and unpack it."""
@@ -72,49 +74,55 @@ class Private:
             self.ctr("images", "pull", *options, "--platform", f"linux/{architecture()}", reference)
         except ArtifactError as error:
             raise PullError(f"{reference} can't be pulled: {error}") from error
-        [listed] = re.findall(r"sha256:[0-9a-f]{64}", self.ctr("images", "ls", f"name=={reference}"))
-        content = self._content(listed)
+        [digest] = re.findall(r"sha256:[0-9a-f]{64}", self.ctr("images", "ls", f"name=={reference}"))
+        content = self._content(digest)
         if "manifests" in content:
-            here = {"os": "linux", "architecture": architecture()}
+            platform = {"os": "linux", "architecture": architecture()}
             content = self._content(
-                next(m["digest"] for m in content["manifests"] if here.items() <= m["platform"].items())
+                next(m["digest"] for m in content["manifests"] if platform.items() <= m["platform"].items())
             )
         # The digest of the image's configuration is what CRI calls an image's id.
-        self._known(reference, content["config"]["digest"])
+        self._register_with_cri(reference, content["config"]["digest"])
 
     def _content(self, digest: str) -> dict[str, Any]:
         return dict(json.loads(self.ctr("content", "get", digest)))
 
-    def _known(self, reference: str, image: str) -> None:
+    def _register_with_cri(self, reference: str, image: str) -> None:
         self.ctr("images", "tag", "--force", reference, image)
         for name in (reference, image):
-            self.ctr("images", "label", name, _MANAGED)
+            self.ctr("images", "label", name, _CRI_MANAGED_LABEL)
 
 
 @contextmanager
-def private(root: Path, supply: Artifacts) -> Iterator[Private]:
-    """Run containerd on `root` for the length of the block."""
+def private_containerd(root: Path, artifacts: Artifacts) -> Iterator[ContainerdClient]:
+    """Run a private containerd on `root` for the duration of the block, and yield its client.
+
+    Raises:
+        ArtifactError: containerd does not start.
+    """
     # In /tmp, because a socket's path has 107 characters at most.
     with tempfile.TemporaryDirectory(prefix="evenkeel-", dir="/tmp") as name:
-        state, programs = Path(name), supply.programs
-        config, log = state / "config.toml", state / "log"
+        state = Path(name)
+        programs = artifacts.programs
+        config = state / "config.toml"
+        log = state / "log"
         config.write_text(_CONFIG.format(root=root, state=state))
         with log.open("wb") as out:
             process = subprocess.Popen(
-                # Dies with this process, however that ends; sees its own mounts and leaves none.
+                # It is killed when this process exits, and its mounts stay in its own namespace.
                 [
                     *(programs["setpriv"], "--pdeathsig", "KILL"),
                     *(programs["unshare"], "--mount", "--propagation", "private"),
                     *(programs["containerd"], "--config", config),
                 ],
-                env=supply.environment(),
+                env=artifacts.environment(),
                 stdin=subprocess.DEVNULL,
                 stdout=out,
                 stderr=out,
             )
         try:
-            daemon = Private(supply, root, state / "containerd.sock")
-            _await(daemon, process, log)
+            daemon = ContainerdClient(artifacts, root, state / "containerd.sock")
+            _wait_until_ready(daemon, process, log)
             yield daemon
         finally:
             process.terminate()
@@ -125,13 +133,14 @@ def private(root: Path, supply: Artifacts) -> Iterator[Private]:
                 process.wait()
 
 
-def _await(daemon: Private, process: subprocess.Popen[bytes], log: Path) -> None:
-    for _ in attempts(_START_S, every_s=0.1):
+def _wait_until_ready(daemon: ContainerdClient, process: subprocess.Popen[bytes], log: Path) -> None:
+    for _ in attempts(_START_TIMEOUT_S, every_s=0.1):
         try:
             daemon.ctr("images", "ls", "-q")
             return
         except ArtifactError as error:
-            lines, said = log.read_text(errors="replace").strip().splitlines(), error
+            lines = log.read_text(errors="replace").strip().splitlines()
+            last_error = error
         if skipped := [line for line in lines if "skip loading plugin" in line and "snapshotter.v1.overlayfs" in line]:
             raise ArtifactError(
                 f"the cache is on a file system that overlayfs can't use ({skipped[0][-200:]}): "
@@ -139,12 +148,12 @@ def _await(daemon: Private, process: subprocess.Popen[bytes], log: Path) -> None
             )
         if process.poll() is not None:
             break
-    raise ArtifactError(f"the private containerd does not answer ({said}); its last line: {lines[-1:]}")
+    raise ArtifactError(f"the private containerd does not answer ({last_error}); its last line: {lines[-1:]}")
 
 
-def build(building: Path, source: Sequence[Recipe | str], supply: Artifacts, progress: Progress) -> None:
+def build(target: Path, source: Sequence[Recipe | str], artifacts: Artifacts, progress: Progress) -> None:
     """Fill `building` with the images: assembled from recipes, or pulled when they are references."""
-    with private(building, supply) as daemon:
+    with private_containerd(target, artifacts) as daemon:
         for number, image in enumerate(source, 1):
             if isinstance(image, str):
                 progress(f"pulling {image} ({number} of {len(source)})")
@@ -152,4 +161,4 @@ def build(building: Path, source: Sequence[Recipe | str], supply: Artifacts, pro
             else:
                 progress(f"assembling {image.reference} ({number} of {len(source)})")
                 daemon.load(image)
-    shutil.rmtree(building / "tmpmounts", ignore_errors=True)
+    shutil.rmtree(target / "tmpmounts", ignore_errors=True)

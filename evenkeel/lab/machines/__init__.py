@@ -1,0 +1,1 @@
+"""The lab's simulated machines: their namespaces, cgroups, processes, power and network links."""

@@ -1,7 +1,7 @@
-"""The lab's place in the machine's cgroups: one group for the lab, one below it for each node.
+"""Manages the lab's cgroups: one for the lab, and one below it for each node.
 
-Works with version 1 (one tree a controller) and version 2 (one tree). In version 2 processes live in leaves only, so
-a node's own processes sit in `init` below its group, beside the `kubepods` that the kubelet makes.
+Both cgroup v1 (one hierarchy for each controller) and v2 (a single hierarchy) are supported. In v2 only leaves can
+contain processes, so a node's own processes are in `init`, next to the kubelet's `kubepods`.
 """
 
 from __future__ import annotations
@@ -17,57 +17,62 @@ MOUNT = Path("/sys/fs/cgroup")
 _V2_CONTROLLERS = ("cpu", "cpuset", "io", "memory", "pids", "hugetlb")
 
 
-def unified() -> bool:
-    """True on a machine whose only hierarchy is version 2."""
+def is_v2() -> bool:
+    """Return whether this machine uses only cgroup v2."""
     return (MOUNT / "cgroup.controllers").exists()
 
 
 def hierarchies() -> list[Path]:
-    """Every tree a process has a place in."""
-    if unified():
+    """Return the mount points of the cgroup hierarchies that a node's processes must join."""
+    if is_v2():
         return [MOUNT]
-    # `unified` beside version 1 trees carries no controllers; runc leaves it alone, and so do we.
+    # `is_v2` beside version 1 trees carries no controllers; runc leaves it alone, and so do we.
     return sorted(d for d in MOUNT.iterdir() if d.is_dir() and not d.is_symlink() and (d / "tasks").exists())
 
 
-def trees() -> list[Path]:
-    """Every tree that may hold something of the lab: runc also makes groups in a `unified` beside version 1 trees."""
-    if unified():
+def all_hierarchies() -> list[Path]:
+    """Return the mount points that may contain cgroups of the lab, including the `is_v2` one of a hybrid setup."""
+    if is_v2():
         return [MOUNT]
     return sorted(d for d in MOUNT.iterdir() if not d.is_symlink() and (d / "cgroup.procs").exists())
 
 
 def create(node: str, weight: int = 1) -> list[Path]:
-    """Make the node's groups; returns the `cgroup.procs` files that its first process has to enter. On busy processors
-    a node gets `weight` times as much as one program."""
+    """Create a node's cgroups, and return the `cgroup.procs` files that its first process must join.
+
+    Under CPU contention, the node gets `weight` times the share of an ordinary process.
+    """
     procs = []
     for tree in hierarchies():
         group = tree / NAME / node
-        if unified():
+        if is_v2():
             for parent in (tree, tree / NAME):
                 parent.mkdir(exist_ok=True)
-                _enable(parent)
+                _enable_controllers(parent)
             group = group / "init"
         group.mkdir(parents=True, exist_ok=True)
-        if not unified():
+        if not is_v2():
             _inherit_cpuset(tree / NAME)
             _inherit_cpuset(group)
-        _weigh(tree / NAME, node, weight)
+        _set_cpu_weight(tree / NAME, node, weight)
         procs.append(group / "cgroup.procs")
     return procs
 
 
-def _weigh(lab: Path, node: str, weight: int) -> None:
-    """Let the lab's share of the processors grow with its nodes. As a single group it would get no more than any one
-    program of the machine, and beside a busy test its API servers were too late for the balancers (decision 0035)."""
-    for name, one in (("cpu.shares", 1024), ("cpu.weight", 100)):  # versions 1 and 2, each with its usual value
+def _set_cpu_weight(lab: Path, node: str, weight: int) -> None:
+    """Set the node's CPU weight, and the lab's to the sum of all nodes' weights.
+
+    With the default weight, the whole lab would get the share of one process. Next to a busy test, its API servers then
+    failed the load balancers' health checks (decision 0020).
+    """
+    for name, default_weight in (("cpu.shares", 1024), ("cpu.weight", 100)):  # cgroup v1 and v2
         if (lab / name).exists():
-            (lab / node / name).write_text(str(one * weight))
-            (lab / name).write_text(str(sum(int(each.read_text()) for each in lab.glob(f"*/{name}"))))
+            (lab / node / name).write_text(str(default_weight * weight))
+            (lab / name).write_text(str(sum(int(weight_file.read_text()) for weight_file in lab.glob(f"*/{name}"))))
 
 
-def _enable(group: Path) -> None:
-    """Hand this group's controllers on to its children (version 2); one that can't be handed on is left out."""
+def _enable_controllers(group: Path) -> None:
+    """Enable this cgroup's controllers for its children (cgroup v2), skipping those that cannot be enabled."""
     control = group / "cgroup.subtree_control"
     missing = set((group / "cgroup.controllers").read_text().split()) & set(_V2_CONTROLLERS)
     for controller in missing - set(control.read_text().split()):
@@ -78,7 +83,7 @@ def _enable(group: Path) -> None:
 
 
 def _inherit_cpuset(group: Path) -> None:
-    """A version 1 cpuset starts empty and takes no process until it names processors and memory nodes."""
+    """Copy the parent's CPUs and memory nodes: a new cgroup v1 cpuset is empty and accepts no processes."""
     for name in ("cpuset.cpus", "cpuset.mems"):
         file = group / name
         if file.exists() and not file.read_text().strip():
@@ -87,19 +92,19 @@ def _inherit_cpuset(group: Path) -> None:
 
 def cpu_s() -> float:
     """Return the CPU seconds that all nodes and balancers have used. Raises `OSError` if they are not counted."""
-    if unified():
+    if is_v2():
         fields = (MOUNT / NAME / "cpu.stat").read_text().split()
         return int(fields[fields.index("usage_usec") + 1]) / 1e6
     return int((MOUNT / "cpuacct" / NAME / "cpuacct.usage").read_text()) / 1e9
 
 
 def members(node: str = "", *, thorough: bool = True) -> set[int]:
-    """Pids of every process in the groups of one node, or of the whole lab.
+    """Return the PIDs of all processes in the cgroups of one node, or of the whole lab.
 
-    One tree knows them all as long as nobody moved a process in a single one; `thorough` asks every tree.
+    `thorough` reads every hierarchy. One is enough unless a process was moved in only some of them.
     """
     pids: set[int] = set()
-    for tree in trees() if thorough else hierarchies()[:1]:
+    for tree in all_hierarchies() if thorough else hierarchies()[:1]:
         for directory, _, files in os.walk(tree / NAME / node):
             if "cgroup.procs" in files:
                 try:
@@ -110,7 +115,7 @@ def members(node: str = "", *, thorough: bool = True) -> set[int]:
 
 
 def kill_members(timeout_s: float = 5.0) -> None:
-    """SIGKILL everything in the lab's groups: what is left when the records of a lab are gone."""
+    """Kill every process in the lab's cgroups with SIGKILL. This works even if the lab's state files are gone."""
     for _ in attempts(timeout_s, every_s=0.02):
         pids = members()
         if not pids:
@@ -123,14 +128,14 @@ def kill_members(timeout_s: float = 5.0) -> None:
 
 
 def remove(node: str | None = None, timeout_s: float = 5.0) -> list[Path]:
-    """Remove the groups of one node, or all of the lab's; returns what could not be removed.
+    """Remove the cgroups of one node, or of the whole lab, and return those that could not be removed.
 
-    A group is busy for a moment after its last process died, hence the retries.
+    Removal is retried, because a cgroup stays busy for a moment after its last process has exited.
     """
-    left: list[Path] = []
+    remaining: list[Path] = []
     for _ in attempts(timeout_s, every_s=0.02):
-        left = []
-        for tree in trees():
+        remaining = []
+        for tree in all_hierarchies():
             top = tree / NAME / node if node else tree / NAME
             for directory, _, _ in os.walk(top, topdown=False):
                 try:
@@ -138,7 +143,7 @@ def remove(node: str | None = None, timeout_s: float = 5.0) -> list[Path]:
                 except FileNotFoundError:
                     continue
                 except OSError:
-                    left.append(Path(directory))
-        if not left:
+                    remaining.append(Path(directory))
+        if not remaining:
             break
-    return left
+    return remaining

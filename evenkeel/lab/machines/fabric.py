@@ -1,4 +1,4 @@
-"""The lab's network: one bridge in a namespace of its own, without an uplink. Nothing of it leaves the machine."""
+"""The lab's network: one bridge in its own network namespace, without an uplink."""
 
 from __future__ import annotations
 
@@ -10,23 +10,25 @@ import msgspec
 
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import FABRIC_ADDRESS, FABRIC_PREFIX, NAME, Machine, Node
-from evenkeel.lab.machines.processes import told
+from evenkeel.lab.machines.processes import run_on_host
 
 BRIDGE = "fabric"
-_NAMED = Path("/run/netns")
+_NETNS_DIRECTORY = Path("/run/netns")
 
 
 def path() -> Path:
-    return _NAMED / NAME
+    """Return the path of the bridge's network namespace."""
+    return _NETNS_DIRECTORY / NAME
 
 
 def exists() -> bool:
+    """Return whether the bridge's network namespace exists."""
     return path().exists()
 
 
 def create(nodes: Sequence[Node]) -> None:
-    """Make the namespace with its bridge, which answers on FABRIC_ADDRESS and knows the way to the nodes' pods."""
-    told(["ip", "netns", "add", NAME])
+    """Create the namespace, its bridge with `FABRIC_ADDRESS`, and routes to the nodes' pod CIDRs."""
+    run_on_host(["ip", "netns", "add", NAME])
     batch(
         "link set lo up",
         f"link add {BRIDGE} type bridge forward_delay 0 stp_state 0",
@@ -36,11 +38,11 @@ def create(nodes: Sequence[Node]) -> None:
     )
 
 
-def plug_in(machine: Machine, init_pid: int, boot: int) -> None:
-    """Lay a cable from the bridge to a booting machine, where it appears as eth0.
+def connect(machine: Machine, init_pid: int, boot: int) -> None:
+    """Connect a booting machine to the bridge with a veth pair, whose end in the machine is eth0.
 
-    The name of the bridge's end carries the boot's number: the kernel takes an ended machine's cable away only some
-    time later, and the next boot must not wait for that. The MAC address stays the same, so neighbours need not learn.
+    The bridge port's name contains the boot number, because the kernel deletes the previous boot's pair with a delay.
+    The MAC address never changes, so neighbours' ARP entries stay valid.
     """
     port = port_name(machine, boot)
     mac = "02:00:" + ":".join(f"{int(part):02x}" for part in machine.address.split("."))
@@ -51,12 +53,12 @@ def plug_in(machine: Machine, init_pid: int, boot: int) -> None:
 
 
 def port_name(machine: Machine, boot: int | str = "*") -> str:
-    """The bridge's end of a machine's cable, at most 15 characters; for whichever boot as netfilter's rules take it."""
+    """Return the name of a machine's bridge port, at most 15 characters. The default is an nftables wildcard."""
     return f"{machine.name}.{boot}"
 
 
-def has(device: str, *condition: str) -> bool:
-    """Whether the fabric's namespace has a network device of this name; with the condition "up": one that is up."""
+def has_device(device: str, *condition: str) -> bool:
+    """Return whether the bridge's namespace has this network device, and with the condition "up" whether it is up."""
     argv = ["ip", "-n", NAME, "-o", "link", "show", "dev", device, *condition]
     return bool(subprocess.run(argv, capture_output=True, check=False).stdout)
 
@@ -64,36 +66,37 @@ def has(device: str, *condition: str) -> bool:
 def destroy() -> None:
     """Remove the namespace and, when it was the last named one, the mount that `ip netns` keeps for them."""
     if exists():
-        told(["ip", "netns", "delete", NAME])
-    # Asked of the kernel: a directory bound over itself looks like no mount to os.path.ismount.
-    mounted = any(line.split()[1] == str(_NAMED) for line in Path("/proc/mounts").read_text().splitlines())
-    if mounted and not any(_NAMED.iterdir()):
-        subprocess.run(["umount", _NAMED], check=False, capture_output=True)
+        run_on_host(["ip", "netns", "delete", NAME])
+    # os.path.ismount does not recognise a directory that is bind-mounted over itself.
+    mounted = any(line.split()[1] == str(_NETNS_DIRECTORY) for line in Path("/proc/mounts").read_text().splitlines())
+    if mounted and not any(_NETNS_DIRECTORY.iterdir()):
+        subprocess.run(["umount", _NETNS_DIRECTORY], check=False, capture_output=True)
         try:
-            _NAMED.rmdir()
+            _NETNS_DIRECTORY.rmdir()
         except OSError:
             return
 
 
 def batch(*commands: str) -> None:
     """Run `ip` commands inside the fabric's namespace, all in one process; stops at the first that fails."""
-    told(["ip", "-n", NAME, "-batch", "-"], stdin="\n".join(commands) + "\n")
+    run_on_host(["ip", "-n", NAME, "-batch", "-"], stdin="\n".join(commands) + "\n")
 
 
-def counters(supply: Artifacts, table: str) -> dict[str, int]:
-    """Packets by the name of each counter in one of the bridge's tables; empty when there is no such table."""
-    # As words and not on standard input, where `-j` wants JSON, and passes over anything else without a word.
-    listed = msgspec.json.decode(_nft(supply, "-j", "list", "counters"))["nftables"]
-    found = [one["counter"] for one in listed if "counter" in one]
-    return {counter["name"]: counter["packets"] for counter in found if counter["table"] == table}
+def counters(artifacts: Artifacts, table: str) -> dict[str, int]:
+    """Return the packet count of each named counter in one of the bridge's nftables tables; empty without the table."""
+    # The command is passed as arguments: with `-j`, nft expects JSON on standard input and silently ignores anything
+    # else.
+    listed = msgspec.json.decode(_nft(artifacts, "-j", "list", "counters"))["nftables"]
+    all_counters = [entry["counter"] for entry in listed if "counter" in entry]
+    return {counter["name"]: counter["packets"] for counter in all_counters if counter["table"] == table}
 
 
-def replace_table(supply: Artifacts, table: str, rules: str = "") -> None:
-    """Give one of the bridge's tables these rules in one transaction; without any it is taken away."""
-    made = f"table bridge {table} {{\n{rules}}}\n" if rules else ""
-    _nft(supply, "-f", "-", script=f"add table bridge {table}\ndelete table bridge {table}\n{made}")
+def replace_table(artifacts: Artifacts, table: str, rules: str = "") -> None:
+    """Atomically replace the rules of one of the bridge's nftables tables. Without rules, the table is deleted."""
+    definition = f"table bridge {table} {{\n{rules}}}\n" if rules else ""
+    _nft(artifacts, "-f", "-", script=f"add table bridge {table}\ndelete table bridge {table}\n{definition}")
 
 
-def _nft(supply: Artifacts, *arguments: str, script: str = "") -> str:
-    argv = ["nsenter", f"--net={path()}", "--", str(supply.programs["nft"]), *arguments]
-    return told(argv, env=supply.environment(), stdin=script)
+def _nft(artifacts: Artifacts, *arguments: str, script: str = "") -> str:
+    argv = ["nsenter", f"--net={path()}", "--", str(artifacts.programs["nft"]), *arguments]
+    return run_on_host(argv, env=artifacts.environment(), stdin=script)

@@ -1,6 +1,6 @@
-"""One node of the lab: prepares its disks, boots it, and runs commands on it.
+"""Prepares a lab node's disks, boots it, and runs commands on it.
 
-How it is switched on and off is in `power`. Its disks are directories that stay.
+A node's disks are directories that persist while it is powered off. The module `power` implements booting.
 """
 
 from __future__ import annotations
@@ -9,108 +9,124 @@ import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.clusters.cluster import ClusterError, Completed
+from evenkeel.clusters.cluster import ClusterError, CommandResult
 from evenkeel.clusters.nodes import program
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import templates
 from evenkeel.lab.layout import SERVICE_SUBNET, STATIC_PODS, Node
 from evenkeel.lab.machines import power
 from evenkeel.lab.machines.power import Boot
-from evenkeel.lab.machines.processes import succeeded, told
-from evenkeel.lab.site import Site
+from evenkeel.lab.machines.processes import require_success, run_on_host
+from evenkeel.lab.spec import LabSpec
 
 SERVICES = ("containerd", "kubelet")
 BINARIES = "/opt/evenkeel/bin"  # where a node sees the cluster's binaries
 PATH = f"{BINARIES}:/usr/sbin:/usr/bin:/sbin:/bin"
 _ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "KUBECONFIG": "/etc/kubernetes/admin.conf"}
-# A real master shares its processors with no worker. Here pods that start would make every API server late.
-MASTER_WEIGHT = 2
-_BOOT = Path(__file__).with_name("boot.sh")
+# A real control-plane node shares no CPUs with workers. Here, starting pods would otherwise slow every API server.
+CONTROL_PLANE_CPU_WEIGHT = 2
+_BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 _DATABASES = ("meta.db", "metadata.db")
 
 
-def prepare(site: Site, node: Node, *, joins: bool = False) -> None:
-    """Lay out the disks of a node that has never run: images imported, configuration written. `joins`: its member of
-    etcd has been added to a cluster that runs."""
+def prepare(spec: LabSpec, node: Node, *, joins_etcd: bool = False) -> None:
+    """Create the disks of a new node, with its images and configuration.
+
+    `joins_etcd` means that its etcd member has been added to a running cluster.
+    """
     for directory in (*node.binds.values(), node.root / "log" / "pods", node.root / "log" / "containers"):
         directory.mkdir(parents=True, exist_ok=True)
     node.containerd.rmdir()
-    clone(site.supply.template, node.containerd)
-    templates.write("node", node.root, site=site, node=node, joins=joins)
-    if site.timings.startup_period_s:
+    clone(spec.artifacts.template, node.containerd)
+    templates.write("node", node.root, spec=spec, node=node, joins_etcd=joins_etcd)
+    if spec.timings.startup_period_s:
         (node.kubernetes / "patches").mkdir()
         for pod in STATIC_PODS:
-            patch = templates.text("static-pod.yaml", pod=pod, period=site.timings.startup_period_s)
+            patch = templates.text("static-pod.yaml", pod=pod, period=spec.timings.startup_period_s)
             (node.kubernetes / "patches" / f"{pod}.yaml").write_text(patch)
 
 
 def clone(template: Path, target: Path) -> None:
-    """Make `target` a containerd root with all images, like `template`, by hard links instead of importing them. Both
-    must be on one file system; `target` must not exist.
+    """Copy the containerd root `template` to `target` with hard links, which is faster than importing its images.
 
-    Files of committed snapshots and content blobs are never written again (an overlay copies before it changes), so all
-    nodes may share them. The databases beside them are written, so each node gets its own copy.
+    Both must be on one file system, and `target` must not exist. Committed snapshots and content blobs are never
+    modified, so all nodes can share them. containerd writes to its databases, so each node gets its own copies.
     """
-    # Not shutil: owners, device nodes (an overlay's whiteouts) and extended attributes have to come along.
-    told(["cp", "-al", str(template), str(target)])
+    # shutil would lose owners, device nodes (overlayfs whiteouts) and extended attributes.
+    run_on_host(["cp", "-al", str(template), str(target)])
     for name in _DATABASES:
         for database in target.rglob(name):
-            own = database.with_suffix(".own")
-            shutil.copy2(database, own)
-            own.replace(database)
+            private_copy = database.with_suffix(".own")
+            shutil.copy2(database, private_copy)
+            private_copy.replace(database)
 
 
-def power_on(site: Site, node: Node) -> Boot:
-    """Boot the node from its disks and return when its supervisor of services runs. On already: nothing happens."""
-    binds = {**node.binds, BINARIES: site.supply.binaries}
-    given = {
+def power_on(spec: LabSpec, node: Node) -> Boot:
+    """Boot the node unless it is running, and return when its services are supervised."""
+    binds = {**node.binds, BINARIES: spec.artifacts.binaries}
+    environment = {
         "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
         "NODE_NAME": node.name,
         "NODE_ETC": str(node.etc),
-        "NODE_PACKAGES": str(site.supply.root),
+        "NODE_PACKAGES": str(spec.artifacts.root),
         "NODE_PATH": PATH,
         "NODE_BINDS": " ".join(f"{source}:{target}" for target, source in binds.items()),
         "NODE_SERVICES": SERVICE_SUBNET,
-        "NODE_ROUTES": " ".join(f"{n.pod_cidr}={n.address}" for n in site.nodes if n != node),
+        "NODE_ROUTES": " ".join(f"{other.pod_cidr}={other.address}" for other in spec.nodes if other != node),
     }
     services = [f"/run/service/{service}" for service in SERVICES]
-    return power.switch_on(node, _BOOT, given, services, MASTER_WEIGHT if node.is_control_plane else 1)
+    return power.switch_on(
+        node, _BOOT_SCRIPT, environment, services, CONTROL_PLANE_CPU_WEIGHT if node.is_control_plane else 1
+    )
 
 
-def on(node: Node) -> Boot:
-    """Raises ClusterError when it is off."""
-    if boot := power.running(node.root):
+def require_boot(node: Node) -> Boot:
+    """Return the node's current boot.
+
+    Raises:
+        ClusterError: The node is powered off.
+    """
+    if boot := power.current_boot(node.root):
         return boot
     raise ClusterError(f"node {node.name} is off; `power_on` it first")
 
 
-def enter(boot: Boot, argv: Sequence[str], *, timeout_s: float = 30.0, stdin: str | None = None) -> Completed:
-    """Run a command in the node, with the node's programs and, on a control plane, its administrator's kubeconfig.
+def run(boot: Boot, argv: Sequence[str], *, timeout_s: float = 30.0, stdin: str | None = None) -> CommandResult:
+    """Run a command on the node, with the node's programs and, on a control-plane node, the admin kubeconfig.
 
-    Raises ClusterError when the command does not end in time.
+    Raises:
+        ClusterError: The command cannot be started, or times out.
     """
     return program.run([*_nsenter(boot), *argv], timeout_s, stdin, env=_ENVIRONMENT, name=f"{argv[0]} on the node")
 
 
-def told_by(boot: Boot, argv: Sequence[str], *, timeout_s: float = 30.0, stdin: str | None = None) -> str:
-    """What a command on the node writes to its standard output. Raises ClusterError when it fails, too."""
-    return succeeded(enter(boot, argv, timeout_s=timeout_s, stdin=stdin), " ".join(argv))
+def check_output(boot: Boot, argv: Sequence[str], *, timeout_s: float = 30.0, stdin: str | None = None) -> str:
+    """Run a command on the node, and return its standard output.
+
+    Raises:
+        ClusterError: The command fails or times out.
+    """
+    return require_success(run(boot, argv, timeout_s=timeout_s, stdin=stdin), " ".join(argv))
 
 
-def kubectl(site: Site, command: Sequence[str], stdin: str | None = None) -> None:
-    """On a control-plane node, which has the program and an administrator's credentials. Raises RestError when it
-    fails: the API may take it later."""
-    boots = (power.running(master.root) for master in site.masters)
+def kubectl(spec: LabSpec, command: Sequence[str], stdin: str | None = None) -> None:
+    """Run kubectl as the administrator on a running control-plane node.
+
+    Raises:
+        ClusterError: No control-plane node is powered on.
+        RestError: kubectl failed. A retry may succeed.
+    """
+    boots = (power.current_boot(control_plane.root) for control_plane in spec.control_planes)
     boot = next(filter(None, boots), None)
     if boot is None:
         raise ClusterError("no control-plane node of the lab is on")
-    done = enter(boot, ["kubectl", *command], timeout_s=120.0, stdin=stdin)
-    if done.returncode:
-        raise RestError(f"kubectl {command[0]}: {done.stderr.strip()[-400:]}")
+    result = run(boot, ["kubectl", *command], timeout_s=120.0, stdin=stdin)
+    if result.returncode:
+        raise RestError(f"kubectl {command[0]}: {result.stderr.strip()[-400:]}")
 
 
-def shell(boot: Boot, argv: Sequence[str]) -> list[str]:
-    """The machine's command line that runs `argv` in the node, for a caller who wants its terminal."""
+def command_line(boot: Boot, argv: Sequence[str]) -> list[str]:
+    """Return the host command line that runs `argv` on the node, for a caller that attaches its own streams."""
     return [*_nsenter(boot), "env", *(f"{name}={value}" for name, value in _ENVIRONMENT.items()), *argv]
 
 

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.clusters.cluster import ClusterError, Completed
+from evenkeel.clusters.cluster import ClusterError, CommandResult
 from evenkeel.clusters.nodes import program
 from evenkeel.timing.waiting import attempts
 
-_NOTE = "process.json"
+_PROCESS_FILE = "process.json"
 
 
 def start_time(pid: int) -> int:
@@ -25,7 +25,7 @@ def start_time(pid: int) -> int:
         text = Path(f"/proc/{pid}/stat").read_text()
     except (FileNotFoundError, ProcessLookupError):
         return 0
-    fields = text.rpartition(")")[2].split()  # the name before it may contain blanks
+    fields = text.rpartition(")")[2].split()  # the process name before it may contain spaces
     return 0 if fields[0] in "ZX" else int(fields[19])
 
 
@@ -36,34 +36,43 @@ class Process(msgspec.Struct, frozen=True):
     started: int
 
     @classmethod
-    def of(cls, pid: int) -> Process:
+    def from_pid(cls, pid: int) -> Process:
+        """Return the process that currently has this PID."""
         return cls(pid, start_time(pid))
 
     @property
     def alive(self) -> bool:
+        """Whether this process is still running, and not another one with its PID."""
         return self.pid > 0 and start_time(self.pid) == self.started != 0
 
     def kill(self) -> None:
-        """If it is still the same process."""
+        """Send SIGKILL, unless the process has exited."""
         if self.alive:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pid, signal.SIGKILL)
 
 
-def wait_gone(processes: Iterable[Process], timeout_s: float) -> list[Process]:
-    """Wait until they have ended, and those that are this very process's children until they have been collected: else
-    they stay as zombies, and one whose first thread alone has ended counts as gone. Returns those that are not gone."""
-    left = list(processes)
+def wait_for_exit(processes: Iterable[Process], timeout_s: float) -> list[Process]:
+    """Wait until the processes have exited, and return those that have not after `timeout_s` seconds.
+
+    Children of this process must also have been reaped. Otherwise they would stay as zombies, and one whose main thread
+    alone has exited would count as gone.
+    """
+    remaining = list(processes)
     for _ in attempts(timeout_s, every_s=0.01):
-        ours = _reap()
-        left = [p for p in left if p.alive or (p.pid in ours and not start_time(p.pid))]
-        if not left:
+        children = _reap()
+        remaining = [
+            process
+            for process in remaining
+            if process.alive or (process.pid in children and not start_time(process.pid))
+        ]
+        if not remaining:
             break
-    return left
+    return remaining
 
 
 def _reap() -> set[int]:
-    """Collect ended children of this very process; returns the pids of the others."""
+    """Reap the children of this process that have exited, and return the PIDs of the others."""
     with _lock:  # several nodes are switched off at once
         _children[:] = [process for process in _children if process.poll() is None]
         return {process.pid for process in _children}
@@ -80,69 +89,88 @@ def spawn(
     log: Path,
     stdin: int | None = subprocess.DEVNULL,
 ) -> subprocess.Popen[bytes]:
-    """Start a process that outlives this one: its own session, output appended to `log`."""
+    """Start a process that outlives this one, in its own session and with its output appended to `log`."""
     log.parent.mkdir(parents=True, exist_ok=True)
-    with log.open("ab") as out:
-        process = subprocess.Popen(argv, env=env, stdin=stdin, stdout=out, stderr=out, start_new_session=True)
+    with log.open("ab") as log_file:
+        process = subprocess.Popen(argv, env=env, stdin=stdin, stdout=log_file, stderr=log_file, start_new_session=True)
     with _lock:
         _children.append(process)
     return process
 
 
-def await_file(file: Path, process: subprocess.Popen[bytes], log: Path, within_s: float) -> None:
-    """Wait for a file that a process makes when it is ready. Raises ClusterError with its last words."""
+def wait_for_file(file: Path, process: subprocess.Popen[bytes], log: Path, timeout_s: float) -> None:
+    """Wait for the file that a process creates when it is ready.
+
+    Raises:
+        ClusterError: The process exited, or the timeout expired. The message has the end of its log.
+    """
     ended = False
-    for _ in attempts(within_s, every_s=0.005):
+    for _ in attempts(timeout_s, every_s=0.005):
         ended = process.poll() is not None
         if file.exists():
             return
         if ended:
             break
-    said = " / ".join(log.read_text(errors="replace").strip().splitlines()[-3:])
-    what = "its process ended" if ended else f"timed out after {within_s:g} s"
-    raise ClusterError(f"{log.parent.name} did not start ({file.name} missing): {what}, and said {said!r}; see {log}")
+    log_tail = " / ".join(log.read_text(errors="replace").strip().splitlines()[-3:])
+    reason = "its process ended" if ended else f"timed out after {timeout_s:g} s"
+    raise ClusterError(
+        f"{log.parent.name} did not start ({file.name} missing): {reason}; its log ends with {log_tail!r}; see {log}"
+    )
 
 
-def serve(home: Path, argv: Sequence[str], env: Mapping[str, str], ready: str = "", within_s: float = 5) -> None:
-    """Start a program that belongs to a directory: its log is there, and `serving` knows it. Returns when it has made
-    the file `ready`. Raises ClusterError, and does not leave it running, when it does not."""
-    if ready:
-        (home / ready).unlink(missing_ok=True)
-    log = home / f"{home.name}.log"
+def start_daemon(
+    directory: Path, argv: Sequence[str], env: Mapping[str, str], ready_file: str = "", timeout_s: float = 5
+) -> None:
+    """Start a daemon whose log and process record are in `directory`, and wait until it creates `ready_file`.
+
+    Raises:
+        ClusterError: The file did not appear in time. The daemon has been killed.
+    """
+    if ready_file:
+        (directory / ready_file).unlink(missing_ok=True)
+    log = directory / f"{directory.name}.log"
     process = spawn(argv, env=env, log=log)
-    (home / _NOTE).write_bytes(msgspec.json.encode(Process.of(process.pid)))
-    if ready:
+    (directory / _PROCESS_FILE).write_bytes(msgspec.json.encode(Process.from_pid(process.pid)))
+    if ready_file:
         try:
-            await_file(home / ready, process, log, within_s)
+            wait_for_file(directory / ready_file, process, log, timeout_s)
         except ClusterError:
-            end(home)
+            stop_daemon(directory)
             raise
 
 
-def serving(home: Path) -> Process | None:
-    """The program of a directory; None when none was started, or it has ended."""
+def running_daemon(directory: Path) -> Process | None:
+    """Return the running daemon of a directory, or None if none was started or it has exited."""
     try:
-        process = msgspec.json.decode((home / _NOTE).read_bytes(), type=Process)
+        process = msgspec.json.decode((directory / _PROCESS_FILE).read_bytes(), type=Process)
     except FileNotFoundError:
         return None
     return process if process.alive else None
 
 
-def end(home: Path) -> None:
-    """End the program of a directory; none there: nothing happens."""
-    if process := serving(home):
+def stop_daemon(directory: Path) -> None:
+    """Kill the daemon of a directory, if there is one."""
+    if process := running_daemon(directory):
         process.kill()
-        wait_gone([process], timeout_s=2)
+        wait_for_exit([process], timeout_s=2)
 
 
-def succeeded(done: Completed, what: str) -> str:
-    """What a program wrote to its standard output. Raises ClusterError with its last words when it has failed."""
-    if done.returncode:
-        last = " / ".join((done.stderr or done.stdout).strip().splitlines()[-4:])
-        raise ClusterError(f"{what}: {last[-500:]}")
-    return done.stdout
+def require_success(result: CommandResult, description: str) -> str:
+    """Return a program's standard output.
+
+    Raises:
+        ClusterError: The program failed. The message has `description` and the end of its output.
+    """
+    if result.returncode:
+        output_tail = " / ".join((result.stderr or result.stdout).strip().splitlines()[-4:])
+        raise ClusterError(f"{description}: {output_tail[-500:]}")
+    return result.stdout
 
 
-def told(argv: Sequence[str], *, env: Mapping[str, str] | None = None, stdin: str | None = None) -> str:
-    """The same of a program of this machine, which is run for it."""
-    return succeeded(program.run(argv, 30.0, stdin, env=env), f"{' '.join(argv)} {stdin or ''}".strip())
+def run_on_host(argv: Sequence[str], *, env: Mapping[str, str] | None = None, stdin: str | None = None) -> str:
+    """Run a program on the host, and return its standard output.
+
+    Raises:
+        ClusterError: The program fails, or runs for more than 30 seconds.
+    """
+    return require_success(program.run(argv, 30.0, stdin, env=env), f"{' '.join(argv)} {stdin or ''}".strip())

@@ -1,0 +1,1 @@
+"""The lab's load balancers, host proxy, network partitions and link impairments."""

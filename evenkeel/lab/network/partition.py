@@ -1,7 +1,7 @@
-"""Partitions the lab's network: rules on the bridge drop and count the packets between the parts.
+"""Partitions the lab's network with nftables rules on the bridge, which drop and count packets between the parts.
 
-The rules name the bridge's ends of the nodes' cables for any boot, so a node that is switched on meanwhile is as cut
-off as before. They see every frame, address resolution included: whoever is on the other side simply isn't there.
+The rules match a node's bridge port for any boot number, so a node that boots during the partition is isolated too.
+They apply to all frames, including ARP.
 """
 
 from __future__ import annotations
@@ -17,6 +17,6 @@ TABLE = "evenkeel_partition"
 
 
 def rules(nodes: Sequence[Node], direction: Direction) -> str:
-    """What nft is told to cut the nodes off, as a group."""
-    cables = [f'"{fabric.port_name(node)}"' for node in nodes]
-    return templates.text("partition.nft", cables=cables, direction=direction.value)
+    """Return the nftables rules that isolate these nodes as a group."""
+    ports = [f'"{fabric.port_name(node)}"' for node in nodes]
+    return templates.text("partition.nft", ports=ports, direction=direction.value)

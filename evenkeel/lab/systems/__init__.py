@@ -1,1 +1,1 @@
-"""The systems of the reference architecture: each is one module and its manifest, and is found by itself."""
+"""The systems of the reference architecture. Each is one module with a manifest, and is discovered automatically."""

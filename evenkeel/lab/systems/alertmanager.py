@@ -1,40 +1,48 @@
-"""Alertmanager. Each member gets every alert. One sends the notification; if it does not, the next one does."""
+"""Alertmanager. Every member receives every alert. One notifies, and the next takes over if it does not."""
 
 from __future__ import annotations
 
+from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import Led, Place, Right, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
 _STATUS = "api/v2/status"
 
 
-def settled(place: Place) -> None:
-    """A new member notifies nobody until it has seen for some seconds that no others come."""
-    members = place.answers(place.pods("alertmanager"), 9093, _STATUS)
-    said = [member["cluster"]["status"] for member in members]
-    if set(said) != {"ready"}:
-        raise RestError(f"not all members of Alertmanager have settled: {', '.join(said) or 'none answers'}")
+def require_settled(access: SystemAccess) -> None:
+    """Check that gossip has settled on all members. Until then, a new member sends no notifications.
+
+    Raises:
+        RestError: A member has not settled, or none responds.
+    """
+    members = access.pod_responses(access.pods("alertmanager"), 9093, _STATUS)
+    statuses = [member["cluster"]["status"] for member in members]
+    if set(statuses) != {"ready"}:
+        raise RestError(f"not all members of Alertmanager have settled: {', '.join(statuses) or 'none answers'}")
 
 
-def leader(place: Place) -> str:
-    """The member that notifies first: the members take turns in the order of their names, which they draw at their
-    start."""
-    pods = place.pods("alertmanager")
-    for member in place.answers(pods, 9093, _STATUS):
+def leader(access: SystemAccess) -> str:
+    """Return the pod that notifies first. Members take turns in the order of the random names they choose at start.
+
+    Raises:
+        RestError: No member knows its peers.
+    """
+    pods = access.pods("alertmanager")
+    for member in access.pod_responses(pods, 9093, _STATUS):
         if peers := member["cluster"].get("peers"):
             first = min(peers, key=lambda peer: peer["name"])["address"].rpartition(":")[0]
             return next((pod.name for pod in pods if pod.status.pod_ip == first), "")
     raise RestError("no member of Alertmanager knows the others")
 
 
-def probe(place: Place) -> Target:
-    """Any member can answer, also one that has just started."""
-    return probed("alertmanager", f"http://{place.address(SYSTEM.node_port)}/{_STATUS}", expect='"versionInfo"')
+def probe(access: SystemAccess) -> Target:
+    """Return a probe of the status API, which any member can serve, even one that has just started."""
+    return probe_target("alertmanager", f"http://{access.address(SYSTEM.node_port)}/{_STATUS}", expect='"versionInfo"')
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="alertmanager",
     title="Alertmanager ×3",
     purpose="alerts",
@@ -46,6 +54,6 @@ SYSTEM = Led(
     url="http://{address}",
     leader=leader,
     probe=probe,
-    rights=(Right("get", "pods/proxy"),),
-    once_ready=settled,
+    permissions=(ApiPermission("get", "pods/proxy"),),
+    post_deploy=require_settled,
 )

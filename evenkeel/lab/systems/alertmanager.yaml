@@ -1,4 +1,4 @@
-# Alertmanager ×3, and a pager that stands in for whoever is notified: it logs each notification.
+# Alertmanager ×3, and a stand-in pager that logs each notification.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: alertmanager, namespace: reference}
@@ -93,7 +93,7 @@ spec:
             - --cluster.peer=alertmanager-0.alertmanager-members.reference.svc.cluster.local:9094
             - --cluster.peer=alertmanager-1.alertmanager-members.reference.svc.cluster.local:9094
             - --cluster.peer=alertmanager-2.alertmanager-members.reference.svc.cluster.local:9094
-            # So long each member waits for the one before it, until it sends the notification itself.
+            # How long each member waits for the previous one before it sends the notification itself.
             - --cluster.peer-timeout=5s
           env:
             - name: POD_IP
@@ -154,7 +154,7 @@ metadata:
   labels: {app.kubernetes.io/name: alertmanager}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {app.kubernetes.io/name: alertmanager}
   ports: [{name: members, port: 9094, targetPort: members}]
 ---

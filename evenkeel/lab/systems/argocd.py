@@ -1,7 +1,7 @@
-"""Argo CD: delivery from Git. Its manifest is the project's own one for high availability, which comes with its source.
+"""Argo CD, deployed from the high-availability manifest in its source code.
 
-What the lab leaves out: Dex, and with it logins by another service; the web pages, which the module does not have; Helm
-and Kustomize, so that only plain manifests are delivered; and signatures of commits.
+The lab omits Dex and therefore single sign-on, the web UI (which the Go module lacks), Helm and Kustomize (so only
+plain manifests are delivered), and the verification of commit signatures.
 """
 
 from __future__ import annotations
@@ -18,57 +18,64 @@ from evenkeel.lab.artifacts.dockersave import File, Recipe
 from evenkeel.lab.artifacts.extras import haproxy, packages
 from evenkeel.lab.artifacts.products import Binary, Product
 from evenkeel.lab.systems import redis
-from evenkeel.lab.systems.system import Addition, documents
+from evenkeel.lab.systems.system import Component, parse_documents
 
 VERSION = "3.2.11"
 NAMESPACE = "argocd"
-PUBLISHED = "manifests/ha/install.yaml"
-LEFT_OUT = "argocd-dex-server"
-OF_ALL_NAMESPACES = ("ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition")
-PROBE_S = 2  # between two probes, and before the first: the members of its Redis start one after the other
+UPSTREAM_MANIFEST = "manifests/ha/install.yaml"
+OMITTED_COMPONENT = "argocd-dex-server"
+CLUSTER_SCOPED_KINDS = ("ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition")
+PROBE_PERIOD_S = 2  # the period and initial delay of probes, because its Redis members start one after another
 _MODULE = "github.com/argoproj/argo-cd/v3"
-_AT = "/usr/local/bin/argocd"
-# The program does what the name says by which it is called.
-_NAMES = ("application-controller", "applicationset-controller", "cmp-server", "notifications", "repo-server", "server")
+_BINARY_PATH = "/usr/local/bin/argocd"
+# The binary acts as the component under whose name it is called.
+_COMPONENTS = (
+    "application-controller",
+    "applicationset-controller",
+    "cmp-server",
+    "notifications",
+    "repo-server",
+    "server",
+)
 PRODUCT = Product("argocd", (Binary("argocd", f"{_MODULE}/cmd", ldflags=f"-X {_MODULE}/common.version={VERSION}"),))
 
 
-def _with_program(base: Recipe, supply: Artifacts, progress: Progress) -> Recipe:
-    """The manifest is kept with the program."""
-    built = binaries.built(PRODUCT, progress)
-    shutil.copyfile(gotools.toolchain(progress).source(PRODUCT, _MODULE) / PUBLISHED, _manifest())
+def _with_program(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+    """Add the Argo CD binary to the recipe, and copy the upstream manifest next to it in the cache."""
+    binaries_dir = binaries.ensure_built(PRODUCT, progress)
+    shutil.copyfile(gotools.toolchain(progress).source(PRODUCT, _MODULE) / UPSTREAM_MANIFEST, _manifest_path())
     return msgspec.structs.replace(
         base,
-        files={**base.files, _AT: File(source=built / "argocd")},
-        links={**base.links, **{f"{_AT}-{name}": _AT for name in _NAMES}},
+        files={**base.files, _BINARY_PATH: File(source=binaries_dir / "argocd")},
+        links={**base.links, **{f"{_BINARY_PATH}-{name}": _BINARY_PATH for name in _COMPONENTS}},
         env={**base.env, "ARGOCD_GPG_ENABLED": "false"},
         entrypoint=("/usr/bin/tini", "--"),
     )
 
 
-IMAGE = packages.image(f"quay.io/argoproj/argocd:v{VERSION}", ["git", "tini"], user=("argocd", 999)).changed(
+IMAGE = packages.image(f"quay.io/argoproj/argocd:v{VERSION}", ["git", "tini"], user=("argocd", 999)).modified(
     lambda: (PRODUCT.key(),), _with_program
 )
 
 
-def _manifest() -> Path:
+def _manifest_path() -> Path:
     return PRODUCT.home / "install.yaml"
 
 
-class Delivery(Addition, frozen=True, kw_only=True):
-    """Its objects are those that the Argo CD project publishes."""
+class ArgoCD(Component, frozen=True, kw_only=True):
+    """Argo CD, whose objects come from the manifest that its project publishes."""
 
     def objects(self) -> list[dict[str, Any]]:
-        published = documents(self.built(_manifest()).read_text(encoding="utf-8"))
-        kept = [one for one in published if not one["metadata"]["name"].startswith(LEFT_OUT)]
-        return [*super().objects(), *map(_fitted, kept)]
+        upstream = parse_documents(self.require_built(_manifest_path()).read_text(encoding="utf-8"))
+        kept = [item for item in upstream if not item["metadata"]["name"].startswith(OMITTED_COMPONENT)]
+        return [*super().objects(), *map(_adapt_to_lab, kept)]
 
 
-def _fitted(one: dict[str, Any]) -> dict[str, Any]:
-    """A published object as the lab can run it: in its namespace, and with images that the lab has."""
-    if one["kind"] not in OF_ALL_NAMESPACES:
-        one["metadata"]["namespace"] = NAMESPACE
-    pod = one["spec"]["template"]["spec"] if one["kind"] in ("Deployment", "StatefulSet") else {}
+def _adapt_to_lab(item: dict[str, Any]) -> dict[str, Any]:
+    """Adapt an upstream object to the lab: set its namespace, and use images that the lab has."""
+    if item["kind"] not in CLUSTER_SCOPED_KINDS:
+        item["metadata"]["namespace"] = NAMESPACE
+    pod = item["spec"]["template"]["spec"] if item["kind"] in ("Deployment", "StatefulSet") else {}
     for container in [*pod.get("initContainers", ()), *pod.get("containers", ())]:
         container["imagePullPolicy"] = "IfNotPresent"
         if "/redis:" in container["image"] or container.get("command") == ["sh"]:  # the lab's HAProxy has no shell
@@ -76,14 +83,14 @@ def _fitted(one: dict[str, Any]) -> dict[str, Any]:
         elif "/haproxy:" in container["image"]:
             container["image"] = haproxy.REFERENCE
         for probe in {"startupProbe", "readinessProbe", "livenessProbe"} & container.keys():
-            container[probe] |= {"initialDelaySeconds": PROBE_S, "periodSeconds": PROBE_S}
-    return one
+            container[probe] |= {"initialDelaySeconds": PROBE_PERIOD_S, "periodSeconds": PROBE_PERIOD_S}
+    return item
 
 
-SYSTEM = Delivery(
+SYSTEM = ArgoCD(
     name="argocd",
     title="Argo CD in high availability",
     purpose="delivery",
     images=(IMAGE, redis.IMAGE, haproxy.IMAGE),
-    published=(13, 0),
+    generated_size=(13, 0),
 )

@@ -1,4 +1,4 @@
-"""Every system there is: one a file of this folder, found by itself."""
+"""Discovers the systems in this package: each module that defines `SYSTEM` is one."""
 
 from __future__ import annotations
 
@@ -9,37 +9,53 @@ from pkgutil import iter_modules
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.lab import systems as package
-from evenkeel.lab.systems.system import Addition, Led
-from evenkeel.wording import near
+from evenkeel.lab.systems.system import Component, ElectingSystem
+from evenkeel.wording import did_you_mean
 
 
 @cache
-def systems() -> dict[str, Addition]:
-    """By name, in order. A module that has a SYSTEM is one."""
-    modules = [importlib.import_module(f"{package.__name__}.{one.name}") for one in iter_modules(package.__path__)]
-    found: list[Addition] = [module.SYSTEM for module in modules if hasattr(module, "SYSTEM")]
-    return {system.name: system for system in sorted(found, key=lambda system: system.name)}
+def systems() -> dict[str, Component]:
+    """Return all systems by name, sorted by name."""
+    modules = [
+        importlib.import_module(f"{package.__name__}.{module_info.name}")
+        for module_info in iter_modules(package.__path__)
+    ]
+    discovered: list[Component] = [module.SYSTEM for module in modules if hasattr(module, "SYSTEM")]
+    return {system.name: system for system in sorted(discovered, key=lambda system: system.name)}
 
 
-def with_needs(names: Iterable[str]) -> list[Addition]:
-    """These systems and those that they need, in the order in which to start them. Raises `ClusterError` for an unknown
-    name."""
-    found: dict[str, Addition] = {}
+def with_dependencies(names: Iterable[str]) -> list[Component]:
+    """Return the named systems and their dependencies in start order.
+
+    Raises:
+        ClusterError: A name is unknown.
+    """
+    ordered: dict[str, Component] = {}
     for name in names:
         system = find(name)
-        found |= {one.name: one for one in (*with_needs(system.needs), system) if one.name not in found}
-    return list(found.values())
+        ordered |= {
+            required.name: required
+            for required in (*with_dependencies(system.depends_on), system)
+            if required.name not in ordered
+        }
+    return list(ordered.values())
 
 
-def led() -> dict[str, Led]:
-    """Those that have a leader."""
-    return {name: system for name, system in systems().items() if isinstance(system, Led)}
+def leader_based_systems() -> dict[str, ElectingSystem]:
+    """Return the systems that elect a leader, by name."""
+    return {name: system for name, system in systems().items() if isinstance(system, ElectingSystem)}
 
 
-def find(name: str) -> Addition:
-    """Raises `ClusterError` naming those there are."""
+def find(name: str) -> Component:
+    """Return the system with this name.
+
+    Raises:
+        ClusterError: The name is unknown. The message lists the valid names.
+    """
     try:
         return systems()[name]
     except KeyError:
-        known = ", ".join(systems())
-        raise ClusterError(f"there is no system {name!r}{near(name, systems())}; choose from {known}") from None
+        valid_names = ", ".join(systems())
+        raise ClusterError(
+            f"there is no system {name!r}{did_you_mean(name, systems())}; choose from {valid_names}"
+        ) from None

@@ -1,4 +1,4 @@
-"""Adds a system to a running lab, and takes it away again."""
+"""Deploys a system to a running lab, and removes it."""
 
 from __future__ import annotations
 
@@ -8,88 +8,100 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from evenkeel.clusters import versions
 from evenkeel.clusters.cluster import ClusterError
+from evenkeel.clusters.systems import LABEL, NAMESPACE, SystemAccess
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.lab import imports, readiness
-from evenkeel.lab.artifacts import versions
+from evenkeel.lab import image_import, readiness
 from evenkeel.lab.artifacts.artifacts import Progress
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import CONTROL_PLANE
 from evenkeel.lab.machines.node import kubectl
-from evenkeel.lab.machines.processes import succeeded
+from evenkeel.lab.machines.processes import require_success
 from evenkeel.lab.systems import volumes
-from evenkeel.lab.systems.system import LABEL, NAMESPACE, Addition, Led, NotBuiltError, Place
+from evenkeel.lab.systems.system import Component, ElectingSystem, NotBuiltError
 
-_READY_S = 240.0
-_SETTLED_S = 60.0
+_READY_TIMEOUT_S = 240.0
+_SETUP_TIMEOUT_S = 60.0
 _KINDS = {"StatefulSet": "statefulsets", "Deployment": "deployments", "DaemonSet": "daemonsets"}
 _DELETE = ("delete", "--ignore-not-found", "--timeout=120s")
 
 
-def place_in(lab: Lab) -> Place:
-    return Place(cluster=lab, rest=Rest.of(lab))
+def system_access(lab: Lab) -> SystemAccess:
+    """Return access to the systems in the lab's reference namespace."""
+    return SystemAccess(cluster=lab, rest=Rest.for_cluster(lab))
 
 
-def add(lab: Lab, system: Addition, progress: Progress) -> None:
-    """Returns when the system serves. There already: what differs from its manifest is changed. Raises ClusterError."""
-    imports.deliver(lab.site, system.images, progress, masters=system.everywhere)
-    place = place_in(lab)
-    # With this lab's version of Kubernetes where a manifest names the newest.
+def add(lab: Lab, system: Component, progress: Progress) -> None:
+    """Deploy the system, or update it to its manifest, and return when it is ready.
+
+    Raises:
+        ClusterError: An image cannot be built, or the system is not ready in time.
+    """
+    image_import.load_images(lab.spec, system.images, progress, include_control_planes=system.runs_on_control_plane)
+    access = system_access(lab)
+    # Manifests name the newest Kubernetes version; use this lab's instead.
     objects = json.loads(json.dumps(system.objects()).replace(versions.KUBERNETES, lab.kubernetes))
-    for one in objects:
-        # It asks for pods to be scraped, but the lab's Prometheus can't ask Kubernetes for pods.
-        annotations = one.get("spec", {}).get("template", {}).get("metadata", {}).get("annotations") or {}
+    for item in objects:
+        # The lab's Prometheus has no Kubernetes service discovery, so it cannot honour this annotation.
+        annotations = item.get("spec", {}).get("template", {}).get("metadata", {}).get("annotations") or {}
         annotations.pop("prometheus.io/scrape", None)
     disks = volumes.disks(objects, _workers(lab))
     for disk in disks:
         _run(lab, disk.node, "mkdir", "-p", disk.path)
-    made = [*volumes.objects(disks), *_secret(place, system), *objects]
+    all_objects = [*volumes.objects(disks), *_new_secret(access, system), *objects]
     progress(f"starting {system.title}")
-    apply = partial(_kubectl, lab, ("apply", "--server-side", "--force-conflicts"), made)
-    readiness.wait_for(f"the manifest of {system.title}", apply, _SETTLED_S)
-    readiness.wait_for(system.title, partial(_missing, place, objects), _READY_S)
-    if system.once_ready:
-        settle = system.once_ready
-        readiness.wait_for(f"{system.title} to settle", lambda: settle(place), _SETTLED_S)
-    if isinstance(system, Led):
+    apply = partial(_kubectl, lab, ("apply", "--server-side", "--force-conflicts"), all_objects)
+    readiness.wait_for(f"the manifest of {system.title}", apply, _SETUP_TIMEOUT_S)
+    readiness.wait_for(system.title, partial(_workloads_missing, access, objects), _READY_TIMEOUT_S)
+    if system.post_deploy:
+        set_up = system.post_deploy
+        readiness.wait_for(f"{system.title} to settle", lambda: set_up(access), _SETUP_TIMEOUT_S)
+    if isinstance(system, ElectingSystem):
         leader = system.leader
-        readiness.wait_for(f"a leader of {system.title}", lambda: [] if leader(place) else ["nobody leads"], _SETTLED_S)
+        readiness.wait_for(
+            f"a leader of {system.title}", lambda: [] if leader(access) else ["no leader is elected"], _SETUP_TIMEOUT_S
+        )
 
 
-def remove(lab: Lab, system: Addition) -> None:
-    """With everything that it has stored. Not there: nothing happens. Raises ClusterError."""
+def remove(lab: Lab, system: Component) -> None:
+    """Delete the system and its data, if it is deployed.
+
+    Raises:
+        ClusterError: An object or a directory cannot be deleted.
+    """
     try:
         objects = system.objects()
     except NotBuiltError:
         return
     disks = volumes.disks(objects, _workers(lab))
     _kubectl(lab, _DELETE, [*reversed(objects), secret(system, {})])
-    # What Kubernetes and the system itself made for it.
-    made = ("endpoints,persistentvolumeclaims", f"--selector={LABEL}={system.name}", f"--namespace={NAMESPACE}")
-    for one in filter(None, (made, system.leaves)):
-        kubectl(lab.site, [*_DELETE, *one])
+    # Objects that Kubernetes or the system itself created.
+    generated = ("endpoints,persistentvolumeclaims", f"--selector={LABEL}={system.name}", f"--namespace={NAMESPACE}")
+    for delete_arguments in filter(None, (generated, system.cleanup_arguments)):
+        kubectl(lab.spec, [*_DELETE, *delete_arguments])
     if disks:
         _kubectl(lab, _DELETE, volumes.objects(disks)[1:])
     for disk in disks:
         _run(lab, disk.node, "rm", "-rf", disk.path)
-    if folders := volumes.folders(objects):
+    if folders := volumes.host_paths(objects):
         for node in lab.nodes():
             if node.power == "on":
                 _run(lab, node.name, "rm", "-rf", *folders)
 
 
 def _workers(lab: Lab) -> list[str]:
-    """Those that users' pods can run on now."""
+    """Return the names of the running nodes that can run workloads."""
     nodes = [node for node in lab.nodes() if node.power == "on"]
     return [node.name for node in nodes if node.role != CONTROL_PLANE] or [node.name for node in nodes]
 
 
-def _secret(place: Place, system: Addition) -> list[dict[str, Any]]:
-    """Passwords that nobody has to think of; none when the system has them already: its data knows the old ones."""
+def _new_secret(access: SystemAccess, system: Component) -> list[dict[str, Any]]:
+    """Return a Secret with random passwords, or nothing if it exists: the system's data depends on the old ones."""
     if not system.secrets:
         return []
     try:
-        place.secret(system.name, system.secrets[0])
+        access.secret(system.name, system.secrets[0])
     except RestError as error:
         if error.status != 404:
             raise ClusterError(f"Secret {NAMESPACE}/{system.name} can't be read: {error}") from error
@@ -97,27 +109,29 @@ def _secret(place: Place, system: Addition) -> list[dict[str, Any]]:
     return []
 
 
-def secret(system: Addition, given: Mapping[str, str]) -> dict[str, Any]:
-    """The Secret that the system's manifest refers to."""
+def secret(system: Component, values: Mapping[str, str]) -> dict[str, Any]:
+    """Return the Secret that the system's manifest refers to, with these values."""
     return {
         "apiVersion": "v1",
         "kind": "Secret",
         "metadata": {"name": system.name, "namespace": NAMESPACE},
-        "type": "kubernetes.io/basic-auth" if "username" in given else "Opaque",
-        "stringData": dict(given),
+        "type": "kubernetes.io/basic-auth" if "username" in values else "Opaque",
+        "stringData": dict(values),
     }
 
 
-def _missing(place: Place, objects: Sequence[Mapping[str, Any]]) -> list[str]:
-    found = [(_KINDS[one["kind"]], one["metadata"]) for one in objects if one["kind"] in _KINDS]
-    paths = [f"/apis/apps/v1/namespaces/{about['namespace']}/{kind}/{about['name']}" for kind, about in found]
-    return [missing for path in paths for missing in readiness.workload_missing(place.rest, path)]
+def _workloads_missing(access: SystemAccess, objects: Sequence[Mapping[str, Any]]) -> list[str]:
+    workloads = [(_KINDS[item["kind"]], item["metadata"]) for item in objects if item["kind"] in _KINDS]
+    paths = [
+        f"/apis/apps/v1/namespaces/{metadata['namespace']}/{kind}/{metadata['name']}" for kind, metadata in workloads
+    ]
+    return [missing for path in paths for missing in readiness.workload_missing(access.rest, path)]
 
 
 def _kubectl(lab: Lab, command: Sequence[str], objects: Sequence[Mapping[str, Any]]) -> None:
-    """Objects only go through a pipe."""
-    kubectl(lab.site, [*command, "-f", "-"], json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+    """Run kubectl with the objects on standard input, so that no Secret is written to a file."""
+    kubectl(lab.spec, [*command, "-f", "-"], json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
 
 
 def _run(lab: Lab, node: str, *command: str) -> None:
-    succeeded(lab.exec(node, command), f"{' '.join(command)} on {node}")
+    require_success(lab.exec(node, command), f"{' '.join(command)} on {node}")

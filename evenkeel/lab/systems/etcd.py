@@ -1,4 +1,6 @@
-"""etcd as a registry for services, apart from the cluster's own one. It speaks JSON over HTTP."""
+"""An etcd cluster that serves as a service registry, separate from the Kubernetes one. It is queried with JSON over
+HTTP.
+"""
 
 from __future__ import annotations
 
@@ -7,49 +9,55 @@ from base64 import b64encode
 from collections.abc import Mapping
 from typing import Any
 
-from evenkeel.lab.artifacts import products, versions
+from evenkeel.clusters import versions
+from evenkeel.clusters.systems import SystemAccess
+from evenkeel.lab.artifacts import products
 from evenkeel.lab.artifacts.extras import program
-from evenkeel.lab.systems.system import Led, Place, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
-_FIRST = "traefik/http/services/none/loadBalancer/passHostHeader"
+_INITIAL_KEY = "traefik/http/services/none/loadBalancer/passHostHeader"
 
 
-def _asked(place: Place, method: str, question: Mapping[str, str] = {}) -> dict[str, Any]:
-    """What the member says that the Service leads to."""
-    return dict(json.loads(place.http(SYSTEM.node_port, f"v3/{method}", "POST", json.dumps(question).encode())))
+def _request(access: SystemAccess, method: str, request: Mapping[str, str] = {}) -> dict[str, Any]:
+    """Send a request to the etcd JSON API through the Service, and return the response."""
+    return dict(json.loads(access.http(SYSTEM.node_port, f"v3/{method}", "POST", json.dumps(request).encode())))
 
 
-def _pair(key: str, value: str) -> dict[str, str]:
+def _key_value(key: str, value: str) -> dict[str, str]:
     return {"key": b64encode(key.encode()).decode(), "value": b64encode(value.encode()).decode()}
 
 
-def _begin(place: Place) -> None:
-    """Traefik can't watch an empty registry, and would look less and less often whether it still is."""
-    _asked(place, "kv/put", _pair(_FIRST, "true"))
+def _write_initial_key(access: SystemAccess) -> None:
+    """Write a first key: Traefik cannot watch an empty registry, and would back off between retries."""
+    _request(access, "kv/put", _key_value(_INITIAL_KEY, "true"))
 
 
-def leader(place: Place) -> str:
-    """A member that hears of no leader says so."""
-    leads = _asked(place, "maintenance/status").get("leader", "0")
-    return next((one["name"] for one in _asked(place, "cluster/member/list")["members"] if one["ID"] == leads), "")
+def leader(access: SystemAccess) -> str:
+    """Return the leader's pod name, or an empty string if the responding member knows no leader."""
+    leader_id = _request(access, "maintenance/status").get("leader", "0")
+    return next(
+        (member["name"] for member in _request(access, "cluster/member/list")["members"] if member["ID"] == leader_id),
+        "",
+    )
 
 
-def probe(place: Place) -> Target:
-    """A write is answered when a majority has it."""
-    url, body = f"http://{place.address(SYSTEM.node_port)}/v3/kv/put", json.dumps(_pair("evenkeel/probe", "1"))
-    return probed("etcd", url, method="POST", body=body, expect='"revision"')
+def probe(access: SystemAccess) -> Target:
+    """Return a probe that writes a key, which etcd acknowledges only once a majority has it."""
+    url = f"http://{access.address(SYSTEM.node_port)}/v3/kv/put"
+    body = json.dumps(_key_value("evenkeel/probe", "1"))
+    return probe_target("etcd", url, method="POST", body=body, expect='"revision"')
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="etcd",
     title="etcd ×3 for services",
     purpose="registry",
-    images=(program.of_go(f"quay.io/coreos/etcd:{versions.ETCD}", products.ETCD, "etcd"),),
+    images=(program.from_go(f"quay.io/coreos/etcd:{versions.ETCD}", products.ETCD, "etcd"),),
     node_port=30117,
     url="etcd://{address}",
-    keeps="",
+    write_check_suffix="",
     leader=leader,
     probe=probe,
-    once_ready=_begin,
+    post_deploy=_write_initial_key,
 )

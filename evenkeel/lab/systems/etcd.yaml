@@ -1,4 +1,4 @@
-# etcd ×3, for services that say there where they are. Kubernetes keeps its own objects in another one.
+# etcd ×3 as a service registry, separate from the etcd of Kubernetes.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: etcd, namespace: reference}
@@ -70,7 +70,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 60
-          # Answers only while a majority agrees on a leader.
+          # Succeeds only while a quorum agrees on a leader.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 3
@@ -113,13 +113,13 @@ metadata:
   labels: {app.kubernetes.io/name: etcd}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {app.kubernetes.io/name: etcd}
   ports:
     - {name: clients, port: 2379, targetPort: clients}
     - {name: peers, port: 2380, targetPort: peers}
 ---
-# What clients use.
+# The Service for clients.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-"""Jaeger: two stores of traces. Collectors send each span to both."""
+"""Jaeger with two trace stores. The collectors send each span to both."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ SYSTEM = System(
     name="jaeger",
     title="Jaeger ×2 with collectors ×2",
     purpose="traces",
-    images=(program.of_go("docker.io/jaegertracing/jaeger:v1.75.0", PRODUCT, "jaeger"),),
+    images=(program.from_go("docker.io/jaegertracing/jaeger:v1.75.0", PRODUCT, "jaeger"),),
     node_port=30110,
     url="http://{address}",
 )

@@ -145,7 +145,7 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: jaeger}}
 ---
-# What the collectors send to: each store has a name of its own.
+# The Service for collectors, which gives each store its own DNS name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -157,7 +157,7 @@ spec:
   selector: {app.kubernetes.io/name: jaeger}
   ports: [{name: spans, port: 4317, targetPort: spans}]
 ---
-# For whoever looks for a trace: either store has it.
+# The Service for queries. Either store has every trace.
 apiVersion: v1
 kind: Service
 metadata:
@@ -247,7 +247,7 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: jaeger-collector}}
 ---
-# What applications send to.
+# The Service to which applications send spans.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,24 +1,25 @@
-"""Kafka: each partition of a topic has a broker that leads it. Brokers agree among themselves, without ZooKeeper."""
+"""Kafka without ZooKeeper. Each partition of a topic has a leader broker."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
+from evenkeel.clusters.systems import RESPONSE_TIMEOUT_S, SystemAccess
 from evenkeel.installation.version import install_hint
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import ANSWER_S, Led, Place
+from evenkeel.lab.systems.system import ElectingSystem
 
 TOPIC = "orders"
 
 
 def _prepare(root: Path) -> None:
-    """The commands that the released image has, with the variable that they know."""
-    java.link(root)
+    """Add the jars and the scripts that the official image has, which honour KAFKA_OPTS."""
+    java.link_java(root)
     kafka = root / "opt/kafka"
-    java.jars("kafka", kafka / "libs")
+    java.download_jars("kafka", kafka / "libs")
     (kafka / "bin").mkdir()
     for name, main in {"server-start": "kafka.Kafka", "storage": "kafka.tools.StorageTool"}.items():
         command = kafka / "bin" / f"kafka-{name}.sh"
@@ -31,51 +32,59 @@ IMAGE = packages.image(
     [java.RUNTIME],
     user=("appuser", 1000),
     prepare=_prepare,
-    locks=(java.sums("kafka"),),
+    locks=(java.checksum_file("kafka"),),
 )
 
 
-def _administrator(place: Place) -> tuple[Any, Any]:
-    """Kafka's own client library, and a client. Raises `RestError`."""
+def _admin_client(access: SystemAccess) -> tuple[Any, Any]:
+    """Return the `confluent_kafka` module and an admin client, or raise `RestError` if it is not installed."""
     try:
         import confluent_kafka.admin
     except ImportError as error:
         raise RestError(f"Kafka's client library is missing: {install_hint('kafka')}") from error
-    settings: Any = {"bootstrap.servers": place.address(SYSTEM.node_port), "log_level": 0}
+    settings: Any = {"bootstrap.servers": access.address(SYSTEM.node_port), "log_level": 0}
     return confluent_kafka, confluent_kafka.admin.AdminClient(settings)
 
 
-def declare(place: Place) -> None:
-    """Make a topic with one partition. F-27 kills the broker that leads it."""
-    library, administrator = _administrator(place)
+def create_topic(access: SystemAccess) -> None:
+    """Create a topic with one partition, whose leader F-27 kills.
+
+    Raises:
+        RestError: The topic cannot be created.
+    """
+    library, admin_client = _admin_client(access)
     try:
-        administrator.create_topics([library.admin.NewTopic(TOPIC, 1, 3)])[TOPIC].result(ANSWER_S)
+        admin_client.create_topics([library.admin.NewTopic(TOPIC, 1, 3)])[TOPIC].result(RESPONSE_TIMEOUT_S)
     except (library.KafkaException, TimeoutError) as error:
-        if TOPIC not in administrator.list_topics(timeout=ANSWER_S).topics:
-            raise RestError(f"Kafka has not made topic {TOPIC}: {error}") from error
+        if TOPIC not in admin_client.list_topics(timeout=RESPONSE_TIMEOUT_S).topics:
+            raise RestError(f"Kafka has not created topic {TOPIC}: {error}") from error
 
 
-def leader(place: Place) -> str:
-    """Brokers have their pods' numbers."""
-    library, administrator = _administrator(place)
+def leader(access: SystemAccess) -> str:
+    """Return the pod that leads the topic's partition. A broker's id is its pod's ordinal.
+
+    Raises:
+        RestError: Kafka does not respond, or the partition has no leader.
+    """
+    library, admin_client = _admin_client(access)
     try:
-        topic = administrator.list_topics(TOPIC, ANSWER_S).topics[TOPIC]
+        topic = admin_client.list_topics(TOPIC, RESPONSE_TIMEOUT_S).topics[TOPIC]
     except library.KafkaException as error:
-        raise RestError(f"Kafka does not answer about topic {TOPIC}: {error}") from error
+        raise RestError(f"Kafka did not return the metadata of topic {TOPIC}: {error}") from error
     leaders = [partition.leader for partition in topic.partitions.values() if partition.leader >= 0]
     if not leaders:
         raise RestError(f"no broker leads topic {TOPIC}")
     return f"kafka-{leaders[0]}"
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="kafka",
     title="Kafka ×3",
     purpose="queue",
     images=(IMAGE,),
     node_port=30115,
     url="kafka://{address}",
-    keeps="",
+    write_check_suffix="",
     leader=leader,
-    once_ready=declare,
+    post_deploy=create_topic,
 )

@@ -19,11 +19,11 @@ data:
     inter.broker.listener.name=CLIENTS
     listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT,OUTSIDE:PLAINTEXT
     log.dirs=/data/log
-    # What is acknowledged to a client that wants all replicas is on two disks at least.
+    # A write that is acknowledged with acks=all is on at least two replicas.
     default.replication.factor=3
     min.insync.replicas=2
     auto.create.topics.enable=false
-    # A broker that says nothing for 4 s leads no longer.
+    # A broker loses its leadership after 4 s without a heartbeat.
     broker.heartbeat.interval.ms=1000
     broker.session.timeout.ms=4000
     num.network.threads=1
@@ -31,7 +31,7 @@ data:
     log.cleaner.enable=false
   start: |
     #!/bin/sh
-    # A broker has its pod's number, and tells each client an address that leads to itself and to no other broker.
+    # The broker id is the pod ordinal. Each broker advertises an address that reaches only itself.
     set -eu
     number=${HOSTNAME##*-}
     {
@@ -88,10 +88,10 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [sh, /etc/kafka/start]
           env:
-            # Where clients outside of the cluster find the Services kafka-0, kafka-1 and kafka-2: the lab's front door.
+            # The address at which external clients reach the Services kafka-0 to kafka-2: the host proxy of the lab.
             - {name: OUTSIDE, value: 127.0.0.1}
             - {name: FIRST_PORT, value: "18112"}
-            # Brokers have new addresses after a restart, so names are asked for anew each second.
+            # Brokers get new addresses after a restart, so DNS results are cached for only a second.
             - {name: KAFKA_OPTS, value: "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=1"}
           ports:
             - {name: clients, containerPort: 9092}
@@ -152,13 +152,13 @@ metadata:
   labels: {app.kubernetes.io/name: kafka}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {app.kubernetes.io/name: kafka}
   ports:
     - {name: clients, port: 9092, targetPort: clients}
     - {name: controller, port: 9093, targetPort: controller}
 ---
-# What clients ask first. Any broker tells them who leads what.
+# The bootstrap Service. Any broker tells clients the leader of each partition.
 apiVersion: v1
 kind: Service
 metadata:
@@ -172,7 +172,7 @@ spec:
     - {name: clients, port: 9092, targetPort: clients}
     - {name: outside, port: 9094, targetPort: outside, nodePort: 30115}
 ---
-# Each broker for itself, for clients outside of the cluster.
+# One Service for each broker, for clients outside the cluster.
 apiVersion: v1
 kind: Service
 metadata:

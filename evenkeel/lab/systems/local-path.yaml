@@ -1,5 +1,6 @@
-# Local Path Provisioner. Its pods make and remove the directories on the nodes. There is one provisioner: it has no leader
-# election, so two of them would both make each volume. While it is away new claims wait, and volumes in use stay.
+# Adapted from the manifest of Local Path Provisioner (https://github.com/rancher/local-path-provisioner, Apache-2.0).
+# Its helper pods create and delete the directories on the nodes. It has one replica, because without leader election
+# two would both create each volume. While it is down, new claims wait and existing volumes keep working.
 apiVersion: v1
 kind: Namespace
 metadata: {name: local-path-storage}
@@ -123,7 +124,7 @@ spec:
         - name: configuration
           configMap: {name: local-path-config}
 ---
-# Where a claim names no class, it is of this one.
+# The default StorageClass.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

@@ -1,19 +1,20 @@
-"""PostgreSQL with Patroni. Patroni writes who leads into the Endpoints of the Service that clients use."""
+"""PostgreSQL with Patroni, which records the leader in the Endpoints of the clients' Service."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
+from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import Led, Place, Right, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
-_PATRONI = 30103  # node port of Patroni's own API
+_PATRONI_PORT = 30103  # node port of Patroni's own API
 
 
 def _prepare(root: Path) -> None:
-    """PostgreSQL's programs into the path."""
+    """Link PostgreSQL's programs into PATH, and precompile Patroni's Python modules."""
     for program in root.glob("usr/lib/postgresql/*/bin/*"):
         (root / "usr/bin" / program.name).unlink(missing_ok=True)
         (root / "usr/bin" / program.name).symlink_to(f"/{program.relative_to(root)}")
@@ -25,35 +26,39 @@ IMAGE = packages.image(
     ["postgresql", "patroni"],
     user=("postgres", 999),
     # LLVM is only for compiling queries, which is switched off.
-    left_out=r"libllvm.*|libz3-4|postgresql-(client-)?common|locales|libc-l10n",
+    excluded=r"libllvm.*|libz3-4|postgresql-(client-)?common|locales|libc-l10n",
     prepare=_prepare,
 )
 
 
-def leader(place: Place) -> str:
-    """Patroni's lock, which nobody has to be asked for."""
-    endpoints = place.rest.get(f"{place.path('endpoints')}/postgresql", dict)
-    found = endpoints["metadata"].get("annotations", {}).get("leader", "")
-    if not found:
+def leader(access: SystemAccess) -> str:
+    """Return the pod that holds Patroni's leader lock.
+
+    Raises:
+        RestError: No pod holds it.
+    """
+    endpoints = access.rest.get(f"{access.path('endpoints')}/postgresql", dict)
+    holder = endpoints["metadata"].get("annotations", {}).get("leader", "")
+    if not holder:
         raise RestError("PostgreSQL has no leader at the moment")
-    return str(found)
+    return str(holder)
 
 
-def probe(place: Place) -> Target:
-    """Patroni behind the Service: it answers 200 only while it has the lock and its server takes writes."""
-    return probed("postgresql", f"http://{place.address(_PATRONI)}/primary")
+def probe(access: SystemAccess) -> Target:
+    """Return a probe of Patroni's /primary, which responds with 200 only while it has the lock and accepts writes."""
+    return probe_target("postgresql", f"http://{access.address(_PATRONI_PORT)}/primary")
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="postgresql",
     title="PostgreSQL ×3 with Patroni",
     purpose="SQL",
     images=(IMAGE,),
     node_port=30102,
     url="postgresql://postgres:{password}@{address}/postgres",
-    keeps="",
+    write_check_suffix="",
     leader=leader,
     probe=probe,
-    rights=(Right("get", "endpoints", "postgresql"),),
+    permissions=(ApiPermission("get", "endpoints", "postgresql"),),
     secrets=("password",),
 )

@@ -35,14 +35,14 @@ data:
       ports: [{name: postgresql, port: 5432}, {name: patroni, port: 8008}]
     bootstrap:
       dcs:
-        # Each turn writes into the Endpoints, and every kube-proxy reads them anew.
+        # Each loop updates the Endpoints, which every kube-proxy then processes.
         loop_wait: 3
         retry_timeout: 3
         ttl: 20
-        failsafe_mode: true # while the API is away, a leader that all others still follow goes on
-        # A leader that was restarted hands over instead of replaying its log while everybody waits.
+        failsafe_mode: true # during an API outage, a leader that all members still follow keeps running
+        # A restarted leader fails over instead of making clients wait while it replays its log.
         primary_start_timeout: 0
-        # Acknowledged is what two members have.
+        # A write is acknowledged once two members have it.
         synchronous_mode: true
         synchronous_mode_strict: true
         postgresql:
@@ -182,7 +182,7 @@ spec:
   selector: {app.kubernetes.io/name: postgresql}
   ports: [{name: postgresql, port: 5432, targetPort: postgresql}]
 ---
-# What clients use: it has no selector, because Patroni says who is behind it.
+# The Service for clients. It has no selector, because Patroni manages its Endpoints.
 apiVersion: v1
 kind: Service
 metadata:
@@ -220,7 +220,7 @@ spec:
     - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]
       ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
 ---
-# Every night, all databases as SQL. Replicas don't replace it: they copy every mistake.
+# A nightly SQL dump of all databases. Replicas are no backup, because they replicate mistakes too.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -261,7 +261,7 @@ spec:
                   saved=/backup/$(date --utc +%Y-%m-%dT%H%M%S).sql
                   pg_dumpall --host=postgresql --username=postgres --clean --if-exists --file="$saved.part"
                   mv "$saved.part" "$saved"
-                  for old in $(ls -t /backup/*.sql | tail -n +8); do rm "$old"; done # a week's are kept
+                  for old in $(ls -t /backup/*.sql | tail -n +8); do rm "$old"; done # keep seven days
               env:
                 - name: PGPASSWORD
                   valueFrom: {secretKeyRef: {name: postgresql, key: password}}

@@ -68,13 +68,13 @@ data:
           - {source_labels: [__meta_kubernetes_pod_label_component], regex: kube-apiserver, action: keep}
           - {source_labels: [__meta_kubernetes_pod_ip], target_label: __address__, replacement: "$1:6443"}
         metric_relabel_configs: [{source_labels: [__name__], regex: apiserver_request_total, action: keep}]
-  # Both Prometheus give an alert the same labels, so that Alertmanager takes it for one.
+  # Both replicas give an alert the same labels, so that Alertmanager deduplicates it.
   rules.yml: |
     groups:
       - name: members
         rules:
           - alert: MemberLost
-            # The last 15 s beside the 45 s before: a member that is back within a second is noticed, too.
+            # Compare the last 15 s with the 45 s before, so that even a restart within a second is noticed.
             expr: |
               min_over_time(sum by (system) (up{job="members"})[15s:1s])
               < max_over_time(sum by (system) (up{job="members"})[45s:1s] offset 15s)
@@ -189,7 +189,7 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: prometheus}}
 ---
-# Each has figures of its own, so a client asks one of them by its name.
+# Each replica has its own data, so clients address one of them by name.
 apiVersion: v1
 kind: Service
 metadata:

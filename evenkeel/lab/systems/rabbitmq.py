@@ -1,4 +1,4 @@
-"""RabbitMQ with a quorum queue: the queue has a leader, not the cluster."""
+"""RabbitMQ with a quorum queue. The leader belongs to the queue, not to the cluster."""
 
 from __future__ import annotations
 
@@ -7,17 +7,19 @@ import shutil
 from base64 import b64encode
 from pathlib import Path
 
+from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import Led, Place, Right, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
 QUEUE = "orders"
-_MANAGEMENT = 30105  # node port of its management API
+_MANAGEMENT_PORT = 30105  # node port of its management API
 
 
 def _prepare(root: Path) -> None:
-    """Debian's commands change the user and the directory; the released image has the plain ones in its path.
-    Plugins that nobody uses are left out: at its start, a member looks for each of 450 modules in all of them.
+    """Replace Debian's wrapper scripts, which change user and directory, with the plain commands of the official image.
+
+    Unused plugins are removed, because a starting member searches all of them for each of 450 modules.
     """
     for plugin in root.glob("usr/lib/rabbitmq/lib/*/plugins/rabbitmq_*"):
         if not plugin.name.startswith(("rabbitmq_management", "rabbitmq_prelaunch", "rabbitmq_web_dispatch")):
@@ -32,56 +34,56 @@ IMAGE = packages.image(
     "docker.io/library/rabbitmq:3-management",
     ["rabbitmq-server"],
     user=("rabbitmq", 999),
-    left_out=r"(lib)?python3.*",
+    excluded=r"(lib)?python3.*",
     prepare=_prepare,
 )
 
 
-def _authorization(place: Place) -> dict[str, str]:
-    said = f"reference:{place.secret('rabbitmq')}"
-    return {"Authorization": f"Basic {b64encode(said.encode()).decode()}", "Content-Type": "application/json"}
+def _authorization(access: SystemAccess) -> dict[str, str]:
+    credentials = f"reference:{access.secret('rabbitmq')}"
+    return {"Authorization": f"Basic {b64encode(credentials.encode()).decode()}", "Content-Type": "application/json"}
 
 
-def _queue(place: Place, declared: bytes | None = None) -> bytes:
-    """What the management API says of the queue; with `declared` it is made."""
-    method = "GET" if declared is None else "PUT"
-    return place.http(_MANAGEMENT, f"api/queues/%2F/{QUEUE}", method, declared, _authorization(place))
+def _queue_request(access: SystemAccess, definition: bytes | None = None) -> bytes:
+    """Return the management API's description of the queue, or create the queue if `definition` is given."""
+    method = "GET" if definition is None else "PUT"
+    return access.http(_MANAGEMENT_PORT, f"api/queues/%2F/{QUEUE}", method, definition, _authorization(access))
 
 
-def declare(place: Place) -> None:
-    """Only once all members are there: a quorum queue has as many as there are when it is declared."""
-    _queue(place, json.dumps({"durable": True, "arguments": {"x-queue-type": "quorum"}}).encode())
+def create_queue(access: SystemAccess) -> None:
+    """Create the quorum queue. Call it once all members are ready, because it is replicated only to current members."""
+    _queue_request(access, json.dumps({"durable": True, "arguments": {"x-queue-type": "quorum"}}).encode())
 
 
-def leader(place: Place) -> str:
-    """The node of the queue's leader, rabbit@POD.…"""
-    return str(json.loads(_queue(place)).get("leader", "")).partition("@")[2].partition(".")[0]
+def leader(access: SystemAccess) -> str:
+    """Return the pod of the queue's leader, from a node name of the form rabbit@POD.DOMAIN."""
+    return str(json.loads(_queue_request(access)).get("leader", "")).partition("@")[2].partition(".")[0]
 
 
-def probe(place: Place) -> Target:
-    """Publishes a message and waits until a majority of the queue's members has it."""
+def probe(access: SystemAccess) -> Target:
+    """Return a probe that publishes a message and waits until a majority of the queue's members has it."""
     body = {"properties": {"delivery_mode": 2}, "routing_key": QUEUE, "payload": "{seq}", "payload_encoding": "string"}
-    return probed(
+    return probe_target(
         "rabbitmq",
-        f"http://{place.address(_MANAGEMENT)}/api/exchanges/%2F/amq.default/publish",
+        f"http://{access.address(_MANAGEMENT_PORT)}/api/exchanges/%2F/amq.default/publish",
         method="POST",
-        headers=_authorization(place),
+        headers=_authorization(access),
         body=json.dumps(body),
         expect='"routed":true',
     )
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="rabbitmq",
     title="RabbitMQ ×3 with quorum queues",
     purpose="queue",
     images=(IMAGE,),
     node_port=30104,
     url="amqp://reference:{password}@{address}/%2F",
-    keeps="",
+    write_check_suffix="",
     leader=leader,
     probe=probe,
-    rights=(Right("get", "secrets", "rabbitmq"),),
+    permissions=(ApiPermission("get", "secrets", "rabbitmq"),),
     secrets=("password", "cookie"),
-    once_ready=declare,
+    post_deploy=create_queue,
 )

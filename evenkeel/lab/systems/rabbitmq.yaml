@@ -18,7 +18,7 @@ data:
     cluster_formation.classic_config.nodes.1 = rabbit@rabbitmq-0.rabbitmq-members.reference.svc.cluster.local
     cluster_formation.classic_config.nodes.2 = rabbit@rabbitmq-1.rabbitmq-members.reference.svc.cluster.local
     cluster_formation.classic_config.nodes.3 = rabbit@rabbitmq-2.rabbitmq-members.reference.svc.cluster.local
-    # The smaller part of a divided cluster stops, so that never two answer for one queue.
+    # The minority side of a partition pauses, so that a queue never has two leaders.
     cluster_partition_handling = pause_minority
     net_ticktime = 5
     vm_memory_high_watermark.absolute = 300MB
@@ -30,8 +30,8 @@ data:
   start: |
     #!/bin/sh
     set -eu
-    # Members have each other's addresses in a file: while Erlang looks a name up, it sends no sign of life to anybody. When a
-    # node died with a pod of DNS, the two members that were left took each other for dead, and both stopped.
+    # Peer addresses come from a file, because Erlang sends no heartbeats during a DNS lookup. When a node with a DNS
+    # pod failed, the two remaining members considered each other dead, and both stopped.
     for member in rabbitmq-0 rabbitmq-1 rabbitmq-2; do
       until found=$(getent ahostsv4 "$member.reference.svc.cluster.local."); do sleep 0.5; done
       address=${found%% *}
@@ -166,7 +166,7 @@ metadata:
   labels: {app.kubernetes.io/name: rabbitmq}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {app.kubernetes.io/name: rabbitmq}
   ports:
     - {name: epmd, port: 4369, targetPort: epmd}
@@ -203,7 +203,7 @@ spec:
     - {name: epmd, port: 4369, targetPort: epmd}
     - {name: cluster, port: 25672, targetPort: cluster}
 ---
-# What clients use.
+# The Service for clients.
 apiVersion: v1
 kind: Service
 metadata:

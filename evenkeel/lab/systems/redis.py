@@ -1,12 +1,13 @@
-"""Redis with Sentinel. Two proxies send clients to the member that leads."""
+"""Redis with Sentinel. Two proxies route clients to the leader."""
 
 from __future__ import annotations
 
 import re
 
+from evenkeel.clusters.systems import LABEL, ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import LABEL, Led, Place, Right, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
 IMAGE = packages.image(
@@ -15,35 +16,40 @@ IMAGE = packages.image(
     user=("redis", 999),
     links={"/usr/bin/awk": "mawk"},
 )
-_SENTINELS = 30107  # node port
-_ADDRESS = re.compile(r"\$\d+\r\n([\d.]+)\r")  # a text in Redis' protocol, after its length
+_SENTINEL_PORT = 30107  # node port
+_ADDRESS = re.compile(r"\$\d+\r\n([\d.]+)\r")  # a bulk string in the Redis protocol
 
 
-def leader(place: Place) -> str:
-    """Each Sentinel knows the address of the leader's own Service, which is named after its pod."""
-    who = f"AUTH {place.secret('redis')}\r\nSENTINEL get-master-addr-by-name main\r\n"
-    found = _ADDRESS.search(place.asked(_SENTINELS, who))
-    if found is None:
+def leader(access: SystemAccess) -> str:
+    """Return the leader's pod name. Sentinel reports the address of the Service that is named after that pod.
+
+    Raises:
+        RestError: No Sentinel knows a leader.
+    """
+    request = f"AUTH {access.secret('redis')}\r\nSENTINEL get-master-addr-by-name main\r\n"
+    match = _ADDRESS.search(access.tcp_request(_SENTINEL_PORT, request))
+    if match is None:
         raise RestError("no Sentinel knows a leader of Redis")
-    members = place.rest.get(place.path("services"), dict, {"labelSelector": f"{LABEL}=redis"})["items"]
-    return next((one["metadata"]["name"] for one in members if one["spec"]["clusterIP"] == found[1]), "")
+    services = access.rest.get(access.path("services"), dict, {"labelSelector": f"{LABEL}=redis"})["items"]
+    return next((service["metadata"]["name"] for service in services if service["spec"]["clusterIP"] == match[1]), "")
 
 
-def probe(place: Place) -> Target:
-    body = f"AUTH {place.secret('redis')}\r\nSET evenkeel {{seq}}\r\nQUIT\r\n"
-    return probed("redis", f"tcp://{place.address(SYSTEM.node_port)}", body=body, expect="+OK\r\n+OK\r\n+OK")
+def probe(access: SystemAccess) -> Target:
+    """Return a probe that writes a key, which only the leader accepts."""
+    body = f"AUTH {access.secret('redis')}\r\nSET evenkeel {{seq}}\r\nQUIT\r\n"
+    return probe_target("redis", f"tcp://{access.address(SYSTEM.node_port)}", body=body, expect="+OK\r\n+OK\r\n+OK")
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="redis",
     title="Redis ×3 with Sentinel",
     purpose="cache",
     images=(IMAGE, haproxy.IMAGE),
     node_port=30101,
     url="redis://:{password}@{address}/0",
-    keeps="?wait=1",
+    write_check_suffix="?wait=1",
     leader=leader,
     probe=probe,
-    rights=(Right("get", "secrets", "redis"), Right("list", "services")),
+    permissions=(ApiPermission("get", "secrets", "redis"), ApiPermission("list", "services")),
     secrets=("password",),
 )

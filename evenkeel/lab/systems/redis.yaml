@@ -15,9 +15,9 @@ data:
   redis.conf: |
     dir /data
     appendonly yes
-    # On the disk before it is acknowledged: with `everysec`, all members killed at once had lost 0.5 s of writes.
+    # Sync every write before acknowledging it: with everysec, killing all members at once lost 0.5 s of writes.
     appendfsync always
-    # One that is cut off with its clients must not take writes that will be thrown away.
+    # A leader that is partitioned with its clients must not accept writes that will be discarded.
     min-replicas-to-write 1
     min-replicas-max-lag 5
     repl-diskless-sync-delay 0
@@ -25,8 +25,8 @@ data:
     maxmemory-policy noeviction
   address: |
     #!/bin/sh
-    # The address of a member's own Service, which never changes. Members know each other by it and not by name: while a
-    # node with a pod of DNS is dead, a Sentinel that looks a name up stands still for seconds, and chooses nobody.
+    # Prints the IP address of the Service of a member, which never changes. Members use it instead of a name: while a
+    # node with a DNS pod is down, a lookup blocks a Sentinel for seconds and delays the election.
     until found=$(getent ahostsv4 "$1.reference.svc.cluster.local."); do sleep 0.5; done
     echo "${found%% *}"
   sentinel: |
@@ -40,8 +40,8 @@ data:
     done
   leader: |
     #!/bin/sh
-    # Who leads, as the other members' Sentinels say. Where all have died it is who led last, as the Sentinel beside this
-    # member wrote down: another one may lack writes that were acknowledged.
+    # Find the leader from the Sentinels of the other members. If all are down, use the last leader that the local
+    # Sentinel recorded, because another member may lack acknowledged writes.
     sh /etc/redis/sentinel | cut -d ' ' -f 2 | grep . && exit
     sed -n 's/^sentinel monitor main \([^ ]*\) .*/\1/p' /sentinel/sentinel.conf 2>/dev/null | grep . && exit
     sh /etc/redis/address redis-0 # a new cluster
@@ -49,21 +49,21 @@ data:
     #!/bin/sh
     set -eu
     me=$(sh /etc/redis/address "$HOSTNAME")
-    # A leader that was missed waits until another one leads. If it led on meanwhile, it would lose what it acknowledges.
+    # A leader that was marked as down waits for a successor. If it kept leading, it would lose acknowledged writes.
     for second in $(seq 15); do
       case $(sh /etc/redis/sentinel) in ?"down $me") sleep 1 ;; *) break ;; esac
     done
     leader=$(sh /etc/redis/leader)
     follow=""
     [ "$leader" = "$me" ] || follow="--replicaof $leader 6379"
-    # The Sentinels write into this file who leads, so it must be one that can be written.
+    # Failovers rewrite this file, so it must be writable.
     cp /etc/redis/redis.conf /data/redis.conf
     exec "$@" --requirepass "$REDISCLI_AUTH" --masterauth "$REDISCLI_AUTH" \
       --replica-announce-ip "$me" $follow
   stop-member: |
     #!/bin/sh
-    # Told to end, a leader hands over first. The others say whether it leads: one that was cut off still believes so, and
-    # its order would take the lead from its successor.
+    # A terminating leader fails over first. The other members decide whether it leads: a partitioned one still believes
+    # so, and its request would demote its successor.
     [ "$(sh /etc/redis/leader)" = "$(sh /etc/redis/address "$HOSTNAME")" ] || exit 0
     redis-cli -p 26379 sentinel failover main
     for tenth in $(seq 50); do
@@ -72,7 +72,7 @@ data:
     done
   start-sentinel: |
     #!/bin/sh
-    # What a Sentinel has learned is in its configuration: it is written once, and then its own.
+    # A Sentinel stores its state in its configuration file, so the file is generated only once.
     set -eu
     if [ ! -s /data/sentinel.conf ]; then
       me=$(sh /etc/redis/address "$HOSTNAME")
@@ -89,7 +89,7 @@ data:
     END
       mv /data/sentinel.new /data/sentinel.conf
     fi
-    # Where all members have died, the one that led has all that was acknowledged: it gets time to come back.
+    # After all members were down, the last leader has all acknowledged writes, so it gets time to come back.
     leader=$(sed -n 's/^sentinel monitor main \([^ ]*\) .*/\1/p' /data/sentinel.conf)
     for second in $(seq 20); do
       [ "$(timeout 1 redis-cli -h "$leader" ping 2>/dev/null)" != PONG ] || break
@@ -131,7 +131,7 @@ data:
         tcp-check send AUTH\ "${REDISCLI_AUTH}"\r\n
         tcp-check expect string +OK
         tcp-check send INFO\ replication\r\nQUIT\r\n
-        # Who comes back from a cut-off part of the network may still call itself master, but nobody follows it.
+        # A member that returns from a partition may still report the master role, but has no replicas.
         tcp-check expect rstring role:master\r\nconnected_slaves:[0-9]+\r\nmin_slaves_good_slaves:[1-9]
         default-server check inter 300ms fall 2 rise 1 on-marked-down shutdown-sessions
         server redis-0 redis-0:6379
@@ -386,7 +386,7 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: redis-proxy}}
 ---
-# What clients use.
+# The Service for clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -398,7 +398,7 @@ spec:
   selector: {app.kubernetes.io/name: redis-proxy}
   ports: [{name: redis, port: 6379, targetPort: redis, nodePort: 30101}]
 ---
-# What clients use that ask a Sentinel themselves.
+# The Service for clients that query Sentinel directly.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,26 +1,27 @@
-"""SeaweedFS: an object store that speaks S3. Names of objects are in etcd, and their content is on two members.
+"""SeaweedFS, an S3-compatible object store. Object names are stored in etcd, and their content on two members.
 
-It has no part in the faults for systems with a leader: they write so often that it needs both processors of a small
+The faults for systems with a leader do not target it: they write so often that it would need both CPUs of a small
 machine.
 """
 
 from __future__ import annotations
 
+from evenkeel.clusters.systems import SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.conda import Package
 from evenkeel.lab.artifacts.extras import program
-from evenkeel.lab.systems.system import Place, System
+from evenkeel.lab.systems.system import System
 
 PACKAGE = Package(
     name="seaweedfs", version="4.18", sha256="9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288"
 )
 BUCKET = "reference"
-_NAMES = 30120  # node port of what keeps the names
+_FILER_PORT = 30120  # the node port of the filer
 
 
-def _make_bucket(place: Place) -> None:
+def _create_bucket(access: SystemAccess) -> None:
     try:
-        place.http(_NAMES, f"buckets/{BUCKET}/", "POST")
+        access.http(_FILER_PORT, f"buckets/{BUCKET}/", "POST")
     except RestError as error:
         if error.status != 409:  # etcd still has the bucket of an earlier one
             raise
@@ -29,11 +30,11 @@ def _make_bucket(place: Place) -> None:
 SYSTEM = System(
     name="seaweedfs",
     title="SeaweedFS ×3",
-    needs=("etcd",),
+    depends_on=("etcd",),
     purpose="object store",
-    images=(program.of_conda(f"docker.io/chrislusf/seaweedfs:{PACKAGE.version}", PACKAGE, "weed"),),
+    images=(program.from_conda(f"docker.io/chrislusf/seaweedfs:{PACKAGE.version}", PACKAGE, "weed"),),
     node_port=30119,
     url=f"s3+http://reference:{{password}}@{{address}}/{BUCKET}",
     secrets=("password",),
-    once_ready=_make_bucket,
+    post_deploy=_create_bucket,
 )

@@ -34,7 +34,7 @@ data:
     # Ports differ by member: for a port that it has itself, SeaweedFS 4.18 takes its own socket, whatever the host.
     number=${POD_NAME##*-}
     at() { echo "seaweedfs-$1.seaweedfs-members:9333.1933$1"; }
-    # 001: each content has a copy on another member.
+    # Replication 001: all content has a copy on another member.
     exec weed -logtostderr=true server -dir=/data -ip="$POD_NAME.seaweedfs-members" -ip.bind=0.0.0.0 \
       -master.peers="$(at 0),$(at 1),$(at 2)" -master.port.grpc="1933$number" -master.telemetry=false \
       -master.defaultReplication=001 -master.volumeSizeLimitMB=64 \
@@ -147,11 +147,11 @@ metadata:
   labels: {app.kubernetes.io/name: seaweedfs}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {app.kubernetes.io/name: seaweedfs}
   ports: [{name: master, port: 9333, targetPort: master}]
 ---
-# What clients use.
+# The Service for clients.
 apiVersion: v1
 kind: Service
 metadata:

@@ -67,7 +67,7 @@ spec:
             - --service-cluster-ip-range=10.0.0.0/24
             - --authorization-mode=RBAC
             - --token-auth-file=/run/server/tokens.csv
-            # It makes a certificate for itself here. No pods run, so nobody needs its ServiceAccounts' tokens.
+            # It generates its own certificate here. No pods run, so ServiceAccount tokens are not needed.
             - --cert-dir=/run/server
             - --service-account-issuer=https://second-cluster
             - --service-account-key-file=/run/server/apiserver.key

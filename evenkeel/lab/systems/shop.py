@@ -1,12 +1,13 @@
-"""A shop whose orders cross the gateway, two services, the cache, the database and the queue."""
+"""A sample shop whose orders pass through the gateway, two services, the cache, the database and the queue."""
 
 from __future__ import annotations
 
 from typing import Any
 
+from evenkeel.clusters.systems import NAMESPACE
 from evenkeel.installation import content
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import NAMESPACE, Addition
+from evenkeel.lab.systems.system import Component
 
 PROGRAMS = content.folder("fixtures") / "applications" / "shop"
 IMAGE = packages.image(
@@ -17,8 +18,8 @@ IMAGE = packages.image(
 )
 
 
-class Shop(Addition, frozen=True, kw_only=True):
-    """Its programs stand beside those of the other applications."""
+class Shop(Component, frozen=True, kw_only=True):
+    """The shop, whose source files in `fixtures/applications` are deployed as a ConfigMap."""
 
     def objects(self) -> list[dict[str, Any]]:
         programs = [*PROGRAMS.glob("*.py"), PROGRAMS.parent / "web.py"]
@@ -36,6 +37,6 @@ SYSTEM = Shop(
     title="shop of two services",
     purpose="application",
     images=(IMAGE,),
-    needs=("traefik", "etcd", "redis", "postgresql", "rabbitmq"),
+    depends_on=("traefik", "etcd", "redis", "postgresql", "rabbitmq"),
     secrets=("username", "password"),
 )

@@ -4,7 +4,7 @@
 #   gateway -> stock   the gateway takes the pods from the registry
 #   shop    -> stock   the shop asks the registry itself
 #
-# `evenkeel lab add` starts it. Its programs stand in fixtures/applications/shop, beside their server web.py, and become the ConfigMap `shop`.
+# `evenkeel lab add` deploys it. Its code in fixtures/applications/shop and web.py becomes the ConfigMap `shop`.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: shop, namespace: reference}
@@ -35,7 +35,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         seccompProfile: {type: RuntimeDefault}
-      # A question that was sent to a DNS pod just killed is asked again after 1 s.
+      # Retry a DNS query after 1 s, in case it went to a pod that was just killed.
       dnsConfig: {options: [{name: timeout, value: "1"}, {name: attempts, value: "3"}]}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -103,7 +103,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         seccompProfile: {type: RuntimeDefault}
-      # A question that was sent to a DNS pod just killed is asked again after 1 s.
+      # Retry a DNS query after 1 s, in case it went to a pod that was just killed.
       dnsConfig: {options: [{name: timeout, value: "1"}, {name: attempts, value: "3"}]}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -171,7 +171,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         seccompProfile: {type: RuntimeDefault}
-      # A question that was sent to a DNS pod just killed is asked again after 1 s.
+      # Retry a DNS query after 1 s, in case it went to a pod that was just killed.
       dnsConfig: {options: [{name: timeout, value: "1"}, {name: attempts, value: "3"}]}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -288,13 +288,13 @@ spec:
     - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]
       ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
 ---
-# Orders need a name and a password, which Secret `shop` has.
+# Orders require the user name and password in the Secret `shop`.
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata: {name: login, namespace: reference}
 spec: {basicAuth: {secret: shop, removeHeader: true}}
 ---
-# Of each client's address; the lab's balancers are one client.
+# The limit is per client address; the lab's load balancers count as one client.
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata: {name: limit, namespace: reference}
@@ -306,7 +306,7 @@ kind: Middleware
 metadata: {name: again, namespace: reference}
 spec: {retry: {attempts: 3, initialInterval: 50ms}}
 ---
-# When most of the answers of 10 s were errors, the gateway answers 503 itself for a while.
+# Circuit breaker: if most responses in 10 s were errors, the gateway returns 503 for a while.
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata: {name: breaker, namespace: reference}

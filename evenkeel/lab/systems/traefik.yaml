@@ -1,4 +1,4 @@
-# Traefik ×2, a gateway. It takes its routes from the Gateway API, and from services that say in etcd where they are.
+# Traefik ×2 as a gateway. Its routes come from the Gateway API and from services that register in etcd.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: traefik, namespace: reference}
@@ -91,7 +91,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - --entryPoints.web.address=:8000
-            # Requests are still taken for so long after the pod is told to end: until then nobody sends any more.
+            # Keep accepting requests for this long after termination starts, until clients have stopped sending them.
             - --entryPoints.web.transport.lifeCycle.requestAcceptGraceTimeout=5s
             - --entryPoints.traefik.address=:8080
             - --ping=true
@@ -123,7 +123,7 @@ spec:
             initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
-            failureThreshold: 6 # it answers 503 while it ends
+            failureThreshold: 6 # it returns 503 while it shuts down
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 256Mi}

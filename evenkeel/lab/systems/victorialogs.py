@@ -1,4 +1,4 @@
-"""VictoriaLogs, and its agent on each node, which reads the containers' logs and sends them to both stores."""
+"""VictoriaLogs with two stores, and an agent on each node that sends the containers' logs to both."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ SYSTEM = System(
     name="victorialogs",
     title="VictoriaLogs ×2 with an agent on each node",
     purpose="logs",
-    images=tuple(program.of_go(f"docker.io/victoriametrics/{name}:v1.52.2", PRODUCT, name) for name in PROGRAMS),
-    everywhere=True,
+    images=tuple(program.from_go(f"docker.io/victoriametrics/{name}:v1.52.2", PRODUCT, name) for name in PROGRAMS),
+    runs_on_control_plane=True,
     node_port=30109,
     url="http://{address}",
 )

@@ -87,7 +87,7 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: victorialogs}}
 ---
-# What the agents send to: each store has a name of its own.
+# The Service for agents, which gives each store its own DNS name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -99,7 +99,7 @@ spec:
   selector: {app.kubernetes.io/name: victorialogs}
   ports: [{name: http, port: 9428, targetPort: http}]
 ---
-# For whoever looks for a line: either store has it.
+# The Service for queries. Either store has every line.
 apiVersion: v1
 kind: Service
 metadata:
@@ -188,7 +188,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: logs, mountPath: /var/log, readOnly: true}
       volumes:
-        # What it has read, and not sent yet: it outlives the pod. (Of the lab's nodes, /var/lib/kubelet outlives a loss of power.)
+        # The buffer of unsent logs, which outlives the pod. On lab nodes, /var/lib/kubelet also survives a power cut.
         - name: data
           hostPath: {path: /var/lib/kubelet/evenkeel-volumes/vlagent, type: DirectoryOrCreate}
         - name: logs

@@ -1,6 +1,6 @@
-"""Disks for stateful pods: a directory on a worker for each claim. It outlives the pod, and the node's power.
+"""Creates local volumes for stateful pods: one directory on a worker for each claim.
 
-The lab has no provisioner of storage. Local volumes, made beforehand, are what databases are often given anyway.
+The lab has no storage provisioner by default. A directory outlives its pod and survives a power cut of its node.
 """
 
 from __future__ import annotations
@@ -11,13 +11,13 @@ from typing import Any
 import msgspec
 
 from evenkeel.lab import templates
-from evenkeel.lab.systems.system import documents
+from evenkeel.lab.systems.system import parse_documents
 
-FOLDER = "/var/lib/kubelet/evenkeel-volumes"  # one of the directories that a node keeps
+FOLDER = "/var/lib/kubelet/evenkeel-volumes"  # on one of the node's persistent disks
 
 
 class Disk(msgspec.Struct, frozen=True, kw_only=True):
-    """One directory of one node, and the claim that it is for."""
+    """A directory on one node that backs one PersistentVolumeClaim."""
 
     node: str
     namespace: str
@@ -26,48 +26,50 @@ class Disk(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def name(self) -> str:
+        """The name of the PersistentVolume."""
         return f"{self.namespace}-{self.claim}"
 
     @property
     def path(self) -> str:
+        """The directory's path on the node."""
         return f"{FOLDER}/{self.name}"
 
 
 def objects(disks: Sequence[Disk]) -> list[dict[str, Any]]:
-    """Their StorageClass, and a PersistentVolume for each."""
-    return documents(templates.text("volumes.yaml", disks=disks))
+    """Return the StorageClass, followed by a PersistentVolume for each disk."""
+    return parse_documents(templates.text("volumes.yaml", disks=disks))
 
 
-def disks(system: Iterable[Mapping[str, Any]], workers: Sequence[str]) -> list[Disk]:
-    """One for each claim: that of the first member of a StatefulSet on the first worker, and so on."""
+def disks(system_objects: Iterable[Mapping[str, Any]], workers: Sequence[str]) -> list[Disk]:
+    """Return one disk for each claim. The members of a StatefulSet are assigned to the workers in turn."""
     return [
         Disk(
-            node=workers[number % len(workers)],
-            namespace=one["metadata"]["namespace"],
+            node=workers[ordinal % len(workers)],
+            namespace=item["metadata"]["namespace"],
             claim=name,
             size=claim["spec"]["resources"]["requests"]["storage"],
         )
-        for one in system
-        for number, name, claim in _claims(one)
+        for item in system_objects
+        for ordinal, name, claim in _iter_claims(item)
     ]
 
 
-def _claims(one: Mapping[str, Any]) -> Iterator[tuple[int, str, Mapping[str, Any]]]:
-    """The claims of an object: the number of the member that uses each, its name, and what it asks for."""
-    if one["kind"] == "PersistentVolumeClaim":
-        yield 0, one["metadata"]["name"], one
-    if one["kind"] == "StatefulSet":
-        for claim in one["spec"].get("volumeClaimTemplates", ()):
-            for number in range(one["spec"]["replicas"]):
-                yield number, f"{claim['metadata']['name']}-{one['metadata']['name']}-{number}", claim
+def _iter_claims(item: Mapping[str, Any]) -> Iterator[tuple[int, str, Mapping[str, Any]]]:
+    """Yield the ordinal of the pod that uses each of an object's claims, the claim's name, and the claim."""
+    if item["kind"] == "PersistentVolumeClaim":
+        yield 0, item["metadata"]["name"], item
+    if item["kind"] == "StatefulSet":
+        for claim in item["spec"].get("volumeClaimTemplates", ()):
+            for ordinal in range(item["spec"]["replicas"]):
+                yield ordinal, f"{claim['metadata']['name']}-{item['metadata']['name']}-{ordinal}", claim
 
 
-def folders(system: Iterable[Mapping[str, Any]]) -> list[str]:
-    """Of every node: what a DaemonSet keeps there, outside of any claim."""
+def host_paths(system_objects: Iterable[Mapping[str, Any]]) -> list[str]:
+    """Return the hostPath directories under `FOLDER` that the system's DaemonSets use on every node."""
     return [
         volume["hostPath"]["path"]
-        for one in system
-        if one["kind"] == "DaemonSet"
-        for volume in one["spec"]["template"]["spec"].get("volumes", ())
+        for item in system_objects
+        if item["kind"] == "DaemonSet"
+        for volume in item["spec"]["template"]["spec"].get("volumes", ())
         if volume.get("hostPath", {}).get("path", "").startswith(f"{FOLDER}/")
     ]

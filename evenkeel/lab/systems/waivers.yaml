@@ -1,4 +1,4 @@
-# What the manifests of this folder do otherwise than the controls want, and why.
+# Where the manifests in this folder deviate from the controls, and why.
 waivers:
   - control: APP-28
     selector: {kind: Deployment}

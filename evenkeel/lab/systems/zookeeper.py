@@ -1,19 +1,20 @@
-"""ZooKeeper: a registry, or a configuration center."""
+"""ZooKeeper as a service registry or configuration store."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
+from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import Led, Place, Right, probed
+from evenkeel.lab.systems.system import ElectingSystem, probe_target
 from evenkeel.prober.config import Target
 
 
 def _prepare(root: Path) -> None:
-    """The command that the released image has, with the variables that it knows."""
-    java.link(root)
+    """Add the start script that the official image has, which honours JVMFLAGS and ZOOCFGDIR."""
+    java.link_java(root)
     server = root / "usr/bin/zkServer.sh"
     jars = ":".join(f"/usr/share/java/{name}.jar" for name in ("zookeeper", "slf4j-simple", "servlet-api"))
     main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
@@ -29,20 +30,24 @@ IMAGE = packages.image(
 )
 
 
-def leader(place: Place) -> str:
-    """Each member knows the number of the one that leads."""
-    for said in place.answers(place.pods("zookeeper"), 8080, "commands/leader"):
-        if number := said.get("leader_id"):  # in the configuration; 0: there is none
-            return f"zookeeper-{number - 1}"
+def leader(access: SystemAccess) -> str:
+    """Return the leader's pod name, from the leader id that the members report.
+
+    Raises:
+        RestError: No member knows a leader.
+    """
+    for response in access.pod_responses(access.pods("zookeeper"), 8080, "commands/leader"):
+        if leader_id := response.get("leader_id"):  # the server id in the configuration; 0 without a leader
+            return f"zookeeper-{leader_id - 1}"
     raise RestError("no member of ZooKeeper knows a leader")
 
 
-def probe(place: Place) -> Target:
-    """A member without a majority answers that it is not serving."""
-    return probed("zookeeper", f"tcp://{place.address(SYSTEM.node_port)}", body="srvr", expect="Mode: ")
+def probe(access: SystemAccess) -> Target:
+    """Return a probe with the `srvr` command, which fails on a member without a quorum."""
+    return probe_target("zookeeper", f"tcp://{access.address(SYSTEM.node_port)}", body="srvr", expect="Mode: ")
 
 
-SYSTEM = Led(
+SYSTEM = ElectingSystem(
     name="zookeeper",
     title="ZooKeeper ×3",
     purpose="registry",
@@ -51,5 +56,5 @@ SYSTEM = Led(
     url="zookeeper://{address}",
     leader=leader,
     probe=probe,
-    rights=(Right("get", "pods/proxy"),),
+    permissions=(ApiPermission("get", "pods/proxy"),),
 )

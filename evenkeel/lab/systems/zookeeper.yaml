@@ -13,7 +13,7 @@ metadata:
 data:
   zoo.cfg: |
     dataDir=/data
-    # A follower that hears nothing for 3 s looks for another leader.
+    # A follower starts an election after 3 s without contact with the leader.
     tickTime=1000
     initLimit=10
     syncLimit=3
@@ -27,8 +27,8 @@ data:
     server.3=zookeeper-2:2888:3888;2181
   start: |
     #!/bin/sh
-    # Its number is that of its pod, from 1 on. Members know each other by the addresses of their own Services and not by
-    # name: while a node with a pod of DNS is dead, a member that looks a name up stands still for seconds, and elects nobody.
+    # The server id is the pod ordinal plus 1. Members use the IP addresses of their Services instead of names: while a
+    # node with a DNS pod is down, a lookup blocks a member for seconds and delays the election.
     set -eu
     echo $((${HOSTNAME##*-} + 1)) > /data/myid
     cp /etc/zookeeper/zoo.cfg /tmp/zoo.cfg
@@ -158,7 +158,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: zookeeper-0, namespace: reference, labels: {app.kubernetes.io/name: zookeeper}}
 spec:
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {statefulset.kubernetes.io/pod-name: zookeeper-0}
   ports:
     - {name: followers, port: 2888, targetPort: followers}
@@ -168,7 +168,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: zookeeper-1, namespace: reference, labels: {app.kubernetes.io/name: zookeeper}}
 spec:
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {statefulset.kubernetes.io/pod-name: zookeeper-1}
   ports:
     - {name: followers, port: 2888, targetPort: followers}
@@ -178,13 +178,13 @@ apiVersion: v1
 kind: Service
 metadata: {name: zookeeper-2, namespace: reference, labels: {app.kubernetes.io/name: zookeeper}}
 spec:
-  publishNotReadyAddresses: true # they must find each other before they are Ready
+  publishNotReadyAddresses: true # members must discover each other before they are Ready
   selector: {statefulset.kubernetes.io/pod-name: zookeeper-2}
   ports:
     - {name: followers, port: 2888, targetPort: followers}
     - {name: election, port: 3888, targetPort: election}
 ---
-# What clients use.
+# The Service for clients.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-"""The configuration files of the lab's machines, as templates."""
+"""Renders the configuration files of the lab's machines from Jinja templates."""
 
 from __future__ import annotations
 
@@ -18,11 +18,12 @@ _TEMPLATES = jinja2.Environment(
 
 
 def text(name: str, **values: object) -> str:
+    """Render the template `NAME.j2`, which sees the module `layout` as `lab`."""
     return _TEMPLATES.get_template(f"{name}.j2").render(values, lab=layout)
 
 
 def write(folder: str, target: Path, **values: object) -> None:
-    """Make a folder of files of a folder of templates, which know it as `home`. Scripts can be run."""
+    """Render all templates in `folder` into `target`, which they see as `home`. Scripts are made executable."""
     for name in _TEMPLATES.list_templates(filter_func=lambda name: name.startswith(f"{folder}/")):
         file = target / name.removeprefix(f"{folder}/").removesuffix(".j2")
         file.parent.mkdir(parents=True, exist_ok=True)

@@ -1,7 +1,6 @@
-"""The prober for pods: a small static program that runs in any image, because it needs nothing of it.
+"""The interface to the in-cluster prober, a small static binary that runs in any image.
 
-`prober.c` is its source, and says what it writes; `make inside` builds it for every architecture that there is a file
-for.
+prober.c is its source and documents its arguments and log format. `build` compiles it.
 """
 
 from __future__ import annotations
@@ -15,100 +14,125 @@ import msgspec
 
 from evenkeel.prober import grpc, http
 from evenkeel.prober.config import Target
+from evenkeel.prober.inside import build
 from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.prober.transport import address_of
+from evenkeel.prober.transport import parse_address
 
-HERE = Path(__file__).parent
-INTERVAL_S = 0.1  # between lines of the log, and at least between probes, as in prober.c
-MAX_TEXT, MAX_REQUEST = 255, 1 << 16  # bytes
-MOST = 64  # targets of one prober
-RESOLVER = "/etc/resolv.conf"
-REQUESTS = "/evenkeel-requests/requests"
+INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
+MAX_EXPECTED_BYTES = 255
+MAX_REQUEST_BYTES = 1 << 16
+MAX_TARGETS = 64  # for one prober process
+RESOLV_CONF = "/etc/resolv.conf"
+REQUESTS_FILE = "/evenkeel-requests/requests"
 FORMAT = "evenkeel-inside/1"
 
 
+class NotBuiltError(Exception):
+    """The prober's binary is missing, or was built from another version of its source."""
+
+
 def architectures() -> list[str]:
-    """Those that there is a program for, as nodes report them: amd64, arm64."""
-    return sorted(path.suffix[1:] for path in HERE.glob("prober.*") if path.suffix != ".c")
+    """Return the supported architectures, named as nodes report them: amd64 and arm64."""
+    return sorted(build.COMPILER_TARGETS)
 
 
-def program(architecture: str) -> bytes:
-    """Raises FileNotFoundError where there is none."""
-    return (HERE / f"prober.{architecture}").read_bytes()
+def binary(architecture: str) -> Path:
+    """Return the path of the prober's binary for an architecture.
+
+    Raises:
+        NotBuiltError: The binary is missing or stale.
+    """
+    path = build.binary_path(architecture)
+    if not build.is_up_to_date(path):
+        problem = "is out of date" if path.exists() else "is missing"
+        raise NotBuiltError(
+            f"the in-cluster prober {path} {problem}; run `make prober` in the checkout, or reinstall Evenkeel"
+        )
+    return path
 
 
 def arguments(
-    key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLVER, requests: str = REQUESTS
+    key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLV_CONF, requests: str = REQUESTS_FILE
 ) -> list[str]:
     """Return the program's arguments, which hold no part of a request. `key` identifies its log.
 
-    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `entry` of each target.
+    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `request_entry` of each target.
     """
-    words = [key, str(round(lasts_s)), resolver, requests]
+    argv = [key, str(round(lasts_s)), resolver, requests]
     for target in targets:
         url = urlsplit(target.url)
-        words += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
-    return words
+        argv += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
+    return argv
 
 
-def entry(target: Target) -> bytes:
+def request_entry(target: Target) -> bytes:
     """Return the target's part of the requests file. It holds headers and body, so it may be a secret.
 
     Raises:
         ValueError: The program can't send the request or check the response as the target defines them.
     """
-    request = b"" if target.url.startswith("dns:") else _request(target)
-    text = target.expect.encode()
-    if len(text) > MAX_TEXT:
-        raise ValueError(f"from inside, the expected text may have at most {MAX_TEXT} bytes")
-    if len(request) > MAX_REQUEST:
-        raise ValueError(f"from inside, a request may have at most {MAX_REQUEST} bytes")
-    interval, timeout = round(target.interval_s * 1e6), round(target.timeout_s * 1e6)
-    return b"%d %d %d %d %d %d\n" % (interval, timeout, *target.good_status, len(request), len(text)) + request + text
+    request = b"" if target.url.startswith("dns:") else _encode_request(target)
+    expected = target.expect.encode()
+    if len(expected) > MAX_EXPECTED_BYTES:
+        raise ValueError(f"from inside, the expected text may have at most {MAX_EXPECTED_BYTES} bytes")
+    if len(request) > MAX_REQUEST_BYTES:
+        raise ValueError(f"from inside, a request may have at most {MAX_REQUEST_BYTES} bytes")
+    interval = round(target.interval_s * 1e6)
+    timeout = round(target.timeout_s * 1e6)
+    return (
+        b"%d %d %d %d %d %d\n" % (interval, timeout, *target.good_status, len(request), len(expected))
+        + request
+        + expected
+    )
 
 
-def _request(target: Target) -> bytes:
-    address = address_of(target.url)
+def _encode_request(target: Target) -> bytes:
+    address = parse_address(target.url)
     if address.protocol == "grpc":
-        return grpc.start(target, address).data_to_send()
+        return grpc.start_health_check(target, address).data_to_send()
     if address.protocol == "http":
         return http.encode(h11.Connection(h11.CLIENT), target, address, target.body.encode())
     return target.body.encode()
 
 
 class LogError(Exception):
-    """It is not the log of this prober; the text says what it is."""
+    """The log was written by another prober, or the prober did not start."""
 
 
-class Line(msgspec.Struct, frozen=True):
-    """What was written together. Times are seconds since the prober's start."""
+class LogLine(msgspec.Struct, frozen=True):
+    """One line of the prober's log. Times are seconds since the prober started."""
 
     number: int
     written: float
     samples: list[Sample]
 
 
-def read(text: str, key: str) -> list[Line]:
-    """The whole lines of a log, or of its end. A line that is cut off, or garbled, is left out: the probes in it are
-    missing then, as if they had not been sent. Raises `LogError` for what another prober, or no prober, has written."""
-    found = []
-    whole, _, _ = text.rpartition("\n")
-    for line in whole.splitlines():
-        first, _, rest = line.partition(" ")
-        if first == FORMAT:
+def parse_log(text: str, key: str) -> list[LogLine]:
+    """Parse the complete lines of a log, or of its tail.
+
+    Truncated and garbled lines are skipped, so their probes count as not sent.
+
+    Raises:
+        LogError: The log has another prober's key, or the prober did not start.
+    """
+    lines = []
+    complete_text, _, _ = text.rpartition("\n")
+    for line in complete_text.splitlines():
+        first_field, _, rest = line.partition(" ")
+        if first_field == FORMAT:
             if rest != key:
                 raise LogError("another prober has written the log")
-        elif first.isdigit():
+        elif first_field.isdigit():
             written, *probes = rest.split(" ")
             try:
-                found.append(Line(int(first), int(written) / 1e6, [_sample(probe) for probe in probes]))
+                lines.append(LogLine(int(first_field), int(written) / 1e6, [_parse_sample(probe) for probe in probes]))
             except ValueError:
                 continue
-        elif not found and line:
+        elif not lines and line:
             raise LogError(f"its prober did not start: {line[:200]}")
-    return found
+    return lines
 
 
-def _sample(probe: str) -> Sample:
+def _parse_sample(probe: str) -> Sample:
     target, seq, outcome, status, due, sent, ended = map(int, probe.split(","))
     return Sample(seq, due / 1e6, sent / 1e6, ended / 1e6, Outcome(outcome), status, target)

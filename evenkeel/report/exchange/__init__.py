@@ -1,1 +1,1 @@
-"""Formats that other programs read: code scanning, policy reports, metrics, spreadsheets."""
+"""Machine-readable formats: code scanning results, policy reports, metrics and spreadsheets."""

@@ -1,4 +1,4 @@
-"""A table for spreadsheets: a row for each loss, fault, recovery, control and finding."""
+"""A CSV table with one row for each matrix cell, fault, recovery time, control and finding."""
 
 from __future__ import annotations
 
@@ -8,24 +8,34 @@ from io import StringIO
 from evenkeel.report import points, wording
 from evenkeel.result.model import Run
 
-HEAD = ("run", "started", "cluster", "kind", "name", "part", "verdict", "seconds", "what", "owner")
+HEADER = ("run", "started", "cluster", "kind", "name", "part", "verdict", "seconds", "what", "owner")
 
 
 def render(run: Run) -> str:
-    """As RFC 4180 has it, in UTF-8."""
+    """Return the run as CSV (RFC 4180)."""
     out = StringIO()
     writer = csv.writer(out)
-    writer.writerow(HEAD)
+    writer.writerow(HEADER)
     owners = points.owners(run)
-    for point in points.of(run):
-        thing = point.thing
-        texts = (run.id, run.started, run.cluster.label, thing.kind.value, thing.name, thing.part, point.verdict.value)
+    for point in points.extract(run):
+        subject = point.subject
+        texts = (
+            run.id,
+            run.started,
+            run.cluster.label,
+            subject.kind.value,
+            subject.name,
+            subject.part,
+            point.verdict.value,
+        )
         seconds = "" if point.seconds is None else f"{point.seconds:.6g}"
-        writer.writerow([*map(cell, texts), seconds, cell(point.title), cell(owners.get(thing, ""))])
+        writer.writerow(
+            [*map(escape_cell, texts), seconds, escape_cell(point.title), escape_cell(owners.get(subject, ""))]
+        )
     return out.getvalue()
 
 
-def cell(text: str) -> str:
-    """A text that no spreadsheet takes for a formula, whatever an object is called."""
-    said = wording.one_line(text)
-    return f"'{said}" if said.startswith(("=", "+", "-", "@")) else said
+def escape_cell(text: str) -> str:
+    """Return `text` on one line, quoted so that a spreadsheet does not interpret it as a formula."""
+    line = wording.one_line(text)
+    return f"'{line}" if line.startswith(("=", "+", "-", "@")) else line

@@ -1,68 +1,106 @@
-"""Gauges for Prometheus: a file for node_exporter's textfile collector, or the body for a Pushgateway.
+"""Prometheus gauges for node_exporter's textfile collector, a Pushgateway or `evenkeel metrics`.
 
-The text is valid both as OpenMetrics 1.0 and in Prometheus' older format, which those two read. It has no timestamps:
-both refuse them.
+The output is valid both as OpenMetrics 1.0 and in the older Prometheus text format. It has no timestamps, because the
+textfile collector and the Pushgateway reject them.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
 from operator import attrgetter
+
+from prometheus_client.metrics_core import GaugeMetricFamily
+from prometheus_client.openmetrics.exposition import generate_latest
+from prometheus_client.registry import Collector
 
 from evenkeel.report import points, wording
 from evenkeel.report.points import Kind, Point
-from evenkeel.result.model import Run, Verdict, moment
+from evenkeel.result.model import Run, Verdict, parse_timestamp
 
-STATES = {Verdict.UNKNOWN: 1, Verdict.FAIL: 2}
-STATE = "0 good, 1 unknown, 2 wrong"
+STATE_VALUES = {Verdict.UNKNOWN: 1, Verdict.FAIL: 2}
+STATE_HELP = "0 ok, 1 unknown, 2 failed"
 
 Samples = list[tuple[dict[str, str], float]]
+"""The labels and the value of each sample of a gauge."""
+
+
+@dataclass
+class RunCollector(Collector):
+    """A prometheus-client collector with the results of one run per cluster."""
+
+    runs: Iterable[Run]
+
+    def collect(self) -> Iterator[GaugeMetricFamily]:
+        """Yield each gauge that has samples once, with the samples of all runs and without duplicates."""
+        families: dict[str, GaugeMetricFamily] = {}
+        emitted = set()
+        for run in self.runs:
+            for name, documentation, samples in _gauges(run):
+                family = families.setdefault(name, GaugeMetricFamily(f"evenkeel_{name}", documentation))
+                for own_labels, value in samples:
+                    raw_labels = {"cluster": run.cluster.label, **own_labels}
+                    labels = {label: wording.one_line(text) for label, text in raw_labels.items()}
+                    identity = (name, *labels.values(), value)
+                    if identity not in emitted:
+                        emitted.add(identity)
+                        family.add_sample(family.name, labels, value)
+        return (family for family in families.values() if family.samples)
 
 
 def render(*runs: Run) -> str:
-    """The exposition of a run, or of those of several clusters."""
-    families: dict[str, dict[str, None]] = {}
-    for run in runs:
-        for name, told, samples in _families(run):
-            lines = families.setdefault(f"# HELP evenkeel_{name} {told}\n# TYPE evenkeel_{name} gauge", {})
-            for labels, value in samples:
-                named = {"cluster": run.cluster.label, **labels}
-                said = ",".join(f'{label}="{_escaped(text)}"' for label, text in named.items())
-                lines[f"evenkeel_{name}{{{said}}} {value:.15g}"] = None
-    return "\n".join([line for head, lines in families.items() if lines for line in (head, *lines)] + ["# EOF\n"])
+    """Return the text exposition of one run, or of the runs of several clusters."""
+    exposition: bytes = generate_latest(RunCollector(runs))  # type: ignore[no-untyped-call]
+    return exposition.decode()
 
 
-def _families(run: Run) -> Iterator[tuple[str, str, Samples]]:
-    found = points.of(run)
+def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
+    """Yield the name, help text and samples of each gauge."""
+    run_points = points.extract(run)
 
-    def each(kind: Kind, value: Callable[[Point], float | None], *labels: str) -> Samples:
-        of_kind = [(point.thing, value(point)) for point in found if point.thing.kind is kind]
-        return [(dict(zip(labels, (t.name, t.part), strict=False)), v) for t, v in of_kind if v is not None]
+    def samples(kind: Kind, get_value: Callable[[Point], float | None], *labels: str) -> Samples:
+        return [
+            (dict(zip(labels, (point.subject.name, point.subject.part), strict=False)), value)
+            for point in run_points
+            if point.subject.kind is kind and (value := get_value(point)) is not None
+        ]
 
-    seconds, budget = attrgetter("seconds"), attrgetter("budget_s")
-    about = {"run": run.id, "version": run.tool.version, "profile": run.profile.name, "timings": run.timings}
-    ended = moment(run.finished or run.started).timestamp()
-    wrong = Counter(p.thing.name for p in found if p.thing.kind is Kind.FINDING and p.verdict is Verdict.FAIL)
-    yield "run_info", "The last run.", [(about, 1)]
-    yield "run_timestamp_seconds", "When the last run ended, as Unix time.", [({}, ended)]
-    yield "run_state", f"What the run came to: {STATE}.", [({}, STATES.get(run.summary.verdict, 0))]
-    yield "loss_state", f"What a loss would cost a service: {STATE}.", each(Kind.LOSS, _state, "service", "loss")
-    yield "loss_seconds", "How long a loss would cost it, as estimated.", each(Kind.LOSS, seconds, "service", "loss")
-    yield "control_state", f"Whether a claim holds: {STATE}.", each(Kind.CONTROL, _state, "control")
+    seconds = attrgetter("seconds")
+    info = {"run": run.id, "version": run.tool.version, "profile": run.profile.name, "timings": run.timings}
+    end_time = parse_timestamp(run.finished or run.started).timestamp()
+    violations = Counter(
+        point.subject.name
+        for point in run_points
+        if point.subject.kind is Kind.FINDING and point.verdict is Verdict.FAIL
+    )
+    yield "run_info", "Metadata of the last run.", [(info, 1)]
+    yield "run_timestamp_seconds", "When the last run ended, as Unix time.", [({}, end_time)]
+    yield "run_state", f"Verdict of the last run: {STATE_HELP}.", [({}, STATE_VALUES.get(run.summary.verdict, 0))]
+    yield (
+        "loss_state",
+        f"Estimated impact of a scenario on a service: {STATE_HELP}.",
+        samples(Kind.LOSS, _state, "service", "loss"),
+    )
+    yield (
+        "loss_seconds",
+        "Estimated duration of the impact of a scenario on a service.",
+        samples(Kind.LOSS, seconds, "service", "loss"),
+    )
+    yield "control_state", f"Verdict of a control: {STATE_HELP}.", samples(Kind.CONTROL, _state, "control")
     yield (
         "control_findings",
-        "Objects that break a claim, without waivers and advice.",
-        [({"control": name}, number) for name, number in wrong.items()],
+        "Findings of a control, excluding waived and advisory ones.",
+        [({"control": control}, count) for control, count in violations.items()],
     )
-    yield "fault_state", f"How the cluster took a fault: {STATE}.", each(Kind.FAULT, _state, "fault")
-    yield "recovery_seconds", "How long an outage or a recovery took.", each(Kind.RECOVERY, seconds, "fault", "what")
-    yield "recovery_budget_seconds", "How long it may take.", each(Kind.RECOVERY, budget, "fault", "what")
+    yield "fault_state", f"Verdict of a fault: {STATE_HELP}.", samples(Kind.FAULT, _state, "fault")
+    yield "recovery_seconds", "Duration of an outage or a recovery.", samples(Kind.RECOVERY, seconds, "fault", "what")
+    yield (
+        "recovery_budget_seconds",
+        "Limit for the duration of an outage or a recovery.",
+        samples(Kind.RECOVERY, attrgetter("budget_s"), "fault", "what"),
+    )
 
 
 def _state(point: Point) -> float:
-    return STATES.get(point.verdict, 0)
-
-
-def _escaped(text: str) -> str:
-    return wording.one_line(text).replace("\\", "\\\\").replace('"', '\\"')
+    return STATE_VALUES.get(point.verdict, 0)

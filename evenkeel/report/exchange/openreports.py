@@ -1,5 +1,6 @@
-"""OpenReports, the policy reports that dashboards of Kubernetes read: a Report for each namespace and a ClusterReport
-for the rest, to be applied with kubectl.
+"""OpenReports policy reports, to be applied with kubectl and read by Kubernetes dashboards.
+
+There is one Report per namespace, and one ClusterReport for all other results.
 """
 
 from __future__ import annotations
@@ -11,10 +12,10 @@ from typing import Any
 import yaml
 
 from evenkeel.report import wording
-from evenkeel.result.model import Finding, Run, Verdict, moment
+from evenkeel.result.model import Finding, Run, Verdict, parse_timestamp
 
-API = "openreports.io/v1alpha1"
-RESULTS = {
+API_VERSION = "openreports.io/v1alpha1"
+RESULT_BY_VERDICT = {
     Verdict.PASS: "pass",
     Verdict.FAIL: "fail",
     Verdict.UNKNOWN: "error",
@@ -23,56 +24,61 @@ RESULTS = {
     Verdict.NOT_APPLICABLE: "skip",
 }
 WORST_FIRST = ("fail", "error", "warn", "skip", "pass")
-MOST = 1_000  # results of an object: the API server takes 1.5 MiB
-LONGEST = 1_000  # characters of a message
+MAX_RESULTS = 1_000  # per report, because the API server accepts objects of up to 1.5 MiB
+MAX_MESSAGE_LENGTH = 1_000  # characters
 _NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 
 Object = dict[str, Any]
 
 
 def render(run: Run) -> str:
-    """YAML documents. Names are the same in every run, so that the next one replaces them."""
-    placed: dict[str, list[Object]] = defaultdict(list)
+    """Return the reports as YAML documents. Their names are constant, so each run replaces the previous reports."""
+    results_by_namespace: dict[str, list[Object]] = defaultdict(list)
     for control in run.controls:
-        about = {"policy": control.id, "category": control.layer or "other"}
-        about |= {"severity": control.severity} if control.severity in wording.SEVERITIES else {}
+        policy = {"policy": control.id, "category": control.layer or "other"}
+        policy |= {"severity": control.severity} if control.severity in wording.SEVERITIES else {}
         if not control.findings:
-            placed[""].append(about | _result(control.verdict, control.reason or control.title))
+            results_by_namespace[""].append(policy | _result(control.verdict, control.reason or control.title))
         for finding in control.findings:
             verdict = Verdict.WAIVED if finding.waiver else Verdict.ADVICE if finding.advice else Verdict.FAIL
             namespace, resource = _resource(finding)
-            placed[namespace].append(about | _result(verdict, wording.found(finding)) | resource)
-    for e in run.experiments:
-        about = {"policy": e.fault or e.name, "rule": e.name, "category": "recovery"}
-        placed[""].append(about | _result(e.verdict, wording.outcome(e)))
-    documents = [_report(namespace, results, run) for namespace, results in sorted(placed.items())]
-    return yaml.safe_dump_all(wording.readable(documents), sort_keys=False, allow_unicode=True, width=120)
+            results_by_namespace[namespace].append(
+                policy | _result(verdict, wording.describe_finding(finding)) | resource
+            )
+    for experiment in run.experiments:
+        policy = {"policy": experiment.fault or experiment.name, "rule": experiment.name, "category": "recovery"}
+        results_by_namespace[""].append(policy | _result(experiment.verdict, wording.outcome(experiment)))
+    documents = [_report(namespace, results, run) for namespace, results in sorted(results_by_namespace.items())]
+    return yaml.safe_dump_all(wording.printable_json(documents), sort_keys=False, allow_unicode=True, width=120)
 
 
 def _report(namespace: str, results: list[Object], run: Run) -> Object:
     results.sort(key=lambda result: WORST_FIRST.index(result["result"]))
-    timestamp = {"seconds": int(moment(run.finished or run.started).timestamp()), "nanos": 0}
+    timestamp = {"seconds": int(parse_timestamp(run.finished or run.started).timestamp()), "nanos": 0}
     metadata: Object = {"name": "evenkeel", "labels": {"app.kubernetes.io/managed-by": "evenkeel"}}
     if namespace:
         metadata["namespace"] = namespace
     metadata["annotations"] = {"evenkeel.dev/run": run.id}
     return {
-        "apiVersion": API,
+        "apiVersion": API_VERSION,
         "kind": "Report" if namespace else "ClusterReport",
         "metadata": metadata,
         "source": "evenkeel",
         "summary": {word: sum(result["result"] == word for result in results) for word in WORST_FIRST},
-        "results": [{**result, "timestamp": timestamp} for result in results[:MOST]],
+        "results": [{**result, "timestamp": timestamp} for result in results[:MAX_RESULTS]],
     }
 
 
 def _result(verdict: Verdict, message: str) -> Object:
-    said = wording.without_marks(wording.one_line(message))
-    return {"result": RESULTS[verdict], "message": said if len(said) <= LONGEST else said[: LONGEST - 1] + "…"}
+    text = wording.strip_backticks(wording.one_line(message))
+    return {
+        "result": RESULT_BY_VERDICT[verdict],
+        "message": text if len(text) <= MAX_MESSAGE_LENGTH else text[: MAX_MESSAGE_LENGTH - 1] + "…",
+    }
 
 
 def _resource(finding: Finding) -> tuple[str, Object]:
-    """The namespace and the reference of an object: `Deployment shop/cart`. What is no object has none."""
+    """Return the namespace and object reference of a finding. Both are empty if it is not about an object."""
     kind, _, name = finding.object.partition(" ")
     namespace, _, name = name.rpartition("/")
     if not kind.isalnum() or not name or (namespace and not _NAMESPACE.fullmatch(namespace)):

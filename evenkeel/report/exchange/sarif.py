@@ -1,8 +1,7 @@
-"""SARIF 2.1.0, as code scanning of GitHub, GitLab and editors reads it: a rule for each control and fault, a result for
-each finding.
+"""SARIF 2.1.0 for code scanning in GitHub, GitLab and editors: a rule per control and fault, a result per finding.
 
-What holds is left out: readers take every result for something to look at. An object of a cluster has no file; such a
-result has its name as logical location.
+Passing controls are omitted, because consumers treat every result as a problem. An object in a cluster has no file, so
+its name is the result's logical location.
 """
 
 from __future__ import annotations
@@ -20,22 +19,22 @@ from evenkeel.result.model import Control, Experiment, Finding, Run, State, Verd
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 LEVELS = {"critical": "error", "high": "error", "medium": "warning"}
-MOST = 5_000  # results that GitHub shows of one file
+MAX_RESULTS = 5_000  # GitHub shows at most this many results per file
 
 Object = dict[str, Any]
 
 
 def render(run: Run) -> str:
-    """The log, with one run."""
+    """Return a SARIF log that contains one run."""
     rules = [_rule(c.id, c.title, c.why, c.remedy or c.how, _level(c), c.layer or "other") for c in run.controls]
-    faults = {points.fault(e): e.title or e.name for e in run.experiments}
+    faults = {points.fault_name(e): e.title or e.name for e in run.experiments}
     rules += [_rule(name, title, title, title, "error", "recovery") for name, title in faults.items()]
-    places = {rule["id"]: number for number, rule in enumerate(rules)}
-    results = [result for control in run.controls for result in _control(control)]
-    results += [_fault(e) for e in run.experiments if e.verdict in (Verdict.FAIL, Verdict.UNKNOWN)]
+    rule_indexes = {rule["id"]: number for number, rule in enumerate(rules)}
+    results = [result for control in run.controls for result in _control_results(control)]
+    results += [_fault_result(e) for e in run.experiments if e.verdict in (Verdict.FAIL, Verdict.UNKNOWN)]
     for result in results:
-        result["ruleIndex"] = places[result["ruleId"]]
-    results.sort(key=lambda result: ("suppressions" in result, _LEVELS.index(result["level"])))
+        result["ruleIndex"] = rule_indexes[result["ruleId"]]
+    results.sort(key=lambda result: ("suppressions" in result, _LEVEL_ORDER.index(result["level"])))
     log = {
         "$schema": SCHEMA,
         "version": "2.1.0",
@@ -45,34 +44,34 @@ def render(run: Run) -> str:
                 "automationDetails": {"id": f"evenkeel/{run.cluster.label}/{run.id}"},
                 "invocations": [_invocation(run)],
                 "columnKind": "unicodeCodePoints",
-                "results": results[:MOST],
+                "results": results[:MAX_RESULTS],
             }
         ],
     }
-    return msgspec.json.format(msgspec.json.encode(wording.readable(log)), indent=1).decode() + "\n"
+    return msgspec.json.format(msgspec.json.encode(wording.printable_json(log)), indent=1).decode() + "\n"
 
 
-_LEVELS = ("error", "warning", "note", "none")
+_LEVEL_ORDER = ("error", "warning", "note", "none")
 
 
 def _invocation(run: Run) -> Object:
-    """An unfinished run was no success, and a reader must not take what is missing for good."""
-    said: Object = {
+    """Return the invocation. An incomplete run is unsuccessful, so that missing results are not taken as passes."""
+    invocation: Object = {
         "executionSuccessful": run.state is State.FINISHED and not run.problems,
         "startTimeUtc": run.started,
         "toolExecutionNotifications": [
-            {"level": "error", "message": _message(problem)} for problem in run.problems[:MOST]
+            {"level": "error", "message": _message(problem)} for problem in run.problems[:MAX_RESULTS]
         ],
     }
     if run.finished:
-        said["endTimeUtc"] = run.finished
+        invocation["endTimeUtc"] = run.finished
     if run.summary.exit_code is not None:
-        said["exitCode"] = run.summary.exit_code
-    return said
+        invocation["exitCode"] = run.summary.exit_code
+    return invocation
 
 
 def _rule(name: str, title: str, why: str, help: str, level: str, tag: str) -> Object:  # noqa: A002 - SARIF's word
-    """GitHub wants the descriptions of every rule."""
+    """Return a rule with all descriptions filled in, as GitHub requires."""
     return {
         "id": name,
         "shortDescription": _message(title or name),
@@ -87,43 +86,45 @@ def _level(control: Control) -> str:
     return LEVELS.get(control.severity, "note")
 
 
-def _control(control: Control) -> Iterator[Object]:
+def _control_results(control: Control) -> Iterator[Object]:
     if control.verdict is Verdict.UNKNOWN:
         yield {
             "ruleId": control.id,
             "kind": "open",  # evaluated, but not decided
             "level": "none",
-            "message": _message(f"could not be judged: {control.reason}"),
-            "locations": [{"logicalLocations": [{"fullyQualifiedName": "cluster"}]}],  # GitHub wants one
+            "message": _message(f"could not be evaluated: {control.reason}"),
+            "locations": [{"logicalLocations": [{"fullyQualifiedName": "cluster"}]}],  # required by GitHub
         }
     for finding in control.findings:
-        yield _finding(control, finding)
+        yield _finding_result(control, finding)
 
 
-def _finding(control: Control, finding: Finding) -> Object:
-    what = f"{control.id} {finding.object} {finding.path}".encode("utf-8", "backslashreplace")
+def _finding_result(control: Control, finding: Finding) -> Object:
+    identity = f"{control.id} {finding.object} {finding.path}".encode("utf-8", "backslashreplace")
     location: Object = {"logicalLocations": [{"fullyQualifiedName": finding.object, "kind": "resource"}]}
     if finding.file:
         location["physicalLocation"] = {
-            "artifactLocation": _file(finding.file),
+            "artifactLocation": _artifact_location(finding.file),
             "region": {"startLine": max(finding.line or 1, 1)},
         }
-    said: Object = {
+    result: Object = {
         "ruleId": control.id,
         "level": "note" if finding.advice else _level(control),
         "message": _message(f"{finding.object}: {finding.message}"),
         "locations": [location],
-        "partialFingerprints": {"evenkeelFinding/v1": hashlib.sha256(what).hexdigest()},
+        "partialFingerprints": {"evenkeelFinding/v1": hashlib.sha256(identity).hexdigest()},
     }
     if finding.waiver is not None:
-        said["suppressions"] = [{"kind": "external", "status": "accepted", "justification": wording.waiver(finding)}]
-    return said
+        result["suppressions"] = [
+            {"kind": "external", "status": "accepted", "justification": wording.describe_waiver(finding)}
+        ]
+    return result
 
 
-def _fault(experiment: Experiment) -> Object:
+def _fault_result(experiment: Experiment) -> Object:
     undecided = experiment.verdict is Verdict.UNKNOWN
     return {
-        "ruleId": points.fault(experiment),
+        "ruleId": points.fault_name(experiment),
         "kind": "open" if undecided else "fail",
         "level": "none" if undecided else "error",
         "message": _message(wording.outcome(experiment)),
@@ -131,8 +132,8 @@ def _fault(experiment: Experiment) -> Object:
     }
 
 
-def _file(name: str) -> Object:
-    """Relative to where the manifests are checked out, as GitHub wants it."""
+def _artifact_location(name: str) -> Object:
+    """Return the location of a file. Relative paths refer to the root of the checkout, as GitHub requires."""
     path = PurePath(name)
     if path.is_absolute():
         return {"uri": "file://" + quote(path.as_posix(), errors="backslashreplace")}
@@ -140,4 +141,4 @@ def _file(name: str) -> Object:
 
 
 def _message(text: str) -> Object:
-    return {"text": wording.without_marks(text) or "–"}
+    return {"text": wording.strip_backticks(text) or "–"}

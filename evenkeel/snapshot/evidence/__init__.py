@@ -1,6 +1,6 @@
-"""Live evidence beyond objects, by name. Asked for only when a control wants it, or a snapshot is saved.
+"""Evidence from a live cluster that API objects don't hold, collected when a control needs it or a snapshot is saved.
 
-A new kind of evidence is a function from a client to JSON-able data, and one entry below.
+To add a kind of evidence, write a function from a client to JSON-compatible data and list it in `COLLECTORS`.
 """
 
 from __future__ import annotations
@@ -12,30 +12,34 @@ from evenkeel.kube.client import Client
 from evenkeel.snapshot.evidence import anonymous, api, certificates, dns, etcd, prometheus
 from evenkeel.snapshot.snapshot import Unreadable
 
-VELA = "app.kubernetes.io/name=vela-core"  # of its chart; the metrics API selects by labels only
+KUBEVELA_SELECTOR = "app.kubernetes.io/name=vela-core"  # set by its chart; the metrics API selects by labels only
 
 
 def _kubevela_usage(client: Client) -> dict[str, Any]:
-    """What KubeVela's controllers use: `{pods: [PodMetrics…]}`."""
-    pods = api.items(client, "/apis/metrics.k8s.io/v1beta1/pods", Any, {"labelSelector": VELA})
+    """Return the resource usage of KubeVela's controllers as `{pods: [PodMetrics…]}`."""
+    pods = api.items(client, "/apis/metrics.k8s.io/v1beta1/pods", Any, {"labelSelector": KUBEVELA_SELECTOR})
     if not pods:
-        raise Unreadable(f"the metrics API knows no pod labelled {VELA}")
+        raise Unreadable(f"the metrics API has no metrics for a pod labelled {KUBEVELA_SELECTOR}")
     return {"pods": pods}
 
 
-ASKERS: dict[str, Callable[..., Any]] = {
-    "etcd": etcd.ask,
-    "etcd-metrics": etcd.metrics,
-    "certificates": certificates.ask,
-    "anonymous": anonymous.ask,
-    "dns": dns.ask,
+COLLECTORS: dict[str, Callable[..., Any]] = {
+    "etcd": etcd.collect,
+    "etcd-metrics": etcd.collect_metrics,
+    "certificates": certificates.collect,
+    "anonymous": anonymous.collect,
+    "dns": dns.collect,
     "kubevela-usage": _kubevela_usage,
-    "prometheus": prometheus.ask,
+    "prometheus": prometheus.collect,
 }
 
 
-def ask(name: str, client: Client, *arguments: object) -> Any:
-    """Raises `Unreadable` with the reason when the cluster would not say. `arguments` go to the evidence's function."""
-    if name not in ASKERS:
-        raise Unreadable(f"nobody knows how to ask a cluster for {name}")
-    return ASKERS[name](client, *arguments)
+def collect(name: str, client: Client, *arguments: object) -> Any:
+    """Collect the named evidence, passing `arguments` on to its collector.
+
+    Raises:
+        Unreadable: The name is unknown, or the cluster did not provide the evidence.
+    """
+    if name not in COLLECTORS:
+        raise Unreadable(f"no collector is registered for {name} evidence")
+    return COLLECTORS[name](client, *arguments)

@@ -1,4 +1,4 @@
-"""What the API says to someone who says nothing of himself."""
+"""Checks what the API server exposes to unauthenticated requests."""
 
 from __future__ import annotations
 
@@ -13,29 +13,34 @@ from evenkeel.kube.connection.pool import Pool
 from evenkeel.snapshot.snapshot import Unreadable
 
 PATHS = ("/api/v1/namespaces", "/api/v1/secrets", "/api/v1/nodes", "/apis/apps/v1/deployments", "/metrics", "/healthz")
-BEGINNING = 4096  # bytes of an answer that show what it is
+PREFIX_BYTES = 4096  # enough of a response to tell what it contains
 _DATA = re.compile(rb'"kind"\s*:\s*"(\w+List)"|^# (?:HELP|TYPE) ', re.MULTILINE)
 
 
-def ask(client: Client) -> dict[str, Any]:
-    """`{path: {status, shows}}` without any credentials: no client certificate, no token. `shows` is the kind of a
-    list, or `metrics`; it is left out for a refusal, an error, or the page of something that stands before the API.
+def collect(client: Client) -> dict[str, Any]:
+    """Request each of `PATHS` without a token or client certificate, and return `{path: {status, shows}}`.
+
+    `shows` is the kind of the returned list, or `metrics`. It is omitted for an error, and for a page served by
+    something in front of the API server.
+
+    Raises:
+        Unreadable: There is no response, or a proxy could add its own credentials.
     """
     if client.proxied and client.host.startswith("http:"):  # a proxy can add nothing to TLS
         raise Unreadable("the API is reached through a proxy, which may add credentials of its own")
     with Pool(client.anonymous) as pool:
         try:
-            return {path: _asked(pool, path) for path in PATHS}
+            return {path: _probe(pool, path) for path in PATHS}
         except HTTPError as error:
-            raise Unreadable(f"the API did not answer without credentials: {error}") from error
+            raise Unreadable(f"the API did not respond to a request without credentials: {error}") from error
 
 
-def _asked(pool: Pool, path: str) -> dict[str, Any]:
+def _probe(pool: Pool, path: str) -> dict[str, Any]:
     response = pool.send("GET", path, [], urllib3.Timeout(connect=5, read=10))
     try:
-        beginning = response.read(BEGINNING)  # all of a refusal, so that its connection can be used again
-        found = _DATA.search(beginning) if response.status == 200 else None
-        shown = {"shows": (found[1] or b"metrics").decode()} if found else {}
-        return {"status": response.status, **shown}
+        prefix = response.read(PREFIX_BYTES)  # covers a whole error body, so the connection can be reused
+        match = _DATA.search(prefix) if response.status == 200 else None
+        exposed = {"shows": (match[1] or b"metrics").decode()} if match else {}
+        return {"status": response.status, **exposed}
     finally:
         response.close()

@@ -1,4 +1,4 @@
-"""What the API says to evidence: an answer, or `Unreadable` with the reason why there is none."""
+"""API requests for evidence collectors, which turn every failure into `Unreadable`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from urllib3.exceptions import HTTPError
 
 from evenkeel.kube import raw
 from evenkeel.kube.client import Client
-from evenkeel.kube.objects.base import Items
+from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.control_plane import NAMESPACE, component_of
@@ -19,40 +19,52 @@ T = TypeVar("T")
 
 
 def get(client: Client, path: str, *, timeout_s: tuple[float, float] = raw.TIMEOUT_S) -> bytes | None:
-    """The answer's body; None where there is no such object."""
+    """Return the response body, or None if the object does not exist.
+
+    Raises:
+        Unreadable: The request failed.
+    """
     try:
         response = raw.get(client, path, timeout_s=timeout_s)
     except HTTPError as error:
         raise Unreadable(f"{path}: {error}") from error
     if response.status not in (200, 404):
-        raise Unreadable(f"{path}: {raw.refusal(response)}")
+        raise Unreadable(f"{path}: {raw.error_message(response)}")
     return response.body if response.status == 200 else None
 
 
 def items(client: Client, path: str, kind: type[T], query: Mapping[str, str | int] | None = None) -> list[T]:
-    """All objects of a LIST."""
-    found: list[T] = []
+    """Return the objects of all pages of a LIST request.
+
+    Raises:
+        Unreadable: A request failed.
+    """
+    objects: list[T] = []
     try:
-        for response in raw.pages(client, path, query):
+        for response in raw.list_pages(client, path, query):
             if response.status != 200:
-                raise Unreadable(f"{path}: {raw.refusal(response)}")
-            page: Items[T] = msgspec.json.decode(response.body, type=Items[kind])  # type: ignore[valid-type]
-            found += page.items
+                raise Unreadable(f"{path}: {raw.error_message(response)}")
+            page: ObjectList[T] = msgspec.json.decode(response.body, type=ObjectList[kind])  # type: ignore[valid-type]
+            objects += page.items
     except HTTPError as error:
         raise Unreadable(f"{path}: {error}") from error
-    return found
+    return objects
 
 
-def ready(client: Client, component: str) -> list[Pod]:
-    """The Ready pods of a control-plane component."""
-    every = items(client, f"/api/v1/namespaces/{NAMESPACE}/pods", Pod)
-    pods = [pod for pod in every if component_of(pod) == component]
-    found = [pod for pod in pods if pod.ready]
+def ready_component_pods(client: Client, component: str) -> list[Pod]:
+    """Return the Ready pods of a control-plane component.
+
+    Raises:
+        Unreadable: The pods can't be listed, or none is Ready.
+    """
+    system_pods = items(client, f"/api/v1/namespaces/{NAMESPACE}/pods", Pod)
+    pods = [pod for pod in system_pods if component_of(pod) == component]
+    ready_pods = [pod for pod in pods if pod.ready]
     if not pods:
-        where = "it runs elsewhere, or is the provider's, and can't be asked"
-        raise Unreadable(f"no {component} pod in {NAMESPACE}: {where}")
-    if not found:
+        reason = "it runs elsewhere or is managed by the provider, and can't be queried"
+        raise Unreadable(f"no {component} pod in {NAMESPACE}: {reason}")
+    if not ready_pods:
         raise Unreadable(f"none of {len(pods)} {component} pods is Ready")
-    for pod in found:
+    for pod in ready_pods:
         pod.metadata.namespace = pod.metadata.namespace or NAMESPACE
-    return found
+    return ready_pods

@@ -1,4 +1,4 @@
-"""Until when the certificates are valid that can be seen from here: looked at in a TLS handshake, never trusted."""
+"""Collects the expiry times of control-plane and kubelet certificates. They are only inspected, never trusted."""
 
 from __future__ import annotations
 
@@ -14,58 +14,66 @@ from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER
 
 PORTS = {API_SERVER: 6443, CONTROLLER_MANAGER: 10257, SCHEDULER: 10259, ETCD: 2379}
-KUBELET = ("kubelet_certificate_manager_client_ttl_seconds", "kubelet_certificate_manager_server_ttl_seconds")
+KUBELET_TTL_METRICS = (
+    "kubelet_certificate_manager_client_ttl_seconds",
+    "kubelet_certificate_manager_server_ttl_seconds",
+)
 
 
-def ask(client: Client) -> dict[str, Any]:
-    """`{certificates: [{owner, what, not_after}], unseen: [reason]}`; times are ISO 8601 in UTC."""
-    found: list[dict[str, str]] = []
-    unseen: list[str] = []
+def collect(client: Client) -> dict[str, Any]:
+    """Return `{certificates: [{owner, what, not_after}], unseen: [reason], kubelets: {node: {metric: seconds}}}`.
+
+    `not_after` is ISO 8601 in UTC. `unseen` explains each certificate that could not be inspected.
+    """
+    certificates: list[dict[str, str]] = []
+    errors: list[str] = []
     if client.host.startswith("https:"):
         try:
-            found.append(_entry("API endpoint", redact.address(client.host), _served(client)))
+            certificates.append(_entry("API endpoint", redact.address(client.host), _endpoint_certificate(client)))
         except (OSError, ValueError) as error:
-            unseen.append(f"the API endpoint's: {error}")
+            errors.append(f"certificate of the API endpoint: {error}")
     for component, port in PORTS.items():
         try:
-            for pod in api.ready(client, component):
+            for pod in api.ready_component_pods(client, component):
                 try:
-                    found.append(_entry(pod.name, f"serving on {port}", forward.certificate(client, pod, port)))
+                    certificates.append(
+                        _entry(pod.name, f"serving on {port}", forward.serving_certificate(client, pod, port))
+                    )
                 except Unreadable as error:
-                    unseen.append(str(error))
+                    errors.append(str(error))
         except Unreadable as error:
-            unseen.append(str(error))
-    kubelets = _kubelets(client, unseen)
-    return {"certificates": found, "unseen": list(dict.fromkeys(unseen)), "kubelets": kubelets}
+            errors.append(str(error))
+    kubelets = _kubelet_ttls(client, errors)
+    return {"certificates": certificates, "unseen": list(dict.fromkeys(errors)), "kubelets": kubelets}
 
 
-def _served(client: Client) -> bytes:
-    """Return the certificate (DER) that the client's own requests are shown."""
+def _endpoint_certificate(client: Client) -> bytes:
+    """Return the certificate (DER) that the API endpoint presents to this client."""
     endpoint = client.endpoint()
     with endpoint.secure(endpoint.dial(10)) as stream:
         assert isinstance(stream, ssl.SSLSocket)
         return stream.getpeercert(binary_form=True) or b""
 
 
-def _entry(owner: str, what: str, der: bytes) -> dict[str, str]:
+def _entry(owner: str, description: str, der: bytes) -> dict[str, str]:
     from cryptography import x509
 
-    until: datetime = x509.load_der_x509_certificate(der).not_valid_after_utc
-    return {"owner": owner, "what": what, "not_after": until.isoformat()}
+    not_after: datetime = x509.load_der_x509_certificate(der).not_valid_after_utc
+    return {"owner": owner, "what": description, "not_after": not_after.isoformat()}
 
 
-def _kubelets(client: Client, unseen: list[str]) -> dict[str, dict[str, float]]:
-    """Seconds that are left to each kubelet's certificates, by its own metrics (nodes/proxy)."""
-    found: dict[str, dict[str, float]] = {}
+def _kubelet_ttls(client: Client, errors: list[str]) -> dict[str, dict[str, float]]:
+    """Return the remaining seconds of each kubelet's certificates, from its metrics (needs nodes/proxy)."""
+    ttls: dict[str, dict[str, float]] = {}
     try:
         nodes = api.items(client, "/api/v1/nodes", Node)
     except Unreadable as error:
-        unseen.append(f"kubelets': {error}")
-        return found
+        errors.append(f"certificates of the kubelets: {error}")
+        return ttls
     for node in nodes:
         try:
             metrics = api.get(client, f"/api/v1/nodes/{node.name}/proxy/metrics", timeout_s=(5, 15))
-            found[node.name] = etcd.samples(metrics or b"", KUBELET)
+            ttls[node.name] = etcd.parse_samples(metrics or b"", KUBELET_TTL_METRICS)
         except Unreadable as error:
-            unseen.append(f"kubelet of {node.name}: {error}")
-    return found
+            errors.append(f"kubelet of {node.name}: {error}")
+    return ttls

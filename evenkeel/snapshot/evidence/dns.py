@@ -1,55 +1,57 @@
-"""What the cluster's DNS answers, and how fast: one name that every cluster has, asked of every Ready DNS pod over TCP
-through a port-forward. The way there (API server, kubelet) is part of the time.
+"""Tests the cluster's DNS by resolving one well-known name on every Ready DNS pod, over TCP through a port-forward.
+
+The measured latency includes the path through the API server and the kubelet.
 """
 
 from __future__ import annotations
 
 import re
-import secrets
-import struct
 import time
-from ipaddress import IPv4Address, IPv6Address
 from typing import Any
 
 import msgspec
 
 from evenkeel.kube.client import Client
-from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.evidence import api, forward
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.cluster_dns import NAMESPACE
 
 SERVICE = "kube-dns"
-ASKED = "kubernetes.default.svc"
-TIMES = 5
+QUERY_NAME = "kubernetes.default.svc"
+QUERIES_PER_POD = 5
 TIMEOUT_S = 5.0
-A, AAAA = 1, 28
 _DOMAIN = re.compile(r"^[ \t]*kubernetes[ \t]+([\w.-]+)", re.MULTILINE)
 
 
-def ask(client: Client) -> dict[str, Any]:
-    """`{name, answers: [{pod, seconds: […], code, addresses: […], error, refused}]}`: `error` when a pod gave no
-    answer, `refused` when it could not be asked. Raises `Unreadable` where there are no DNS pods to ask.
+def collect(client: Client) -> dict[str, Any]:
+    """Return `{name, answers: [{pod, seconds: […], code, addresses: […], error, refused}]}`.
+
+    `code` is the DNS response code. `error` is set if the pod did not respond in time, and `refused` if it could not be
+    queried.
+
+    Raises:
+        Unreadable: No Ready DNS pod was found.
     """
-    space = f"/api/v1/namespaces/{NAMESPACE}"
-    answer = api.get(client, f"{space}/services/{SERVICE}")
-    service = msgspec.json.decode(answer, type=Service) if answer else Service()
+    namespace_path = f"/api/v1/namespaces/{NAMESPACE}"
+    body = api.get(client, f"{namespace_path}/services/{SERVICE}")
+    service = msgspec.json.decode(body, type=Service) if body else Service()
     if not service.spec.selector:
         raise Unreadable(f"no Service {NAMESPACE}/{SERVICE} with a selector: the DNS pods are not known")
-    chosen = ",".join(f"{key}={value}" for key, value in service.spec.selector.items())
-    ready = [p for p in api.items(client, f"{space}/pods", Pod, {"labelSelector": chosen}) if p.ready]
+    selector = ",".join(f"{key}={value}" for key, value in service.spec.selector.items())
+    ready = [p for p in api.items(client, f"{namespace_path}/pods", Pod, {"labelSelector": selector}) if p.ready]
     if not ready:
         raise Unreadable(f"no pod behind {NAMESPACE}/{SERVICE} is Ready")
-    answer = api.get(client, f"{space}/configmaps/coredns")
-    corefile = msgspec.json.decode(answer, type=ConfigMap) if answer else ConfigMap()
+    body = api.get(client, f"{namespace_path}/configmaps/coredns")
+    corefile = msgspec.json.decode(body, type=ConfigMap) if body else ConfigMap()
     domain = _DOMAIN.search((corefile.data or {}).get("Corefile", ""))
-    name = f"{ASKED}.{domain[1].rstrip('.') if domain else 'cluster.local'}"
-    return {"name": name, "answers": [_asked(client, pod, _port(service, pod), name) for pod in ready]}
+    name = f"{QUERY_NAME}.{domain[1].rstrip('.') if domain else 'cluster.local'}"
+    return {"name": name, "answers": [_probe_pod(client, pod, _dns_port(service, pod), name) for pod in ready]}
 
 
-def _port(service: Service, pod: Pod) -> int:
+def _dns_port(service: Service, pod: Pod) -> int:
     target: int | str = next((p.target for p in service.spec.ports or () if (p.port, p.protocol) == (53, "TCP")), 53)
     if isinstance(target, int):
         return target
@@ -57,69 +59,58 @@ def _port(service: Service, pod: Pod) -> int:
     return next((p.container_port for p in declared if p.name == target), 53)
 
 
-def _asked(client: Client, pod: Pod, port: int, name: str) -> dict[str, Any]:
-    said: dict[str, Any] = {"pod": pod.name, "seconds": [], "code": 0, "addresses": []}
+def _probe_pod(client: Client, pod: Pod, port: int, name: str) -> dict[str, Any]:
+    from dns.exception import DNSException  # imported late: most audits never query DNS
+
+    result: dict[str, Any] = {"pod": pod.name, "seconds": [], "code": 0, "addresses": []}
     try:
-        with forward.connected(client, pod, port) as stream:
+        with forward.port_forward(client, pod, port) as stream:
             stream.settimeout(TIMEOUT_S)
-            for _ in range(TIMES):
+            for _ in range(QUERIES_PER_POD):
                 started = time.perf_counter()
-                code, addresses = _query(stream, name, A)
-                said["seconds"].append(round(time.perf_counter() - started, 6))
+                code, addresses = _query(stream, name, "A")
+                result["seconds"].append(round(time.perf_counter() - started, 6))
                 if not code and not addresses:
-                    code, addresses = _query(stream, name, AAAA)
-                said["code"], said["addresses"] = code, addresses
+                    code, addresses = _query(stream, name, "AAAA")
+                result["code"] = code
+                result["addresses"] = addresses
     except Unreadable as error:
-        said["refused"] = str(error)
+        result["refused"] = str(error)
     except TimeoutError:
-        said["error"] = f"no answer within {TIMEOUT_S:g} s"
-    except (OSError, struct.error, IndexError, ValueError) as error:
-        said["refused"] = f"{pod.name}: the connection broke: {error}"
-    return said
+        result["error"] = f"no response within {TIMEOUT_S:g} s"
+    except (OSError, DNSException) as error:
+        result["refused"] = f"{pod.name}: the connection broke: {error}"
+    return result
 
 
-def _query(stream: Any, name: str, kind: int) -> tuple[int, list[str]]:
-    """One question over a stream (RFC 1035, 4.2.2): the answer's code and addresses."""
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    question = labels + b"\0" + struct.pack(">HH", kind, 1)
-    message = struct.pack(">HHHHHH", secrets.randbits(16), 0x0100, 1, 0, 0, 0) + question
-    stream.sendall(struct.pack(">H", len(message)) + message)
-    (length,) = struct.unpack(">H", _exactly(stream, 2))
-    return parsed(_exactly(stream, length))
+def _query(stream: Any, name: str, record_type: str) -> tuple[int, list[str]]:
+    """Send one query over a connected socket, and return the response code and the addresses."""
+    import dns.message
+
+    stream.sendall(dns.message.make_query(name, record_type).to_wire(prepend_length=True))
+    length = int.from_bytes(_read_exactly(stream, 2), "big")  # the framing of RFC 1035, section 4.2.2
+    return parse_response(_read_exactly(stream, length))
 
 
-def _exactly(stream: Any, count: int) -> bytes:
-    found = b""
-    while len(found) < count:
-        part = stream.recv(count - len(found))
-        if not part:
-            raise OSError("closed before an answer")
-        found += part
-    return found
+def _read_exactly(stream: Any, count: int) -> bytes:
+    data = b""
+    while len(data) < count:
+        chunk = stream.recv(count - len(data))
+        if not chunk:
+            raise OSError("closed before the response was complete")
+        data += chunk
+    return data
 
 
-def parsed(message: bytes) -> tuple[int, list[str]]:
-    """The code and the addresses of a DNS message. Raises struct.error, IndexError or ValueError for a broken one."""
-    _, flags, questions, answers, _, _ = struct.unpack_from(">HHHHHH", message)
-    at = 12
-    for _ in range(questions):
-        at = _past_name(message, at) + 4
-    addresses = []
-    for _ in range(answers):
-        at = _past_name(message, at)
-        kind, _, _, size = struct.unpack_from(">HHIH", message, at)
-        data = message[at + 10 : at + 10 + size]
-        if kind == A:
-            addresses.append(str(IPv4Address(data)))
-        elif kind == AAAA:
-            addresses.append(str(IPv6Address(data)))
-        at += 10 + size
-    return flags & 15, addresses
+def parse_response(wire: bytes) -> tuple[int, list[str]]:
+    """Return the response code of a DNS message, and the addresses of its A and AAAA records.
 
+    Raises:
+        dns.exception.DNSException: The message is malformed.
+    """
+    import dns.message
+    from dns.rdatatype import AAAA, A
 
-def _past_name(message: bytes, at: int) -> int:
-    while message[at]:
-        if message[at] >= 0xC0:  # the rest stands elsewhere in the message
-            return at + 2
-        at += message[at] + 1
-    return at + 1
+    response = dns.message.from_wire(wire, one_rr_per_rrset=True)
+    addresses = [record.to_text() for rrset in response.answer if rrset.rdtype in (A, AAAA) for record in rrset]
+    return int(response.rcode()), addresses

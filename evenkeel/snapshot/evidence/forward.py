@@ -1,4 +1,4 @@
-"""A connection to a port of a pod, through the API (pods/portforward): reaches what listens on its loopback too."""
+"""Connects to a pod's port through the API server (pods/portforward), which also reaches its loopback interface."""
 
 from __future__ import annotations
 
@@ -7,24 +7,30 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from evenkeel.inputs.limits import ANSWER_MIB, MIB
+from evenkeel.inputs.limits import MIB, RESPONSE_MIB
 from evenkeel.kube import pod_stream
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import FORBIDDEN, StreamError
-from evenkeel.snapshot.role import ALLOWED_BY
+from evenkeel.snapshot.role import EVIDENCE_ROLE_HINT
 from evenkeel.snapshot.snapshot import Unreadable
 
 TIMEOUT_S = 10.0
 
 
 @contextmanager
-def connected(client: Client, pod: Pod, port: int) -> Iterator[Any]:
-    """A socket to the port. Raises `Unreadable` when forwarding is refused."""
+def port_forward(client: Client, pod: Pod, port: int) -> Iterator[Any]:
+    """Yield a socket that is connected to the pod's port.
+
+    Raises:
+        Unreadable: The port-forward could not be opened.
+    """
     try:
-        forwarded = pod_stream.opened(client, pod.namespace, pod.name, "portforward", [("ports", str(port))])
+        forwarded = pod_stream.open_stream(client, pod.namespace, pod.name, "portforward", [("ports", str(port))])
     except StreamError as error:
-        raise Unreadable(f"{error}; {ALLOWED_BY}" if error.status == FORBIDDEN else f"{pod.name}: {error}") from error
+        raise Unreadable(
+            f"{error}; {EVIDENCE_ROLE_HINT}" if error.status == FORBIDDEN else f"{pod.name}: {error}"
+        ) from error
     stream = forwarded.socket(port)
     stream.settimeout(TIMEOUT_S)
     try:
@@ -34,9 +40,11 @@ def connected(client: Client, pod: Pod, port: int) -> Iterator[Any]:
             stream.close()
 
 
-def drained(stream: Any) -> bytes:
-    """All that comes until the other end closes. Closing before that would break the forwarder's thread. Raises
-    `Unreadable` for an answer that is too long.
+def read_until_closed(stream: Any) -> bytes:
+    """Return all data until the peer closes the connection. Closing earlier would break the forwarder's thread.
+
+    Raises:
+        Unreadable: The data exceeds the size limit.
     """
     parts: list[bytes] = []
     size = 0
@@ -44,37 +52,45 @@ def drained(stream: Any) -> bytes:
         while part := stream.recv(65536):
             parts.append(part)
             size += len(part)
-            if size > ANSWER_MIB.value * MIB:
-                raise Unreadable(str(ANSWER_MIB.passed("a pod's answer is longer than")))
+            if size > RESPONSE_MIB.value * MIB:
+                raise Unreadable(str(RESPONSE_MIB.exceeded("a pod's response is longer than")))
     return b"".join(parts)
 
 
 def http_get(client: Client, pod: Pod, port: int, path: str) -> bytes:
-    """The body of a plain HTTP answer. Raises `Unreadable` when there is none."""
-    with connected(client, pod, port) as stream:
+    """Send a plain HTTP GET to the pod and return the response body.
+
+    Raises:
+        Unreadable: There is no response, or its status is not 200.
+    """
+    with port_forward(client, pod, port) as stream:
         try:
             stream.sendall(f"GET {path} HTTP/1.0\r\nHost: localhost\r\n\r\n".encode())
         except OSError as error:
             raise Unreadable(f"{pod.name}:{port}: {error}") from error
-        head, _, body = drained(stream).partition(b"\r\n\r\n")
+        head, _, body = read_until_closed(stream).partition(b"\r\n\r\n")
     if b" 200 " not in head[:40]:
-        raise Unreadable(f"{pod.name}:{port}{path}: {head[:60].decode(errors='replace').strip() or 'no answer'}")
+        raise Unreadable(f"{pod.name}:{port}{path}: {head[:60].decode(errors='replace').strip() or 'no response'}")
     return body
 
 
-def certificate(client: Client, pod: Pod, port: int) -> bytes:
-    """The certificate (DER) that a port serves with. It is looked at, not trusted. Raises `Unreadable`."""
+def serving_certificate(client: Client, pod: Pod, port: int) -> bytes:
+    """Return the certificate (DER) that the pod presents on this port, without verifying it.
+
+    Raises:
+        Unreadable: The connection or the TLS handshake failed.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
-    with connected(client, pod, port) as stream:
+    with port_forward(client, pod, port) as stream:
         try:
             secured = context.wrap_socket(stream)
-            found = secured.getpeercert(binary_form=True)
+            certificate = secured.getpeercert(binary_form=True)
             secured.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
-            drained(secured)
+            read_until_closed(secured)
         except (OSError, ValueError) as error:
             raise Unreadable(f"{pod.name}:{port}: no TLS: {error}") from error
-    if not found:
+    if not certificate:
         raise Unreadable(f"{pod.name}:{port}: no certificate")
-    return found
+    return certificate

@@ -1,13 +1,11 @@
-"""What a Prometheus knows of itself: its targets, and the names of its metrics. Asked through the API server's proxy to
-its Service (services/proxy), or at an address of its own.
-"""
+"""Collects the scrape targets and metric names of a Prometheus, through the API's service proxy or at its own URL."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from evenkeel.kube.client import Client
-from evenkeel.kube.objects.access import Service
+from evenkeel.kube.objects.networking import Service
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.snapshot.evidence import api
@@ -17,7 +15,7 @@ SELECTORS = ("operated-prometheus=true", "app.kubernetes.io/name=prometheus", "a
 TIMEOUT_S = 20.0
 
 
-def ask(client: Client, config: MonitoringServer | None = None) -> dict[str, Any]:
+def collect(client: Client, config: MonitoringServer | None = None) -> dict[str, Any]:
     """Return `{targets: [{job, instance, health, error, pool}…], metrics: [name…]}`.
 
     Without `config`, Services with the usual labels are tried. They get no credentials: anybody can set a label.
@@ -27,7 +25,7 @@ def ask(client: Client, config: MonitoringServer | None = None) -> dict[str, Any
     """
     if config is not None:
         return _read(client, config)
-    refusals = []
+    failures = []
     for selector in SELECTORS:
         for service in api.items(client, "/api/v1/services", Service, {"labelSelector": selector}):
             port = next((p.name or str(p.port) for p in service.spec.ports or ()), "9090")
@@ -35,25 +33,25 @@ def ask(client: Client, config: MonitoringServer | None = None) -> dict[str, Any
             try:
                 return _read(client, MonitoringServer(url=base))
             except Unreadable as error:
-                refusals.append(str(error).replace(client.host + base, f"{service.namespace}/{service.name}"))
-    why = "; ".join(refusals) or f"no Service labelled {' or '.join(SELECTORS)}"
-    raise Unreadable(f"Prometheus could not be asked: {why}")
+                failures.append(str(error).replace(client.host + base, f"{service.namespace}/{service.name}"))
+    reason = "; ".join(failures) or f"no Service labelled {' or '.join(SELECTORS)}"
+    raise Unreadable(f"Prometheus could not be queried: {reason}")
 
 
 def _read(client: Client, config: MonitoringServer) -> dict[str, Any]:
     try:
         server = Prometheus(config, client, TIMEOUT_S)
-        return {"targets": [_target(each) for each in server.active_targets()], "metrics": server.metric_names()}
+        return {"targets": [_target(target) for target in server.active_targets()], "metrics": server.metric_names()}
     except PrometheusError as error:
         raise Unreadable(str(error)) from error
 
 
-def _target(given: dict[str, Any]) -> dict[str, str]:
-    labels = given.get("labels") or {}
+def _target(target: dict[str, Any]) -> dict[str, str]:
+    labels = target.get("labels") or {}
     return {
         "job": str(labels.get("job", "")),
         "instance": str(labels.get("instance", "")),
-        "health": str(given.get("health", "")),
-        "error": str(given.get("lastError", "")),
-        "pool": str(given.get("scrapePool", "")),
+        "health": str(target.get("health", "")),
+        "error": str(target.get("lastError", "")),
+        "pool": str(target.get("scrapePool", "")),
     }

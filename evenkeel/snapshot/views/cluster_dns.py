@@ -1,4 +1,4 @@
-"""The cluster's own DNS, whatever it is called: CoreDNS, kube-dns, a distribution's."""
+"""A view of the cluster's DNS, whether it is CoreDNS, kube-dns or a distribution's own."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from statistics import median
 
 import msgspec
 
-from evenkeel.kube.objects.access import Service
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.snapshot.snapshot import Unreadable, View
@@ -16,48 +16,60 @@ from evenkeel.snapshot.views import indexes
 NAMESPACE = "kube-system"
 
 
-class Answer(msgspec.Struct, frozen=True):
-    """What one DNS pod said (`evenkeel.snapshot.evidence.dns`)."""
+class PodLookupResult(msgspec.Struct, frozen=True):
+    """The result of the test queries to one DNS pod (see `evenkeel.snapshot.evidence.dns`)."""
 
     pod: str
     seconds: list[float] = []
     code: int = 0
     addresses: list[str] = []
-    error: str = ""  # it gave no answer
-    refused: str = ""  # it could not be asked
+    error: str = ""  # set if the pod did not respond
+    refused: str = ""  # set if the pod could not be queried
 
     @property
-    def typical_s(self) -> float:
+    def median_s(self) -> float:
+        """The median latency of the queries in seconds, or 0 if none completed."""
         return median(self.seconds) if self.seconds else 0.0
 
 
-class Asked(msgspec.Struct, frozen=True):
+class LookupResults(msgspec.Struct, frozen=True):
+    """The name that was queried, and the result from each Ready DNS pod."""
+
     name: str
-    answers: list[Answer] = []
+    answers: list[PodLookupResult] = []
 
 
 class ClusterDNS(View):
-    """The Service that pods resolve names with, and what is behind it."""
+    """A view of the cluster's DNS Service and its pods."""
 
     @property
     def service(self) -> Service:
-        """Raises `Unreadable` when there is none to be found."""
-        found = self.snapshot.named(Service, NAMESPACE, "kube-dns")
-        labelled = (s for s in self.snapshot.within(Service, NAMESPACE) if s.labels.get("k8s-app") == "kube-dns")
-        if found := found or next((service for service in labelled if service.spec.selector), None):
-            return found
+        """The DNS Service in kube-system.
+
+        Raises:
+            Unreadable: There is none.
+        """
+        dns_service = self.snapshot.get_object(Service, NAMESPACE, "kube-dns")
+        labelled = (
+            s for s in self.snapshot.list_in_namespace(Service, NAMESPACE) if s.labels.get("k8s-app") == "kube-dns"
+        )
+        if dns_service := dns_service or next((service for service in labelled if service.spec.selector), None):
+            return dns_service
         raise Unreadable(f"no DNS Service (k8s-app=kube-dns) in {NAMESPACE}")
 
     @property
     def pods(self) -> list[Pod]:
-        service, near = self.service, self.snapshot.within(Pod, NAMESPACE)
-        return [pod for pod in near if indexes.selects(service, pod.labels) and not pod.finished]
+        """The unfinished pods that the DNS Service selects."""
+        service = self.service
+        system_pods = self.snapshot.list_in_namespace(Pod, NAMESPACE)
+        return [pod for pod in system_pods if indexes.selects(service, pod.labels) and not pod.finished]
 
     @property
     def budgets(self) -> Sequence[PodDisruptionBudget]:
-        return self.snapshot.within(PodDisruptionBudget, NAMESPACE)
+        """All PodDisruptionBudgets in kube-system."""
+        return self.snapshot.list_in_namespace(PodDisruptionBudget, NAMESPACE)
 
     @property
-    def asked(self) -> Asked:
-        """A name that every cluster has, and each Ready pod's answers; asked when first used."""
-        return msgspec.convert(self.snapshot.ask("dns"), Asked)
+    def lookup_results(self) -> LookupResults:
+        """The results of resolving a well-known name on each Ready DNS pod. The queries run on first use."""
+        return msgspec.convert(self.snapshot.evidence("dns"), LookupResults)

@@ -1,4 +1,4 @@
-"""The control plane as its nodes and pods show it: which component runs where, with which flags."""
+"""A view of the control plane's nodes and pods: which component runs where, and with which flags."""
 
 from __future__ import annotations
 
@@ -17,34 +17,37 @@ SCHEDULER = "kube-scheduler"
 CLOUD_CONTROLLER = "cloud-controller-manager"
 ETCD = "etcd"
 COMPONENTS = (API_SERVER, CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER, ETCD)
-ELECTED = (CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER)
+LEADER_ELECTED = (CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER)
 _NAME_LABELS = ("component", "k8s-app", "app.kubernetes.io/name", "app")
 LOOPBACK = ("127.0.0.1", "localhost", "::1")
 
 
 def flags(pod: Pod) -> dict[str, str]:
-    """What the command line of a pod's first container sets."""
+    """Return the command-line flags of the pod's first container."""
     return pod.spec.containers[0].flags if pod.spec.containers else {}
 
 
-def listed(pod: Pod, flag: str) -> list[str]:
-    """The parts of a flag's value, which commas separate."""
+def flag_values(pod: Pod, flag: str) -> list[str]:
+    """Return the comma-separated values of a flag of the pod's first container."""
     return [part for part in flags(pod).get(flag, "").split(",") if part]
 
 
 def host_of(url: str) -> str:
-    """ "" for a URL without a port."""
+    """Return the host of a URL that has a port, or an empty string for a URL without one."""
     return url.partition("://")[2].partition("/")[0].rpartition(":")[0].strip("[]")
 
 
-def default_grace_s(snapshot: Snapshot) -> float:
-    """The controller-manager's `--node-monitor-grace-period` where nobody sets it: longer since Kubernetes 1.32."""
+def default_node_monitor_grace_s(snapshot: Snapshot) -> float:
+    """Return the default `--node-monitor-grace-period` in seconds: 40 before Kubernetes 1.32, and 50 since.
+
+    Source: Kubernetes documentation, "kube-controller-manager" in the command-line reference.
+    """
     match = re.match(r"v?1\.(\d+)", str(snapshot.cluster.get("version", "")))
     return 40.0 if match is not None and int(match[1]) < 32 else 50.0
 
 
 def duration_s(text: str) -> float | None:
-    """Go's durations in seconds: `1m30s`, `500ms`, `5s`; None for anything else."""
+    """Parse a Go duration such as `1m30s` or `500ms` into seconds, or return None if it is invalid."""
     if text in ("0", ""):
         return 0.0 if text else None
     parts = _DURATION.findall(text)
@@ -58,7 +61,7 @@ _UNITS = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 1e-3, "us": 1e-6, "µs": 1e-6,
 
 
 def component_of(pod: Pod) -> str:
-    """Which component a pod runs: by its labels, or by a static pod's name. Empty for any other pod."""
+    """Return the control-plane component that a pod runs, by its labels or static pod name, or an empty string."""
     for label in _NAME_LABELS:
         if pod.labels.get(label) in COMPONENTS:
             return pod.labels[label]
@@ -68,21 +71,24 @@ def component_of(pod: Pod) -> str:
 
 
 def _pods_by_component(snapshot: Snapshot) -> dict[str, list[Pod]]:
-    found: dict[str, list[Pod]] = defaultdict(list)
+    pods: dict[str, list[Pod]] = defaultdict(list)
     snapshot.require_cluster()
-    for pod in snapshot.of(Pod):
+    for pod in snapshot.list_objects(Pod):
         if pod.namespace == NAMESPACE and (component := component_of(pod)):
-            found[component].append(pod)
-    return dict(found)
+            pods[component].append(pod)
+    return dict(pods)
 
 
 class ControlPlane(View):
-    """The nodes and pods that run the cluster. Where the profile says that a provider runs them, there are none to
-    judge: every property raises `NotApplicable`. Where they should be seen and are not, `Unreadable`.
+    """A view of the control plane's nodes and pods.
+
+    Reading them raises `NotApplicable` if the profile says that a provider manages the control plane, and `Unreadable`
+    if they should be visible but are not.
     """
 
     @property
     def hidden(self) -> bool:
+        """Whether the profile says that a provider manages the control plane."""
         return self.profile.control_plane == "hidden"
 
     def _must_be_visible(self) -> None:
@@ -91,14 +97,19 @@ class ControlPlane(View):
 
     @property
     def nodes(self) -> list[Node]:
+        """The nodes that have a control-plane role label."""
         self._must_be_visible()
-        found = [node for node in self.snapshot.of(Node) if node.control_plane]
-        if not found:
+        nodes = [node for node in self.snapshot.list_objects(Node) if node.control_plane]
+        if not nodes:
             raise Unreadable("no node is labelled as a control plane; if a provider runs it, use --profile managed")
-        return found
+        return nodes
 
     def pods(self, component: str) -> Sequence[Pod]:
-        """The pods of one component, Ready or not. `Unreadable` when no component at all runs in pods."""
+        """Return the pods of one component, Ready or not.
+
+        Raises:
+            Unreadable: No control-plane component runs as a pod.
+        """
         self._must_be_visible()
         by_component = self.snapshot.derive(_pods_by_component)
         if not by_component:
@@ -107,8 +118,15 @@ class ControlPlane(View):
 
     @property
     def stacked(self) -> bool:
-        """Whether etcd runs on the control-plane nodes: its pods are there, or the API servers ask their own node."""
+        """Whether etcd runs on the control-plane nodes: it has pods, or an API server connects to it on such a node.
+
+        Source: Kubernetes documentation, "Options for Highly Available Topology".
+        """
         if self.pods(ETCD):
             return True
-        own = {address for node in self.nodes for address in node.addresses} | set(LOOPBACK)
-        return any(host_of(server) in own for pod in self.pods(API_SERVER) for server in listed(pod, "etcd-servers"))
+        local_addresses = {address for node in self.nodes for address in node.addresses} | set(LOOPBACK)
+        return any(
+            host_of(server) in local_addresses
+            for pod in self.pods(API_SERVER)
+            for server in flag_values(pod, "etcd-servers")
+        )

@@ -1,4 +1,4 @@
-"""Who belongs to whom. Each function is built once a snapshot, through `Snapshot.derive`."""
+"""Indexes of owners, selectors and autoscalers. Build each once per snapshot, through `Snapshot.derive`."""
 
 from __future__ import annotations
 
@@ -7,112 +7,114 @@ from collections.abc import Mapping, Sequence
 from typing import TypeVar
 
 from evenkeel.kube import selectors
-from evenkeel.kube.matching import ByLabels, BySelector
-from evenkeel.kube.objects.access import EndpointSlice, Service
+from evenkeel.kube.matching import LabelIndex, SelectorIndex
+from evenkeel.kube.objects.networking import EndpointSlice, Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget, ScaledObject
 from evenkeel.kube.objects.workload import Job, ReplicaSet
 from evenkeel.snapshot.snapshot import Snapshot
 
 T = TypeVar("T")
-Key = tuple[str, str, str]  # namespace, kind, name
-DEEPEST = 10  # owners of owners that are followed: the API server accepts objects that own each other
-SERVICE_NAME = "kubernetes.io/service-name"
+OwnerKey = tuple[str, str, str]  # namespace, kind, name
+MAX_OWNER_DEPTH = 10  # the API server accepts cycles of owner references
+SERVICE_NAME_LABEL = "kubernetes.io/service-name"
 
 
 def selects(service: Service, labels: Mapping[str, str]) -> bool:
-    """ExternalName Services route by name: whatever selector they carry is ignored."""
+    """Return whether a Service selects pods with these labels. The selector of an ExternalName Service is ignored."""
     return service.spec.type != "ExternalName" and selectors.matches_map(service.spec.selector, labels)
 
 
-def guards(budget: PodDisruptionBudget, labels: Mapping[str, str]) -> bool:
+def budget_selects(budget: PodDisruptionBudget, labels: Mapping[str, str]) -> bool:
+    """Return whether a PodDisruptionBudget's selector matches these labels."""
     return selectors.matches(budget.spec.selector, labels)
 
 
-def near(budget: PodDisruptionBudget, index: ByLabels[T]) -> Sequence[T]:
-    """Candidates for the budget's selector. Check each with `guards`."""
+def budget_candidates(budget: PodDisruptionBudget, index: LabelIndex[T]) -> Sequence[T]:
+    """Return the objects that the budget may select. Check each with `budget_selects`."""
     selector = budget.spec.selector
     return () if selector is None else index.candidates(budget.namespace, selector.match_labels or {})
 
 
-def autoscalers(snapshot: Snapshot) -> dict[Key, HorizontalPodAutoscaler | ScaledObject]:
-    """By target. KEDA's own HorizontalPodAutoscaler says less than the ScaledObject it was made from."""
-    every: list[HorizontalPodAutoscaler | ScaledObject] = [*snapshot.of(HorizontalPodAutoscaler)]
+def autoscalers(snapshot: Snapshot) -> dict[OwnerKey, HorizontalPodAutoscaler | ScaledObject]:
+    """Return the autoscalers by their target. A KEDA ScaledObject replaces the HorizontalPodAutoscaler that it owns."""
+    scalers: list[HorizontalPodAutoscaler | ScaledObject] = [*snapshot.list_objects(HorizontalPodAutoscaler)]
     # A namespace's roles rarely cover KEDA. Each active ScaledObject owns an autoscaler, so their absence shows anyway.
-    hidden = snapshot.namespace and ScaledObject in snapshot.unreadable
-    if not hidden or any(each.controller for each in every):
-        every += snapshot.of(ScaledObject)
-    return {(each.namespace, each.target.kind, each.target.name): each for each in every}
+    keda_unreadable = snapshot.namespace and ScaledObject in snapshot.unreadable
+    if not keda_unreadable or any(scaler.controller for scaler in scalers):
+        scalers += snapshot.list_objects(ScaledObject)
+    return {(scaler.namespace, scaler.target.kind, scaler.target.name): scaler for scaler in scalers}
 
 
-def _parents(snapshot: Snapshot) -> dict[Key, Key]:
-    """From ReplicaSets and Jobs to the top of their owner chains: mostly a Deployment or a CronJob."""
-    found: dict[Key, Key] = {}
+def _top_level_owners(snapshot: Snapshot) -> dict[OwnerKey, OwnerKey]:
+    """Map each owned ReplicaSet and Job to its top-level owner, usually a Deployment or a CronJob."""
+    parents: dict[OwnerKey, OwnerKey] = {}
     for model in (ReplicaSet, Job):
-        for each in snapshot.of(model):
-            owner = each.controller
+        for obj in snapshot.list_objects(model):
+            owner = obj.controller
             if owner is not None:
-                found[each.namespace, each.kind, each.name] = (each.namespace, owner.kind, owner.name)
-    for key, parent in found.items():
-        for _ in range(DEEPEST):
-            if parent not in found:
+                parents[obj.namespace, obj.kind, obj.name] = (obj.namespace, owner.kind, owner.name)
+    for key, parent in parents.items():
+        for _ in range(MAX_OWNER_DEPTH):
+            if parent not in parents:
                 break
-            parent = found[key] = found[parent]
-    return found
+            parent = parents[key] = parents[parent]
+    return parents
 
 
-def owners(snapshot: Snapshot) -> dict[int, Key]:
-    """By a pod's identity: the workload at the top of its owner chain. A pod that nobody manages is left out."""
-    found: dict[int, Key] = {}
-    pods, parents = snapshot.of(Pod), snapshot.derive(_parents)
+def owners(snapshot: Snapshot) -> dict[int, OwnerKey]:
+    """Map `id(pod)` to the pod's top-level owner. Pods without a controller are omitted."""
+    owner_by_pod: dict[int, OwnerKey] = {}
+    pods = snapshot.list_objects(Pod)
+    parents = snapshot.derive(_top_level_owners)
     for pod in pods:
         owner = pod.controller
         if owner is not None:
             key = (pod.metadata.namespace, owner.kind, owner.name)
-            found[id(pod)] = parents.get(key, key)
-    return found
+            owner_by_pod[id(pod)] = parents.get(key, key)
+    return owner_by_pod
 
 
-def owner_of(snapshot: Snapshot, pod: Pod) -> Key | None:
-    """The workload at the top of a pod's owner chain; None for a pod that nobody manages."""
+def owner_of(snapshot: Snapshot, pod: Pod) -> OwnerKey | None:
+    """Return the pod's top-level owner, or None if it has no controller."""
     return snapshot.derive(owners).get(id(pod))
 
 
-def pods_by_owner(snapshot: Snapshot) -> dict[Key, list[Pod]]:
-    """Pods by the workload at the top of their owner chain, without finished ones and those being deleted."""
-    found: dict[Key, list[Pod]] = defaultdict(list)
-    owned = snapshot.derive(owners)
-    for pod in snapshot.of(Pod):
-        key = owned.get(id(pod))
+def pods_by_owner(snapshot: Snapshot) -> dict[OwnerKey, list[Pod]]:
+    """Return the pods by their top-level owner, excluding finished and terminating pods."""
+    pods: dict[OwnerKey, list[Pod]] = defaultdict(list)
+    owner_by_pod = snapshot.derive(owners)
+    for pod in snapshot.list_objects(Pod):
+        key = owner_by_pod.get(id(pod))
         if key is not None and not pod.finished and not pod.metadata.deletion_timestamp:
-            found[key].append(pod)
-    return dict(found)
+            pods[key].append(pod)
+    return dict(pods)
 
 
-def pods_by_labels(snapshot: Snapshot) -> ByLabels[Pod]:
-    """Pods, to be found by a selector."""
-    return ByLabels((pod.namespace, pod.labels, pod) for pod in snapshot.of(Pod))
+def pods_by_labels(snapshot: Snapshot) -> LabelIndex[Pod]:
+    """Return an index of all pods, to be searched with a selector."""
+    return LabelIndex((pod.namespace, pod.labels, pod) for pod in snapshot.list_objects(Pod))
 
 
-def services_by_selector(snapshot: Snapshot) -> BySelector[Service]:
-    """Services that have a selector, to be found by a pod's labels."""
-    return BySelector((s.namespace, s.spec.selector, s) for s in snapshot.of(Service) if s.spec.selector)
+def services_by_selector(snapshot: Snapshot) -> SelectorIndex[Service]:
+    """Return an index of the Services that have a selector, to be searched with a pod's labels."""
+    return SelectorIndex((s.namespace, s.spec.selector, s) for s in snapshot.list_objects(Service) if s.spec.selector)
 
 
-def budgets_by_selector(snapshot: Snapshot) -> BySelector[PodDisruptionBudget]:
-    """Disruption budgets that have a selector, to be found by a pod's labels."""
-    return BySelector(
+def budgets_by_selector(snapshot: Snapshot) -> SelectorIndex[PodDisruptionBudget]:
+    """Return an index of the PodDisruptionBudgets that have a selector, to be searched with a pod's labels."""
+    return SelectorIndex(
         (b.namespace, b.spec.selector.match_labels or {}, b)
-        for b in snapshot.of(PodDisruptionBudget)
+        for b in snapshot.list_objects(PodDisruptionBudget)
         if b.spec.selector is not None
     )
 
 
 def slices_by_service(snapshot: Snapshot) -> dict[tuple[str, str], list[EndpointSlice]]:
-    """EndpointSlices by namespace and name of their Service."""
-    found: dict[tuple[str, str], list[EndpointSlice]] = defaultdict(list)
-    for each in snapshot.of(EndpointSlice):
-        service = each.labels.get(SERVICE_NAME)
+    """Return the EndpointSlices by the namespace and name of their Service."""
+    slices: dict[tuple[str, str], list[EndpointSlice]] = defaultdict(list)
+    for endpoint_slice in snapshot.list_objects(EndpointSlice):
+        service = endpoint_slice.labels.get(SERVICE_NAME_LABEL)
         if service:
-            found[each.namespace, service].append(each)
-    return dict(found)
+            slices[endpoint_slice.namespace, service].append(endpoint_slice)
+    return dict(slices)

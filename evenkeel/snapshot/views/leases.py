@@ -1,4 +1,4 @@
-"""Leases that elect a leader, and how fresh they are."""
+"""Leader-election Leases, and whether they are still being renewed."""
 
 from __future__ import annotations
 
@@ -7,31 +7,38 @@ from collections.abc import Iterator
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.snapshot.snapshot import Snapshot, View
 
-IDENTITY = "apiserver.kubernetes.io/identity"  # API servers announce themselves this way: nothing is elected
-HEARTBEATS = "kube-node-lease"
-CLOCKS_S = 2.0  # the holder's clock is not the API server's, whose answer's date has whole seconds
+API_SERVER_IDENTITY_LABEL = "apiserver.kubernetes.io/identity"  # marks Leases that elect no leader
+NODE_LEASE_NAMESPACE = "kube-node-lease"
+CLOCK_SKEW_S = 2.0  # the holder has its own clock, and the API server's Date header has whole seconds
 
 
-def elections(snapshot: Snapshot) -> Iterator[Lease]:
-    """Leases that someone holds to be the leader; heartbeats of nodes and API servers are not."""
-    for lease in snapshot.of(Lease):
-        if lease.namespace != HEARTBEATS and IDENTITY not in lease.labels and lease.spec.holder_identity:
+def election_leases(snapshot: Snapshot) -> Iterator[Lease]:
+    """Yield the held Leases that elect a leader, excluding node heartbeats and API server identities.
+
+    Source: Kubernetes documentation, "Leases".
+    """
+    for lease in snapshot.list_objects(Lease):
+        if (
+            lease.namespace != NODE_LEASE_NAMESPACE
+            and API_SERVER_IDENTITY_LABEL not in lease.labels
+            and lease.spec.holder_identity
+        ):
             yield lease
 
 
-def holders_host(identity: str) -> str:
-    """A holder's identity is its host name, an underscore and a random id; a static pod's host is its node's."""
+def holder_hostname(identity: str) -> str:
+    """Return the host name in a `holderIdentity` of the form `host_id`. A static pod has its node's host name."""
     return identity.rpartition("_")[0] or identity
 
 
 class Leases(View):
-    """Leases for leader election."""
+    """A view of leader-election Leases."""
 
     def age_s(self, lease: Lease) -> float | None:
-        """Seconds since it was renewed, by the cluster's clock; None when it never was."""
+        """Return the seconds since the Lease was renewed, by the cluster's clock, or None if it never was."""
         return self.snapshot.age_s(lease.spec.renew_time)
 
     def stale(self, lease: Lease) -> bool:
-        """Whether its holder has let it run out, with some seconds for clocks that differ."""
+        """Return whether the Lease has expired, allowing `CLOCK_SKEW_S` for differences between clocks."""
         age = self.age_s(lease)
-        return age is None or age > (lease.spec.lease_duration_seconds or 0) + CLOCKS_S
+        return age is None or age > (lease.spec.lease_duration_seconds or 0) + CLOCK_SKEW_S

@@ -1,4 +1,4 @@
-"""What a container finds at a path: which volume, and whether that outlives the pod."""
+"""Finds the kind of storage behind a container's path, and whether its data outlives the pod."""
 
 from __future__ import annotations
 
@@ -8,27 +8,29 @@ from evenkeel.kube.objects.pod import Container
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.views.workloads import Workload
 
-Keeping = Literal["host", "claim", "empty", "read-only", "none"]
-"""host: the node's own disk; claim: a persistent volume; empty: gone with the pod; none: the container's own layer."""
-OUTLIVES: frozenset[Keeping] = frozenset({"claim", "host"})
-"""What is still there when the pod was replaced."""
+StorageType = Literal["host", "claim", "empty", "read-only", "none"]
+""""host" is a hostPath, "claim" a PersistentVolumeClaim, "empty" an emptyDir, "read-only" a read-only mount or any
+other volume, and "none" the container's writable layer.
+"""
+PERSISTENT_TYPES: frozenset[StorageType] = frozenset({"claim", "host"})
+"""The storage types whose data survives the replacement of a pod."""
 
 
-def keeps(workload: Workload, container: Container, path: str) -> Keeping:
-    """Who keeps what a container writes at `path`: the volume with the longest mount path that contains it."""
-    around = [m for m in container.volume_mounts or () if f"{path}/".startswith(f"{m.mount_path.rstrip('/')}/")]
-    if not around:
+def storage_type_at(workload: Workload, container: Container, path: str) -> StorageType:
+    """Return the type of storage at `path` in a container, decided by the longest mount path that contains it."""
+    containing = [m for m in container.volume_mounts or () if f"{path}/".startswith(f"{m.mount_path.rstrip('/')}/")]
+    if not containing:
         return "none"
-    nearest = max(around, key=lambda mount: len(mount.mount_path))
-    return "read-only" if nearest.read_only else kept_by(workload, nearest.name)
+    nearest = max(containing, key=lambda mount: len(mount.mount_path))
+    return "read-only" if nearest.read_only else volume_storage_type(workload, nearest.name)
 
 
-def kept_by(workload: Workload, name: str) -> Keeping:
-    """What kind of volume a name stands for; a StatefulSet's claim templates go before its volumes."""
-    maker = workload.object
-    if isinstance(maker, StatefulSet) and any(name == each.name for each in maker.spec.volume_claim_templates or ()):
+def volume_storage_type(workload: Workload, name: str) -> StorageType:
+    """Return the storage type of the named volume. A StatefulSet's claim templates take precedence over volumes."""
+    owner = workload.object
+    if isinstance(owner, StatefulSet) and any(name == item.name for item in owner.spec.volume_claim_templates or ()):
         return "claim"
-    volume = next((each for each in workload.spec.volumes or () if each.name == name), None)
+    volume = next((item for item in workload.spec.volumes or () if item.name == name), None)
     if volume is None:
         return "none"
     if volume.persistent_volume_claim:
@@ -38,6 +40,6 @@ def kept_by(workload: Workload, name: str) -> Keeping:
     return "empty" if volume.empty_dir else "read-only"
 
 
-def persistent(workload: Workload, container: Container) -> bool:
-    """Whether a container has anything mounted that outlives its pod."""
-    return any(kept_by(workload, mount.name) in OUTLIVES for mount in container.volume_mounts or ())
+def has_persistent_mount(workload: Workload, container: Container) -> bool:
+    """Return whether the container mounts a volume that outlives its pod."""
+    return any(volume_storage_type(workload, mount.name) in PERSISTENT_TYPES for mount in container.volume_mounts or ())

@@ -1,4 +1,4 @@
-"""The machines of the cluster, by what they are for."""
+"""A view of the cluster's nodes."""
 
 from __future__ import annotations
 
@@ -9,14 +9,16 @@ from evenkeel.snapshot.snapshot import View
 
 
 class Nodes(View):
-    """The nodes of a snapshot."""
+    """A view of the nodes of a snapshot."""
 
     def all(self) -> Sequence[Node]:
-        return self.snapshot.of(Node)
+        """Return all nodes, Ready or not."""
+        return self.snapshot.list_objects(Node)
 
     def schedulable(self) -> list[Node]:
-        """Ready, and open to a pod that tolerates nothing; control planes too where they carry no taint."""
+        """Return the Ready nodes that accept a pod without tolerations, including untainted control-plane nodes."""
         return [node for node in self.all() if node.ready and node.schedulable]
 
     def zones(self) -> set[str]:
+        """Return the names of the zones that have a node."""
         return {node.zone for node in self.all() if node.zone}

@@ -1,4 +1,4 @@
-"""Operators make pods of their custom objects. A cluster shows them; manifests only show the custom objects."""
+"""Guesses what operators would create. Manifests contain custom resources, but not the pods created for them."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.permissions import by_account
 from evenkeel.snapshot.views.workloads import all_workloads
 
-PASSIVE = (
+GROUPS_WITHOUT_PODS = (
     "k8s.io",
     "istio.io",
     "cert-manager.io",
@@ -22,42 +22,52 @@ PASSIVE = (
     "projectcalico.org",
     "cilium.io",
 )
-"""API groups whose objects never make pods, by their last part."""
-PASSIVE_KINDS = frozenset({"ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe", "AppProject"})
+"""Suffixes of the API groups whose objects never cause pods to be created."""
+KINDS_WITHOUT_PODS = frozenset({"ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe", "AppProject"})
 
 
-def maker(snapshot: Snapshot, namespace: str, name: str = "") -> str:
-    """A custom object of a namespace of manifests that may make pods, or a Service of this name: operators name what
-    they make after the object. Empty when there is none, or on a cluster.
+def possible_owner(snapshot: Snapshot, namespace: str, name: str = "") -> str:
+    """Return `Kind name` of a custom resource that may create pods in the namespace, or the Service `name`.
+
+    Operators name what they create after the custom resource. The result is empty if there is none, and always for a
+    live cluster.
     """
-    for custom in _customs(snapshot, namespace):
+    for custom in _custom_resources(snapshot, namespace):
         if not name or custom.name in name or name.endswith("-operated"):
             return f"{custom.kind} {custom.name}"
     return ""
 
 
-def _customs(snapshot: Snapshot, namespace: str) -> Iterator[Object]:
+def _custom_resources(snapshot: Snapshot, namespace: str) -> Iterator[Object]:
     if not snapshot.live:
-        yield from (each for each in snapshot.others if _active(each) and (each.namespace or "default") == namespace)
+        yield from (
+            obj for obj in snapshot.other_objects if _may_create_pods(obj) and (obj.namespace or "default") == namespace
+        )
         for kind in ALL:
-            if kind.makes_pods:
-                yield from snapshot.within(kind.model, namespace)
+            if kind.creates_pods:
+                yield from snapshot.list_in_namespace(kind.model, namespace)
 
 
-def changer(snapshot: Snapshot, namespace: str, resource: str) -> str:
-    """A workload of a namespace of manifests that may change pods, as some label the one that leads, or endpoints, as
-    some write only the one that leads into them. Empty when there is none, or on a cluster.
+def workload_allowed_to_update(snapshot: Snapshot, namespace: str, resource: str) -> str:
+    """Return the reference of a workload in the namespace whose service account may update or patch `resource`.
+
+    Some applications label their leader's pod, or write their leader into Endpoints. The result is empty if there is no
+    such workload, and always for a live cluster.
     """
     if snapshot.live:
         return ""
     accounts = snapshot.derive(by_account)
     for workload in snapshot.derive(all_workloads):
-        may = accounts.get((namespace, workload.spec.account)) if workload.namespace == namespace else None
-        if may is not None and may.allows(("update", "patch"), "", resource):
+        permissions = (
+            accounts.get((namespace, workload.spec.effective_service_account))
+            if workload.namespace == namespace
+            else None
+        )
+        if permissions is not None and permissions.allows(("update", "patch"), "", resource):
             return workload.reference
     return ""
 
 
-def _active(other: Object) -> bool:
-    group = other.api_version.rpartition("/")[0]
-    return "." in group and not group.endswith(PASSIVE) and other.kind not in PASSIVE_KINDS
+def _may_create_pods(obj: Object) -> bool:
+    group = obj.api_version.rpartition("/")[0]
+    return "." in group and not group.endswith(GROUPS_WITHOUT_PODS) and obj.kind not in KINDS_WITHOUT_PODS

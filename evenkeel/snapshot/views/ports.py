@@ -1,45 +1,45 @@
-"""From a Service's ports to the containers behind them."""
+"""Maps the ports of a Service to the containers that serve them."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import lru_cache
 
-from evenkeel.kube.objects.access import ServicePort
+from evenkeel.kube.objects.networking import ServicePort
 from evenkeel.kube.objects.pod import ContainerPort, PodSpec
-from evenkeel.snapshot.snapshot import remembered
+from evenkeel.snapshot.snapshot import cached_per_snapshot
 from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.workloads import Places, Workload
+from evenkeel.snapshot.views.workloads import ContainersWithPaths, Workload
 
-METRICS = frozenset({"metrics", "prom", "prometheus"})
-INJECTED = "auto"  # Istio's injector makes a proxy of it, probes included
-GUARDS_OF_METRICS = frozenset({"kube-rbac-proxy"})
-"""Images of proxies that let only Prometheus read another container's metrics."""
+METRICS_PORT_WORDS = frozenset({"metrics", "prom", "prometheus"})
+ISTIO_AUTO_IMAGE = "auto"  # Istio's injector replaces it with a proxy that has probes
+METRICS_PROXY_IMAGES = frozenset({"kube-rbac-proxy"})
+"""Images of proxies that restrict access to another container's metrics."""
 
 
 @lru_cache(maxsize=4096)
-def for_metrics(name: str) -> bool:
-    """Whether a port is only for metrics, by the words of its name: `http-metrics` is, `metricsapi` is not."""
-    return not METRICS.isdisjoint(name.split("-"))
+def is_metrics_port_name(name: str) -> bool:
+    """Return whether a port's name marks it as a metrics port: `http-metrics` does, `metricsapi` does not."""
+    return not METRICS_PORT_WORDS.isdisjoint(name.split("-"))
 
 
-def leads_to(port: ServicePort, declared: ContainerPort) -> bool:
-    """Whether a Service's port ends at a container's. Protocols must agree."""
+def targets_container_port(port: ServicePort, declared: ContainerPort) -> bool:
+    """Return whether a Service port targets this container port, with the same protocol."""
     if port.protocol != declared.protocol:
         return False
     target = port.target
     return target == (declared.name if isinstance(target, str) else declared.container_port)
 
 
-def resolves(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[bool | None, str]:
-    """Whether a Service's port ends at some container of its pods, and if not, what they declare.
+def check_target_port(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[bool | None, str]:
+    """Return whether a Service port reaches a container of these pods, and the declared ports if none matches.
 
-    A name must be declared. A number need not be, as containers may listen on ports that they don't declare: where they
-    declare only others, nobody can tell (None).
+    A named target port must be declared. A numbered one need not be, because containers may listen on undeclared ports.
+    If they declare only other ports of that protocol, the result is None (unknown).
     """
     declared = [p for spec in backends for c in spec.running_containers for p in c.ports or ()]
-    for each in declared:
-        if leads_to(port, each):
+    for container_port in declared:
+        if targets_container_port(port, container_port):
             return True, ""
     names = ", ".join(dict.fromkeys(f"{p.name or 'unnamed'} {p.container_port}/{p.protocol}" for p in declared))
     if isinstance(port.target, str):
@@ -47,36 +47,36 @@ def resolves(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[bool | Non
     return None if any(p.protocol == port.protocol for p in declared) else True, names
 
 
-@remembered
-def serving_containers(workload: Workload) -> Places:
-    """The containers of a workload that are called from outside their pod: see APP-04 for the rules."""
-    containers = [each for each in workload.containers if each[1].image != INJECTED]
+@cached_per_snapshot
+def serving_containers(workload: Workload) -> ContainersWithPaths:
+    """Return the containers of a workload that receive requests from outside their pod. APP-04 describes the rules."""
+    containers = [entry for entry in workload.containers if entry[1].image != ISTIO_AUTO_IMAGE]
     services = workload.services
     if not services:
-        serving = [each for each in containers if any(not for_metrics(p.name) for p in each[1].ports or ())]
+        serving = [entry for entry in containers if any(not is_metrics_port_name(p.name) for p in entry[1].ports or ())]
         return serving if workload.replicated else []
-    offered = [port for service in services for port in service.spec.ports or ()]
-    ports = [port for port in offered if not scraped(port, containers)]
-    if offered and not ports:
+    service_ports = [port for service in services for port in service.spec.ports or ()]
+    ports = [port for port in service_ports if not is_metrics_port(port, containers)]
+    if service_ports and not ports:
         return []
-    found = [
-        (place, container)
-        for place, container in containers
-        if any(leads_to(port, declared) for port in ports for declared in container.ports or ())
+    targeted = [
+        (path, container)
+        for path, container in containers
+        if any(targets_container_port(port, declared) for port in ports for declared in container.ports or ())
     ]
-    if found or not containers:
-        return found
-    probed = [each for each in containers if each[1].readiness_probe is not None]
+    if targeted or not containers:
+        return targeted
+    probed = [entry for entry in containers if entry[1].readiness_probe is not None]
     return probed[:1] or containers[:1]
 
 
-def scraped(port: ServicePort, containers: Places) -> bool:
-    """Whether a Service's port is for metrics, by its name, the container port's name, or the container's image."""
-    if for_metrics(port.name):
+def is_metrics_port(port: ServicePort, containers: ContainersWithPaths) -> bool:
+    """Return whether a Service port serves metrics, by its name, the container port's name or the container's image."""
+    if is_metrics_port_name(port.name):
         return True
     for _, container in containers:
-        guard = image_name(container.image) in GUARDS_OF_METRICS
+        is_metrics_proxy = image_name(container.image) in METRICS_PROXY_IMAGES
         for declared in container.ports or ():
-            if (guard or for_metrics(declared.name)) and leads_to(port, declared):
+            if (is_metrics_proxy or is_metrics_port_name(declared.name)) and targets_container_port(port, declared):
                 return True
     return False

@@ -1,4 +1,4 @@
-"""Which software a workload runs, by its images; and what its command line and mounted files tell it to do."""
+"""Identifies the software that a workload runs by its images, and reads its configuration."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 @lru_cache(maxsize=65_536)
 def image_name(image: str) -> str:
-    """`redis` of `registry.example:5000/bitnami/redis:7@sha256:…`."""
+    """Return the last path segment of an image, without tag or digest: `redis` for `example.com/bitnami/redis:7`."""
     return image.partition("@")[0].rpartition("/")[2].partition(":")[0]
 
 
 @dataclass(frozen=True)
 class Software:
-    """A workload, and its container that runs what was looked for. `path` is the container's, from the object on."""
+    """A workload and its container that runs some software. `path` is the container's field path in the object."""
 
     workload: Workload
     container: Container
@@ -30,71 +30,79 @@ class Software:
 
     @property
     def name(self) -> str:
+        """The short name of the container's image."""
         return image_name(self.container.image)
 
     @property
     def files(self) -> str:
-        """The ConfigMaps that its workload uses, as one text."""
-        return "\n".join(content for _, _, content in texts(self.workload))
+        """The contents of all ConfigMaps that the workload uses, joined into one text."""
+        return "\n".join(content for _, _, content in config_map_entries(self.workload))
 
     def env(self, *names: str) -> str | None:
-        """The plain value of the first of these variables that is set."""
-        given = {each.name: each.value for each in self.container.env or ()}
-        return next((given[name] for name in names if name in given), None)
+        """Return the literal value of the first of these environment variables that is set, or None."""
+        values = {variable.name: variable.value for variable in self.container.env or ()}
+        return next((values[name] for name in names if name in values), None)
 
 
 def images(snapshot: Snapshot) -> frozenset[str]:
-    """The last parts of the names of all images: most software that is looked for runs nowhere."""
-    every = (container for workload in snapshot.derive(all_workloads) for _, container in workload.containers)
-    return frozenset(image_name(container.image) for container in every)
+    """Return the short names of all images in the snapshot, so that absent software is ruled out quickly."""
+    containers = (container for workload in snapshot.derive(all_workloads) for _, container in workload.containers)
+    return frozenset(image_name(container.image) for container in containers)
 
 
-def running(workloads: Sequence[Workload], names: Collection[str]) -> list[Software]:
-    """The workloads with a container of one of these images (last part of the name), each once. Those scaled to zero
-    and Jobs don't run it.
+def find_by_image(workloads: Sequence[Workload], names: Collection[str]) -> list[Software]:
+    """Return each workload with a container whose short image name is in `names`.
+
+    Jobs, CronJobs and workloads that are scaled to zero are skipped.
     """
-    some = next(iter(workloads), None)
-    if some is None or some.snapshot.derive(images).isdisjoint(names):
+    first = next(iter(workloads), None)
+    if first is None or first.snapshot.derive(images).isdisjoint(names):
         return []
-    found = []
+    matches = []
     for workload in workloads:
-        if workload.kind in ("Job", "CronJob") or workload.asleep:
+        if workload.kind in ("Job", "CronJob") or workload.scaled_to_zero:
             continue
-        for place, container in workload.containers:
+        for path, container in workload.containers:
             if image_name(container.image) in names:
-                found.append(Software(workload, container, place))
+                matches.append(Software(workload, container, path))
                 break
-    return found
+    return matches
 
 
-def plain(workloads: Sequence[Workload], names: Collection[str]) -> list[Software]:
-    """The same of replicated workloads that no operator made."""
-    return [s for s in running(workloads, names) if s.workload.replicated and s.workload.object.controller is None]
+def find_without_operator(workloads: Sequence[Workload], names: Collection[str]) -> list[Software]:
+    """Return the results of `find_by_image` that are replicated workloads without a controlling owner."""
+    return [
+        s for s in find_by_image(workloads, names) if s.workload.replicated and s.workload.object.controller is None
+    ]
 
 
-def config_names(workload: Workload) -> set[str]:
-    """The ConfigMaps that its pods use."""
-    return {named.name for named in references(workload) if named.kind is ConfigMap}
+def config_map_names(workload: Workload) -> set[str]:
+    """Return the names of the ConfigMaps that the workload's pods use."""
+    return {reference.name for reference in references(workload) if reference.kind is ConfigMap}
 
 
-def texts(workload: Workload) -> Iterator[tuple[ConfigMap, str, str]]:
-    """The contents of the ConfigMaps that a workload uses: the map, the key, the text."""
-    for name in sorted(config_names(workload)):
-        found = workload.snapshot.named(ConfigMap, workload.namespace, name)
-        if found is not None:
-            yield from ((found, key, text) for key, text in (found.data or {}).items())
+def config_map_entries(workload: Workload) -> Iterator[tuple[ConfigMap, str, str]]:
+    """Yield the ConfigMap, key and value for each entry of the ConfigMaps that the workload uses."""
+    for name in sorted(config_map_names(workload)):
+        config_map = workload.snapshot.get_object(ConfigMap, workload.namespace, name)
+        if config_map is not None:
+            yield from ((config_map, key, text) for key, text in (config_map.data or {}).items())
 
 
-def configuration(workload: Workload) -> str:
-    """All that a workload is told: images, commands, names of variables, ConfigMaps."""
-    parts = [content for _, _, content in texts(workload)]
+def configuration_text(workload: Workload) -> str:
+    """Return the workload's ConfigMap contents, image names, command lines and variable names as one text."""
+    parts = [content for _, _, content in config_map_entries(workload)]
     for container in workload.spec.running_containers:
-        parts += [image_name(container.image), *container.words, *(each.name for each in container.env or ())]
+        parts += [
+            image_name(container.image),
+            *container.command_words,
+            *(variable.name for variable in container.env or ()),
+        ]
     return "\n".join(parts)
 
 
 def setting(text: str, name: str) -> str | None:
-    """The last value of a line `name value`, `name = value` or `name: value`, outside comments."""
+    """Return the value of the last uncommented line `name value`, `name = value` or `name: value`, or None."""
     pattern = re.compile(rf"^[ \t]*{re.escape(name)}(?:[ \t]*[=:]|[ \t])[ \t]*[\"']?([^\s\"'#]+)", re.MULTILINE)
-    found = pattern.findall(text)
-    return found[-1] if found else None
+    values = pattern.findall(text)
+    return values[-1] if values else None

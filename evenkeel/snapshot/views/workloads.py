@@ -1,13 +1,13 @@
-"""What makes pods, whatever its kind: replicas, autoscaler, pods, services and budgets of one workload."""
+"""A common interface to all workload kinds: replicas, autoscaler, pods, Services and PodDisruptionBudgets."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
 
-from evenkeel.kube.matching import ByLabels
-from evenkeel.kube.objects.access import Service
-from evenkeel.kube.objects.base import numbered
+from evenkeel.kube.matching import LabelIndex
+from evenkeel.kube.objects.base import with_field_paths
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Container, LabelSelector, Pod, PodSpec, PodTemplate, Volume
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget, ScaledObject
 from evenkeel.kube.objects.workload import (
@@ -20,94 +20,98 @@ from evenkeel.kube.objects.workload import (
     StatefulSet,
     WorkloadStatus,
 )
-from evenkeel.snapshot.snapshot import Snapshot, View, remembered
+from evenkeel.snapshot.snapshot import Snapshot, View, cached_per_snapshot
 from evenkeel.snapshot.views import indexes
 
-Maker = Deployment | StatefulSet | ReplicaSet | ReplicationController | DaemonSet | Job | CronJob
+WorkloadObject = Deployment | StatefulSet | ReplicaSet | ReplicationController | DaemonSet | Job | CronJob
 REPLICATED = (Deployment, StatefulSet, ReplicaSet, ReplicationController)
-"""Kinds that keep a number of pods running."""
+"""The workload kinds that have `spec.replicas`."""
 
-HELMS_HOOK = "helm.sh/hook"
+HELM_HOOK_ANNOTATION = "helm.sh/hook"
 
-Places = Sequence[tuple[str, Container]]
-"""Containers with the field that each stands in: `spec.template.spec.containers[0]`."""
+ContainersWithPaths = Sequence[tuple[str, Container]]
+"""Pairs of a field path, such as `spec.template.spec.containers[0]`, and the container there."""
 
 
 class Workload:
-    """One Deployment, StatefulSet, DaemonSet, Job, … and what belongs to it."""
+    """A Deployment, StatefulSet, DaemonSet, Job or other workload, with its related objects."""
 
-    def __init__(self, snapshot: Snapshot, maker: Maker) -> None:
+    def __init__(self, snapshot: Snapshot, obj: WorkloadObject) -> None:
         self.snapshot = snapshot
-        self.object = maker
-        # every control asks for these, of every workload
-        self.reference = maker.reference
-        self.file, self.line, self.unplaced = maker.file, maker.line, maker.unplaced
-        self.kind = maker.kind
-        self.name = maker.name
-        self.namespace = maker.namespace
-        self.key = maker.key
-        self.labels = maker.labels
-        self.annotations = maker.annotations
+        self.object = obj
+        # Plain attributes, because every control reads them for every workload.
+        self.reference = obj.reference
+        self.file = obj.file
+        self.line = obj.line
+        self.unplaced = obj.unplaced
+        self.kind = obj.kind
+        self.name = obj.name
+        self.namespace = obj.namespace
+        self.key = obj.key
+        self.labels = obj.labels
+        self.annotations = obj.annotations
         self.template: PodTemplate = (
-            maker.spec.job_template.spec.template if isinstance(maker, CronJob) else maker.spec.template
+            obj.spec.job_template.spec.template if isinstance(obj, CronJob) else obj.spec.template
         )
         self.spec: PodSpec = self.template.spec
         self.pod_labels = self.template.metadata.labels or {}
-        self.replicated = isinstance(maker, REPLICATED)
-        # the field that `template` stands in, for findings
-        self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(maker, CronJob) else "spec.template.spec"
-        self.containers = _running(self.spec, self.spec_path)
+        self.replicated = isinstance(obj, REPLICATED)
+        # The field path of the pod spec, for findings.
+        self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(obj, CronJob) else "spec.template.spec"
+        self.containers = _long_running_containers(self.spec, self.spec_path)
 
     @property
     def volumes(self) -> list[tuple[int, Volume]]:
-        """The pod's volumes, each with its number. Those that a StatefulSet's claim templates replace are left out."""
-        found = list(enumerate(self.spec.volumes or ()))
+        """The pod's volumes with their indexes, except those that a StatefulSet's claim templates replace."""
+        volumes = list(enumerate(self.spec.volumes or ()))
         if not isinstance(self.object, StatefulSet):
-            return found
+            return volumes
         replaced = {claim.name for claim in self.object.spec.volume_claim_templates or ()}
-        return [(number, volume) for number, volume in found if volume.name not in replaced]
+        return [(index, volume) for index, volume in volumes if volume.name not in replaced]
 
     @property
     def selector(self) -> LabelSelector | None:
+        """The selector of the workload's pods, or None for a Job or CronJob."""
         if isinstance(self.object, Job | CronJob):
             return None
-        chosen = self.object.spec.selector
-        return LabelSelector(match_labels=chosen) if isinstance(chosen, dict) else chosen
+        selector = self.object.spec.selector
+        return LabelSelector(match_labels=selector) if isinstance(selector, dict) else selector
 
     @property
     def replicas(self) -> int:
-        """What its spec asks for; 1 where it is silent."""
+        """The value of `spec.replicas`, which defaults to 1. It is 0 for kinds without replicas."""
         if not isinstance(self.object, REPLICATED):
             return 0
-        asked = self.object.spec.replicas
-        return 1 if asked is None else asked
+        replicas = self.object.spec.replicas
+        return 1 if replicas is None else replicas
 
     @property
     def autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
+        """The HorizontalPodAutoscaler or ScaledObject that targets this workload, or None."""
         return self.snapshot.derive(indexes.autoscalers).get((self.namespace, self.kind, self.name))
 
     @property
-    def _scaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
-        """The autoscaler, where it decides the number: only KEDA starts what is scaled to zero."""
+    def _active_autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
+        """The autoscaler, if it controls the replicas. Only KEDA scales a workload up from zero."""
         scaler = self.autoscaler
         return scaler if self.replicas or isinstance(scaler, ScaledObject) else None
 
     @property
-    @remembered
+    @cached_per_snapshot
     def effective_replicas(self) -> int:
-        """The fewest pods it may run with: the autoscaler's minimum stands in for spec.replicas, unless that is 0."""
-        scaler = self._scaler
-        return self.replicas if scaler is None else scaler.floor
+        """The minimum number of replicas: the active autoscaler's minimum, or else `spec.replicas`."""
+        scaler = self._active_autoscaler
+        return self.replicas if scaler is None else scaler.min_replicas
 
     @property
-    def asleep(self) -> bool:
-        """Whether it is scaled to zero."""
+    def scaled_to_zero(self) -> bool:
+        """Whether the workload is replicated and its minimum number of replicas is 0."""
         return self.replicated and self.effective_replicas == 0
 
     @property
     def replicas_evidence(self) -> tuple[str, int | None]:
-        """Path and value of the field that `effective_replicas` comes from."""
-        match self._scaler:
+        """The path and value of the field that `effective_replicas` comes from."""
+        match self._active_autoscaler:
             case ScaledObject() as scaled:
                 return f"{scaled.reference} spec.minReplicaCount", scaled.spec.min_replica_count
             case HorizontalPodAutoscaler() as scaler:
@@ -115,121 +119,133 @@ class Workload:
         return "spec.replicas", self.object.spec.replicas if isinstance(self.object, REPLICATED) else None
 
     @property
-    def observed(self) -> WorkloadStatus | None:
-        """What its controller last said; None for kinds without replicas."""
+    def observed_status(self) -> WorkloadStatus | None:
+        """The status that the controller last reported, or None for kinds without replicas."""
         return self.object.status if isinstance(self.object, REPLICATED) else None
 
     @property
     def pods(self) -> Sequence[Pod]:
-        """Its pods that are neither finished nor being deleted; empty on manifests."""
+        """The workload's pods that are neither finished nor terminating. It is empty for manifests."""
         return self.snapshot.derive(indexes.pods_by_owner).get((self.namespace, self.kind, self.name), ())
 
     @property
-    @remembered
+    @cached_per_snapshot
     def ready_pods(self) -> list[Pod]:
+        """The workload's pods that are Ready."""
         return [pod for pod in self.pods if pod.ready]
 
     @property
     def services(self) -> list[Service]:
-        """The Services that select its pods."""
-        return self.snapshot.derive(_services).get(self, [])
+        """The Services that select the workload's pods."""
+        return self.snapshot.derive(_services_by_workload).get(self, [])
 
     @property
     def budgets(self) -> list[PodDisruptionBudget]:
-        """The disruption budgets that select its pods."""
-        return self.snapshot.derive(_budgets).get(self, [])
+        """The PodDisruptionBudgets that select the workload's pods."""
+        return self.snapshot.derive(_budgets_by_workload).get(self, [])
 
 
-def _running(spec: PodSpec, path: str) -> Places:
-    """Containers that run for a pod's whole life: the ordinary ones, then the sidecars."""
-    found = numbered(f"{path}.containers", spec.containers)
-    for place, each in numbered(f"{path}.initContainers", spec.init_containers):
-        if each.restart_policy == "Always":
-            found.append((place, each))
-    return found
+def _long_running_containers(spec: PodSpec, path: str) -> ContainersWithPaths:
+    """Return the regular containers and then the sidecars, each with its field path."""
+    containers = with_field_paths(f"{path}.containers", spec.containers)
+    for field_path, container in with_field_paths(f"{path}.initContainers", spec.init_containers):
+        if container.restart_policy == "Always":
+            containers.append((field_path, container))
+    return containers
 
 
 class Workloads(View):
-    """The workloads of a snapshot. Those in namespaces outside the profile's scope are left to the SYS controls."""
+    """A view of the workloads of a snapshot. The SYS controls cover those outside the profile's scope."""
 
-    def everywhere(self) -> Sequence[Workload]:
-        """Every workload that no other workload made, in every namespace. Raises `Unreadable` if only one was read."""
+    def in_all_namespaces(self) -> Sequence[Workload]:
+        """Return all top-level workloads, ignoring the profile's scope.
+
+        Raises:
+            Unreadable: Only one namespace was read.
+        """
         self.snapshot.require_cluster()
         return self.snapshot.derive(all_workloads)
 
-    @remembered
+    @cached_per_snapshot
     def all(self) -> Sequence[Workload]:
-        """Every workload in scope, Jobs and DaemonSets too. Helm's hooks and tests are not part of a running system."""
-        every = self.snapshot.derive(all_workloads)
-        return [w for w in every if self.profile.in_scope(w.namespace) and HELMS_HOOK not in w.annotations]
+        """Return all workloads in scope, including Jobs and DaemonSets, but not Helm hooks and tests."""
+        workloads = self.snapshot.derive(all_workloads)
+        return [
+            w for w in workloads if self.profile.in_scope(w.namespace) and HELM_HOOK_ANNOTATION not in w.annotations
+        ]
 
-    @remembered
-    def of_tenants(self) -> Sequence[Workload]:
-        """The same without those in namespaces that a cluster brings with it, which are nobody's environment."""
-        brought = {name for name in {w.namespace for w in self.all()} if self.profile.scope.brought(name)}
-        return [w for w in self.all() if w.namespace not in brought]
+    @cached_per_snapshot
+    def in_tenant_namespaces(self) -> Sequence[Workload]:
+        """Return the workloads in scope, except those in the namespaces that come with the cluster."""
+        built_in = {name for name in {w.namespace for w in self.all()} if self.profile.scope.is_system(name)}
+        return [w for w in self.all() if w.namespace not in built_in]
 
-    @remembered
+    @cached_per_snapshot
     def replicated(self) -> Sequence[Workload]:
-        """Those that keep a number of pods running, scaled to zero or not."""
-        return [w for w in self.all() if w.replicated and not _governed(w)]
+        """Return the workloads in scope that have replicas, even if scaled to zero, except those of Knative."""
+        return [w for w in self.all() if w.replicated and not _owned_by_knative(w)]
 
-    @remembered
+    @cached_per_snapshot
     def serving(self) -> Sequence[Workload]:
-        """Those meant to be running now: replicated, and not scaled to zero."""
-        self.snapshot.derive(indexes.autoscalers)  # also where there is no workload to scale
+        """Return the replicated workloads in scope that are not scaled to zero."""
+        self.snapshot.derive(indexes.autoscalers)  # records their kinds as read, even without workloads
         return [w for w in self.replicated() if w.effective_replicas > 0]
 
-    @remembered
+    @cached_per_snapshot
     def long_running(self) -> Sequence[Workload]:
-        """Those meant to be running now and to go on: the serving ones and DaemonSets."""
+        """Return the workloads in scope that should run continuously: the serving ones and DaemonSets."""
         serving = set(self.serving())
         return [w for w in self.all() if w.kind == "DaemonSet" or w in serving]
 
 
-def _governed(workload: Workload) -> bool:
-    """Whether it belongs to a Revision: Knative scales its Deployment itself, to zero as it likes."""
+def _owned_by_knative(workload: Workload) -> bool:
+    """Return whether a Knative Revision owns the workload. Knative scales it itself, down to zero."""
     owner = workload.object.controller
     return owner is not None and owner.kind == "Revision"
 
 
 def all_workloads(snapshot: Snapshot) -> list[Workload]:
-    """Every workload that no other workload made."""
-    makers: list[Maker] = []
+    """Return all top-level workloads, which excludes ReplicaSets and Jobs that have a controller."""
+    objects: list[WorkloadObject] = []
     for model in (Deployment, StatefulSet, DaemonSet, CronJob):
-        makers.extend(snapshot.of(model))
+        objects.extend(snapshot.list_objects(model))
     for owned in (ReplicaSet, ReplicationController, Job):
         # a Deployment's ReplicaSets and a CronJob's Jobs are parts of it
-        makers.extend(each for each in snapshot.of(owned) if each.controller is None)  # type: ignore[misc]
-    return [snapshot.derive(Workload, maker) for maker in makers]
+        objects.extend(candidate for candidate in snapshot.list_objects(owned) if candidate.controller is None)  # type: ignore[misc]
+    return [snapshot.derive(Workload, obj) for obj in objects]
 
 
-def workloads_by_labels(snapshot: Snapshot) -> ByLabels[Workload]:
-    """Every workload, to be found by a selector of its pods."""
-    return ByLabels((w.namespace, w.pod_labels, w) for w in snapshot.derive(all_workloads))
+def workloads_by_labels(snapshot: Snapshot) -> LabelIndex[Workload]:
+    """Return an index of all workloads by the labels of their pod templates."""
+    return LabelIndex((w.namespace, w.pod_labels, w) for w in snapshot.derive(all_workloads))
 
 
-def guarded(snapshot: Snapshot) -> dict[int, list[Workload]]:
-    """By a disruption budget's identity: the workloads whose pods it selects."""
-    index, found = snapshot.derive(workloads_by_labels), {}
-    for budget in snapshot.of(PodDisruptionBudget):
-        near = indexes.near(budget, index)
-        found[id(budget)] = [workload for workload in near if indexes.guards(budget, workload.pod_labels)]
-    return found
+def workloads_by_budget(snapshot: Snapshot) -> dict[int, list[Workload]]:
+    """Map `id(budget)` to the workloads whose pods that PodDisruptionBudget selects."""
+    index = snapshot.derive(workloads_by_labels)
+    selected = {}
+    for budget in snapshot.list_objects(PodDisruptionBudget):
+        candidates = indexes.budget_candidates(budget, index)
+        selected[id(budget)] = [
+            workload for workload in candidates if indexes.budget_selects(budget, workload.pod_labels)
+        ]
+    return selected
 
 
-def _budgets(snapshot: Snapshot) -> dict[Workload, list[PodDisruptionBudget]]:
-    selected, found = snapshot.derive(guarded), defaultdict(list)
-    for budget in snapshot.of(PodDisruptionBudget):
+def _budgets_by_workload(snapshot: Snapshot) -> dict[Workload, list[PodDisruptionBudget]]:
+    selected = snapshot.derive(workloads_by_budget)
+    budgets = defaultdict(list)
+    for budget in snapshot.list_objects(PodDisruptionBudget):
         for workload in selected[id(budget)]:
-            found[workload].append(budget)
-    return found
+            budgets[workload].append(budget)
+    return budgets
 
 
-def _services(snapshot: Snapshot) -> dict[Workload, list[Service]]:
-    index, found = snapshot.derive(workloads_by_labels), defaultdict(list)
-    for service in snapshot.of(Service):
+def _services_by_workload(snapshot: Snapshot) -> dict[Workload, list[Service]]:
+    index = snapshot.derive(workloads_by_labels)
+    services = defaultdict(list)
+    for service in snapshot.list_objects(Service):
         for workload in index.candidates(service.namespace, service.spec.selector) if service.spec.selector else ():
             if indexes.selects(service, workload.pod_labels):
-                found[workload].append(service)
-    return found
+                services[workload].append(service)
+    return services

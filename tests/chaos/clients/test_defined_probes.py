@@ -29,11 +29,14 @@ from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.prober.config import Target
 from evenkeel.report import origin
-from evenkeel.result.probed import REACHABLE_ONLY
+from evenkeel.result.probe_summary import REACHABLE_ONLY
+from tests.adversarial.secrets.authority import Authority
 from tests.chaos.fake_api import FakeApi
-from tests.chaos.inside import Pods, service
-from tests.lies.secrets.authority import Authority
+from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.prober.servers import Request, grpc_server, http_server, response
+
+pytestmark = pytest.mark.timed
+
 
 SECRET = "s3cr3t"
 ORDER = {
@@ -51,36 +54,38 @@ def token(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SHOP_TOKEN", SECRET)
 
 
-def defining(settings: Settings, *probes: dict[str, Any], key: str = "reference/web", **values: Any) -> Settings:
+def with_probes(settings: Settings, *probes: dict[str, Any], key: str = "reference/web", **values: Any) -> Settings:
     file = Path(settings.run_directory).with_name("profile.yaml")
-    usual = {"extends": "lab", "inside": ["service"], "budgets": {"F-01": {"app": 10}}}
-    file.write_text(yaml.safe_dump(usual | {"probes": {key: list(probes)} if probes else {}} | values))
+    defaults = {"extends": "lab", "inside": ["service"], "budgets": {"F-01": {"app": 10}}}
+    file.write_text(yaml.safe_dump(defaults | {"probes": {key: list(probes)} if probes else {}} | values))
     return replace(settings, app_url="", profile=str(file))
 
 
-def sent(result: Result) -> dict[str, tuple[bool, bool]]:
-    """By probe: whether it is functional, and whether it failed its limit."""
-    return {one.probe: (one.functional, one.verdict == "fail") for one in result.targets if one.kind == "app"}
+def probe_results(result: Result) -> dict[str, tuple[bool, bool]]:
+    """Return, for each probe, whether it is functional and whether it exceeded its limit."""
+    return {
+        target.probe: (target.functional, target.verdict == "fail") for target in result.targets if target.kind == "app"
+    }
 
 
 def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
-    api: FakeApi, settings: Settings, inside: Pods, tmp_path: Path
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
     api.app_outage_s = 3
     objects: dict[str, Any] = {}
-    api.meanwhile["DELETE /api/v1/namespaces/reference/pods/web-0"] = lambda: objects.update(api.objects)
-    with http_server(lambda _: response(500 if time.monotonic() < api.app_back else 201)) as (port, requests):
-        service(api, "web", ports=[{"port": port}])
-        result = runner.run("pod-kill", defining(settings, ORDER, {"type": "tcp"}, budgets={"F-01": {"app": 1}}))
-    assert sent(result) == {"POST /orders": (True, True), "TCP connect": (False, False)}, result.reason
+    api.before_request["DELETE /api/v1/namespaces/reference/pods/web-0"] = lambda: objects.update(api.objects)
+    with http_server(lambda _: response(500 if time.monotonic() < api.app_recovers_at else 201)) as (port, requests):
+        create_service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", with_probes(settings, ORDER, {"type": "tcp"}, budgets={"F-01": {"app": 1}}))
+    assert probe_results(result) == {"POST /orders": (True, True), "TCP connect": (False, False)}, result.reason
     assert result.verdict == "fail"
     assert result.reason.endswith("Deployment reference/web was probed with POST /orders and TCP connect.")
     assert (requests[0].line, requests[0].body) == (f"POST /orders?key={SECRET} HTTP/1.1", SECRET.encode())
     assert requests[0].headers["authorization"] == f"Bearer {SECRET}"
 
-    visible = [b64decode(file) for one in objects.values() for file in one.get("binaryData", {}).values()]
-    visible += [json.dumps(inside.started).encode(), msgspec.json.encode(result)]
-    visible += [inside.log(pod, 10_000)[1].encode() for pod in inside.processes]
+    visible = [b64decode(file) for manifest in objects.values() for file in manifest.get("binaryData", {}).values()]
+    visible += [json.dumps(kubelet.started).encode(), msgspec.json.encode(result)]
+    visible += [kubelet.log(pod, 10_000)[1].encode() for pod in kubelet.processes]
     visible += [file.read_bytes() for top in ("run", "state") for file in (tmp_path / top).rglob("*") if file.is_file()]
     assert SECRET.encode() not in b"".join(visible)
     assert [path for path in objects if "/secrets/" in path]
@@ -88,63 +93,68 @@ def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
 
 
 def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
-    api: FakeApi, settings: Settings, inside: Pods, monkeypatch: pytest.MonkeyPatch
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     api.app_outage_s = 5
-    read_log = inside.log
+    read_log = kubelet.log
 
     def stalling(pod: str, lines: int) -> tuple[int, Any]:
-        stalled = api.app_back - 4 < time.monotonic() < api.app_back
+        stalled = api.app_recovers_at - 4 < time.monotonic() < api.app_recovers_at
         return (500, {"message": "the kubelet does not respond"}) if stalled else read_log(pod, lines)
 
-    monkeypatch.setattr(inside, "log", stalling)
-    monkeypatch.setattr(clients, "HEARD_S", 1.0)
+    monkeypatch.setattr(kubelet, "log", stalling)
+    monkeypatch.setattr(clients, "MAX_SAMPLE_AGE_S", 1.0)
     chosen, fault = runner.find_experiment("pod-kill")
-    with http_server(lambda _: response(500 if time.monotonic() < api.app_back else 201)) as (port, _):
-        service(api, "web", ports=[{"port": port}])
-        result = run(replace(chosen, observe_s=(0.8, 30)), defining(settings, ORDER), fault)
+    with http_server(lambda _: response(500 if time.monotonic() < api.app_recovers_at else 201)) as (port, _):
+        create_service(api, "web", ports=[{"port": port}])
+        result = run(replace(chosen, observe_s=(0.8, 30)), with_probes(settings, ORDER), fault)
     assert result.injected, result.reason
     assert result.healed, result.reason
     assert unix(result.healed) - unix(result.injected) > 5
 
 
 def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
-    api: FakeApi, settings: Settings, inside: Pods
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet
 ) -> None:
     with grpc_server() as port:
         api.template["spec"]["containers"] = [{"readinessProbe": {"grpc": {"port": port, "service": "shop.Up"}}}]
-        service(api, "web", ports=[{"port": port}])
-        result = runner.run("pod-kill", defining(settings))
-    assert sent(result) == {"gRPC health check of shop.Up": (False, False)}, result.reason
+        create_service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", with_probes(settings))
+    assert probe_results(result) == {"gRPC health check of shop.Up": (False, False)}, result.reason
     assert REACHABLE_ONLY in result.reason
     assert REACHABLE_ONLY in " ".join(result_text(result).split())
 
 
 def test_an_application_that_was_not_probed_is_named_and_so_are_unsent_probes(api: FakeApi, settings: Settings) -> None:
-    service(api, "other", selector={"app": "other"})
-    result = runner.run("pod-kill", defining(settings, {}, key="reference/other", inside=[]))
+    create_service(api, "other", selector={"app": "other"})
+    result = runner.run("pod-kill", with_probes(settings, {}, key="reference/other", inside=[]))
     assert result.unprobed == ["Deployment reference/web"]
     assert result.verdict == "unknown"
     assert "Deployment reference/web was not probed, so this result says nothing about it" in result.reason
     assert "not sent to reference/other" in result_text(result)
 
 
-def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: Settings, inside: Pods) -> None:
+@pytest.mark.rerun_if_cpu_starved(reason="expects requests of 1.3 s to finish within their timeout of 4 s")
+def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: Settings, kubelet: FakeKubelet) -> None:
     def slowly(_: Request) -> list[bytes]:
         time.sleep(1.3)
         return response()
 
     with http_server(slowly) as (port, _):
-        service(api, "web", ports=[{"port": port}])
-        result = runner.run("pod-kill", defining(settings, {"timeout_s": 4, "rate": 2}))
-    assert [(one.verdict, one.failed) for one in result.targets if one.kind == "app"] == [("pass", 0)], result.reason
+        create_service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", with_probes(settings, {"timeout_s": 4, "rate": 2}))
+    assert [(target.verdict, target.failed) for target in result.targets if target.kind == "app"] == [("pass", 0)], (
+        result.reason
+    )
 
 
+@pytest.mark.rerun_if_cpu_starved(reason="expects every probe to stay within its outage limit")
 def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
     api: FakeApi, settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    trusted, private = Authority(), Authority()
+    trusted = Authority()
+    private = Authority()
 
     def file(name: str, *parts: bytes) -> str:
         Path(name).write_bytes(b"".join(parts))
@@ -163,27 +173,36 @@ def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
     kubeconfig["users"][0]["user"] = {"token": "admin", "client-certificate": admin, "client-key": admin}
     kubeconfig["clusters"][0]["cluster"]["tls-server-name"] = "kubernetes"
     Path(settings.kubeconfig).write_text(yaml.safe_dump(kubeconfig))
-    service(api, "web")
-    with http_server(tls=server(trusted)) as (one, public), http_server(tls=server(private)) as (other, internal):
+    create_service(api, "web")
+    with (
+        http_server(tls=server(trusted)) as (public_port, public),
+        http_server(tls=server(private)) as (internal_port, internal),
+    ):
         mutual = {
-            "url": f"https://127.0.0.1:{other}/mutual",
+            "url": f"https://127.0.0.1:{internal_port}/mutual",
             "ca_file": file("ca.pem", private.certificate),
             "cert_file": file("client.pem", *private.pair("shop")),
             "username": "ann",
             "password": {"file": file("password", b"p@ss\n")},
         }
         settings = replace(
-            defining(settings, {"url": f"https://127.0.0.1:{one}/plain"}, mutual, inside=[]),
-            app_url=f"https://127.0.0.1:{other}/option",
+            with_probes(settings, {"url": f"https://127.0.0.1:{public_port}/plain"}, mutual, inside=[]),
+            app_url=f"https://127.0.0.1:{internal_port}/option",
             app_ca="ca.pem",
             app_header=["@" + file("headers", b"Authorization: Bearer own\n")],
             app_rate=5,
         )
         result = runner.run("pod-kill", settings)
-    assert sent(result) == dict.fromkeys(("GET /option", "GET /plain", "GET /mutual"), (True, False)), result.reason
+    assert probe_results(result) == dict.fromkeys(("GET /option", "GET /plain", "GET /mutual"), (True, False)), (
+        result.reason
+    )
     assert {
-        (each.line.split()[1], each.headers.get("authorization"), each.certificate and each.certificate["subject"][0])
-        for each in public + internal
+        (
+            request.line.split()[1],
+            request.headers.get("authorization"),
+            request.certificate and request.certificate["subject"][0],
+        )
+        for request in public + internal
     } == {
         ("/plain", None, None),
         ("/option", "Bearer own", None),
@@ -194,7 +213,7 @@ def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
 def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_service(
     api: FakeApi, settings: Settings
 ) -> None:
-    service(api, "web", ports=[{"name": "web", "port": 80}])
+    create_service(api, "web", ports=[{"name": "web", "port": 80}])
     api.objects["/api/v1/namespaces/reference/services/http:web:80/proxy/cart"] = {"items": "three"}
     probe = {"service_proxy": "http", "port": "web", "path": "/cart?id=1", "expect_text": "three"}
 
@@ -203,10 +222,10 @@ def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_servi
         time.sleep(2)
         api.down = False
 
-    api.meanwhile["DELETE /api/v1/namespaces/reference/pods/web-0"] = interrupt_api
-    result = runner.run("pod-kill", defining(settings, probe, inside=[], budgets={"F-01": {"app": 0.5}}))
-    assert [one.verdict for one in result.targets if one.kind == "app"] == ["unknown"], result.reason
-    assert sent(result) == {"GET /cart through the API's service proxy": (True, False)}, result.reason
+    api.before_request["DELETE /api/v1/namespaces/reference/pods/web-0"] = interrupt_api
+    result = runner.run("pod-kill", with_probes(settings, probe, inside=[], budgets={"F-01": {"app": 0.5}}))
+    assert [target.verdict for target in result.targets if target.kind == "app"] == ["unknown"], result.reason
+    assert probe_results(result) == {"GET /cart through the API's service proxy": (True, False)}, result.reason
 
 
 @pytest.mark.parametrize(
@@ -238,17 +257,19 @@ def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_servi
 def test_a_probe_that_can_not_be_sent_is_refused_before_any_change(
     api: FakeApi, settings: Settings, probe: dict[str, Any], values: dict[str, Any], message: str
 ) -> None:
-    service(api, "web")
-    result = runner.run("pod-kill", defining(settings, probe, **values))
+    create_service(api, "web")
+    result = runner.run("pod-kill", with_probes(settings, probe, **values))
     assert (result.verdict, api.changed) == ("unknown", [])
     assert message in result.reason
     assert SECRET not in result.reason
 
 
-def test_the_dry_run_names_the_missing_right_to_create_secrets(api: FakeApi, settings: Settings, inside: Pods) -> None:
+def test_dry_run_names_the_missing_permission_to_create_secrets(
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet
+) -> None:
     api.forbidden = {"create secrets"}
     assert not runner.plan("pod-kill", settings).refusals
-    assert "secrets" in runner.plan("pod-kill", defining(settings, ORDER)).refusals[0]
+    assert "secrets" in runner.plan("pod-kill", with_probes(settings, ORDER)).refusals[0]
 
 
 @pytest.mark.parametrize(
@@ -273,6 +294,8 @@ def test_only_a_real_request_of_the_user_is_functional(url: str, probe: str, fun
 
 
 def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
-    defined = profile.of({"name": "p", "probes": {"a/b": [ORDER, {"url": f"http://a:{SECRET}@b/?{SECRET}"}]}})
+    defined = profile.from_dict({"name": "p", "probes": {"a/b": [ORDER, {"url": f"http://a:{SECRET}@b/?{SECRET}"}]}})
     assert SECRET.encode() not in msgspec.json.encode(profile_header(defined))
-    assert SECRET not in origin.command(["evenkeel", "--app-header", f"X: {SECRET}", f"--app-header=Y: {SECRET}"])
+    assert SECRET not in origin.redacted_command(
+        ["evenkeel", "--app-header", f"X: {SECRET}", f"--app-header=Y: {SECRET}"]
+    )

@@ -1,4 +1,4 @@
-"""Each fault of etcd and of the control plane knows what proves it, and what does not. No cluster."""
+"""The evidence that verifies each fault of etcd and the control plane, and the evidence that does not."""
 
 from __future__ import annotations
 
@@ -24,33 +24,35 @@ from evenkeel.chaos.faults.etcd.etcd_quorum_loss import EtcdQuorumLoss
 from evenkeel.chaos.faults.etcd.etcd_restore import EtcdRestore
 from evenkeel.chaos.observing.observer import Change
 from evenkeel.clusters.cluster import ClusterError
-from tests.chaos.faults.victims import MASTER, seen
+from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of
 
-KILLED = "etcd's process on master-1"
+PROCESS = "etcd's process on master-1"
 MEMBER = "member id of etcd on master-2"
 DATA = "data of etcd on master-2"
 
 
-def kill(pid: str, leader: str, term: int) -> dict[str, Any]:
-    return {KILLED: pid, "etcd leader": leader, "etcd term": term}
+def kill_evidence(pid: str, leader: str, term: int) -> dict[str, Any]:
+    return {PROCESS: pid, "etcd leader": leader, "etcd term": term}
 
 
 @pytest.mark.parametrize(
     ("after", "proven"),
     [
-        (kill("none", "master-2", 5), True),
-        (kill("77", "master-1", 6), True),  # restarted, and elected once more
-        (kill("12", "master-2", 5), False),  # an election alone kills nobody
-        (kill("none", "none", 5), False),  # nobody leads yet
-        (kill("none", "master-1", 4), False),  # what etcd says is from before
+        (kill_evidence("none", "master-2", 5), True),
+        (kill_evidence("77", "master-1", 6), True),  # restarted, and elected once more
+        (kill_evidence("12", "master-2", 5), False),  # an election alone does not verify a kill
+        (kill_evidence("none", "none", 5), False),  # no leader yet
+        (kill_evidence("none", "master-1", 4), False),  # a stale status from before the kill
     ],
 )
-def test_a_killed_leader_is_proven_by_its_process_and_a_later_term(after: dict[str, Any], proven: bool) -> None:
-    assert EtcdMemberKill().proven(MASTER, kill("12", "master-1", 4), after) is proven
+def test_a_killed_leader_is_verified_by_its_process_and_a_later_term(after: dict[str, Any], proven: bool) -> None:
+    assert EtcdMemberKill().verify(CONTROL_PLANE_NODE, kill_evidence("12", "master-1", 4), after) is proven
 
 
-def test_a_killed_follower_is_proven_by_its_process_alone() -> None:
-    assert EtcdMemberKill().proven(MASTER, kill("12", "master-2", 4), kill("none", "master-2", 4))
+def test_a_killed_follower_is_verified_by_its_process_alone() -> None:
+    assert EtcdMemberKill().verify(
+        CONTROL_PLANE_NODE, kill_evidence("12", "master-2", 4), kill_evidence("none", "master-2", 4)
+    )
 
 
 @pytest.mark.parametrize(
@@ -61,29 +63,31 @@ def test_a_killed_follower_is_proven_by_its_process_alone() -> None:
         ({MEMBER: "ab", DATA: "none"}, False),
     ],
 )
-def test_a_lost_member_is_proven_by_its_id_and_its_data(after: dict[str, str], proven: bool) -> None:
-    assert EtcdMemberLoss().proven(MASTER, {MEMBER: "ab", DATA: "7"}, after) is proven
+def test_a_lost_member_is_verified_by_its_id_and_its_data(after: dict[str, str], proven: bool) -> None:
+    assert EtcdMemberLoss().verify(CONTROL_PLANE_NODE, {MEMBER: "ab", DATA: "7"}, after) is proven
 
 
-def test_a_lost_control_plane_is_proven_by_power_member_and_node() -> None:
+def test_a_lost_control_plane_is_verified_by_power_member_and_node() -> None:
     before = {"boot id": "1-2", "member id": "ab", "UID": "u"}
-    assert ControlPlaneLoss().proven(MASTER, before, {"boot id": "off", "member id": "none", "UID": "none"})
-    assert not ControlPlaneLoss().proven(MASTER, before, {"boot id": "off", "member id": "ab", "UID": "none"})
+    assert ControlPlaneLoss().verify(CONTROL_PLANE_NODE, before, {"boot id": "off", "member id": "none", "UID": "none"})
+    assert not ControlPlaneLoss().verify(
+        CONTROL_PLANE_NODE, before, {"boot id": "off", "member id": "ab", "UID": "none"}
+    )
 
 
-def test_a_quorum_is_lost_when_nobody_leads_and_both_processes_are_gone() -> None:
+def test_quorum_loss_is_verified_by_no_leader_and_both_processes_gone() -> None:
     before = {"etcd leader": "master-1", "etcd's process on master-1": "8", "etcd's process on master-2": "9"}
-    gone = dict.fromkeys(before, members.NOBODY)
-    assert EtcdQuorumLoss().proven(MASTER, before, gone)
-    assert not EtcdQuorumLoss().proven(MASTER, before, {**gone, "etcd leader": "master-3"})
-    assert not EtcdQuorumLoss().proven(MASTER, before, {**gone, "etcd's process on master-2": "31"})
-    assert not EtcdQuorumLoss().proven(MASTER, gone, gone)  # it was lost before
+    gone = dict.fromkeys(before, members.NONE)
+    assert EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, gone)
+    assert not EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, {**gone, "etcd leader": "master-3"})
+    assert not EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, {**gone, "etcd's process on master-2": "31"})
+    assert not EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, gone, gone)  # it was lost before
 
 
-def test_all_data_must_be_gone_before_a_restore_means_anything() -> None:
+def test_restore_is_verified_only_when_every_member_lost_its_data() -> None:
     before = {"data of etcd on master-1": "5", "data of etcd on master-2": "6"}
-    assert EtcdRestore().proven(MASTER, before, dict.fromkeys(before, members.NOBODY))
-    assert not EtcdRestore().proven(MASTER, before, {**before, "data of etcd on master-1": members.NOBODY})
+    assert EtcdRestore().verify(CONTROL_PLANE_NODE, before, dict.fromkeys(before, members.NONE))
+    assert not EtcdRestore().verify(CONTROL_PLANE_NODE, before, {**before, "data of etcd on master-1": members.NONE})
 
 
 @pytest.mark.parametrize(
@@ -95,51 +99,60 @@ def test_all_data_must_be_gone_before_a_restore_means_anything() -> None:
         ("NOSPACE of master-1", "NOSPACE of master-1, NOSPACE of master-2", False),  # it was full already
     ],
 )
-def test_a_full_etcd_is_proven_by_an_alarm_that_was_not_there(before: str, after: str, proven: bool) -> None:
-    assert EtcdFull().proven(MASTER, {"etcd alarms": before}, {"etcd alarms": after}) is proven
+def test_a_full_etcd_is_verified_by_an_alarm_that_was_not_there(before: str, after: str, proven: bool) -> None:
+    assert EtcdFull().verify(CONTROL_PLANE_NODE, {"etcd alarms": before}, {"etcd alarms": after}) is proven
 
 
-def test_an_expiry_is_proven_by_what_clients_say() -> None:
+def test_certificate_expiry_is_verified_by_the_tls_error_of_a_client() -> None:
     before = {"certificate of kube-apiserver-master-1": "trusted"}
     fault = CertificateExpiry()
-    assert fault.proven(
-        MASTER, before, {"certificate of kube-apiserver-master-1": "x509: certificate has expired or is"}
+    assert fault.verify(
+        CONTROL_PLANE_NODE, before, {"certificate of kube-apiserver-master-1": "x509: certificate has expired or is"}
     )
-    assert not fault.proven(
-        MASTER, before, {"certificate of kube-apiserver-master-1": "x509: certificate signed by unknown"}
+    assert not fault.verify(
+        CONTROL_PLANE_NODE, before, {"certificate of kube-apiserver-master-1": "x509: certificate signed by unknown"}
     )
-    assert not fault.proven(MASTER, before, before)
+    assert not fault.verify(CONTROL_PLANE_NODE, before, before)
 
 
-def test_every_certificate_must_be_another_after_a_renewal() -> None:
+def test_renewal_is_verified_only_when_every_certificate_is_newer() -> None:
     before = {"a of master-1": "1 until 2027-01-01 00:00:00", "b of master-1": "2 until 2027-01-01 00:00:00"}
     new = {"a of master-1": "3 until 2027-01-02 00:00:00", "b of master-1": "4 until 2027-01-02 00:00:00"}
-    one = {**new, "b of master-1": "2 until 2027-01-01 00:00:00"}
+    partly_renewed = {**new, "b of master-1": "2 until 2027-01-01 00:00:00"}
     sooner = {**new, "b of master-1": "4 until 2026-01-02 00:00:00"}
     fault = CertificateRenewal()
-    assert fault.proven(MASTER, before, new)
-    assert not fault.proven(MASTER, before, one)
-    assert not fault.proven(MASTER, before, sooner)
+    assert fault.verify(CONTROL_PLANE_NODE, before, new)
+    assert not fault.verify(CONTROL_PLANE_NODE, before, partly_renewed)
+    assert not fault.verify(CONTROL_PLANE_NODE, before, sooner)
 
 
 @pytest.mark.parametrize("fault", [EtcdQuorumLoss(), EtcdFull(), EtcdRestore()], ids=lambda f: f.id)
-def test_what_stops_the_cluster_says_so(fault: EtcdQuorumLoss | EtcdFull | EtcdRestore) -> None:
-    assert fault.exceeds
-    assert "api-write" in fault.stops
+def test_faults_that_stop_api_writes_declare_a_total_loss(fault: EtcdQuorumLoss | EtcdFull | EtcdRestore) -> None:
+    assert fault.disruption.total_loss
+    assert "api-write" in fault.disruption.stopped_probes
 
 
-def look(at: float, old: tuple[int, int], new: tuple[int, int]) -> Change:
-    return Change(at=at, subject=members.LEADER, old=members.Reign(*old), new=members.Reign(*new))
+def leader_change(at: float, old: tuple[int, int], new: tuple[int, int]) -> Change:
+    return Change(at=at, subject=members.LEADER_SUBJECT, old=members.LeaderTerm(*old), new=members.LeaderTerm(*new))
 
 
 @pytest.mark.parametrize("elected", [3, 2], ids=["another", "the one that was killed, back already"])
-def test_an_election_is_a_leader_of_a_later_term_and_not_the_lack_of_one(elected: int) -> None:
-    changes = [look(9.0, (1, 6), (2, 7)), look(10.5, (2, 7), (0, 8)), look(11.0, (0, 8), (elected, 8))]
-    assert members.elected(seen(changes, 10.0)) == 11.0
+def test_election_time_is_when_a_later_term_has_a_leader(elected: int) -> None:
+    changes = [
+        leader_change(9.0, (1, 6), (2, 7)),
+        leader_change(10.5, (2, 7), (0, 8)),
+        leader_change(11.0, (0, 8), (elected, 8)),
+    ]
+    assert members.election_time(observation_of(changes, 10.0)) == 11.0
 
 
-def test_a_leader_out_of_sight_for_a_moment_was_not_elected() -> None:
-    assert members.elected(seen([look(10.5, (2, 7), (0, 7)), look(11.0, (0, 7), (2, 7))], 10.0)) is None
+def test_leader_missing_briefly_in_the_same_term_is_not_an_election() -> None:
+    assert (
+        members.election_time(
+            observation_of([leader_change(10.5, (2, 7), (0, 7)), leader_change(11.0, (0, 7), (2, 7))], 10.0)
+        )
+        is None
+    )
 
 
 MANIFEST = """\
@@ -166,7 +179,8 @@ def test_a_manifest_in_another_form_is_refused() -> None:
 
 
 def test_a_shortened_certificate_differs_in_its_time_only() -> None:
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+    key = ec.generate_private_key(ec.SECP256R1())
+    now = datetime.now(UTC)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kube-apiserver")])
     old = (
         x509.CertificateBuilder()
@@ -180,8 +194,8 @@ def test_a_shortened_certificate_differs_in_its_time_only() -> None:
         .sign(key, hashes.SHA256())
     )
     pem = key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    new = x509.load_pem_x509_certificate(certificates.shortened(old, old, pem, 20.0))
-    assert 15 < certificates.left_s(new) <= 20
+    new = x509.load_pem_x509_certificate(certificates.reissue(old, old, pem, 20.0))
+    assert 15 < certificates.remaining_s(new) <= 20
     assert (new.subject, new.public_key(), list(new.extensions)) == (
         old.subject,
         old.public_key(),

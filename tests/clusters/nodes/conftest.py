@@ -1,4 +1,4 @@
-"""Machines of namespaces, where this machine lets one make them."""
+"""Fixtures for nodes that are simulated with Linux namespaces. They need root."""
 
 from __future__ import annotations
 
@@ -14,27 +14,27 @@ from tests.clusters.nodes.namespaces import Machines, node
 
 
 @pytest.fixture
-def tool() -> str:
-    """The packet filter that they have."""
+def packet_filter() -> str:
+    """Return the name of the packet filter that the nodes use."""
     return "nft"
 
 
 @pytest.fixture
-def machines(tmp_path: Path, tool: str) -> Iterator[Machines]:
+def machines(tmp_path: Path, packet_filter: str) -> Iterator[Machines]:
     if os.geteuid() != 0:
-        pytest.skip("machines of namespaces need root")
-    found = namespaces.packet_filter(tool)
-    if found is None:
-        pytest.skip(f"{tool} is neither installed nor among what the lab is made of: make setup")
-    with Machines(tmp_path, found) as made:
-        yield made
+        pytest.skip("creating Linux namespaces needs root")
+    filter_path = namespaces.packet_filter(packet_filter)
+    if filter_path is None:
+        pytest.skip(f"{packet_filter} is neither installed nor in the lab's cache: run `make setup`")
+    with Machines(tmp_path, filter_path) as running:
+        yield running
 
 
 @pytest.fixture
-def one(machines: Machines) -> Machine:
+def node_one(machines: Machines) -> Machine:
     return Machine(node("one"), machines)
 
 
 @pytest.fixture
-def two(machines: Machines) -> Machine:
+def node_two(machines: Machines) -> Machine:
     return Machine(node("two"), machines)

@@ -1,1 +1,1 @@
-"""Situations that are made in the lab for real, each with exactly what an audit must say about it."""
+"""Misconfigurations that are created in the lab, each with the exact findings that an audit must report."""

@@ -1,4 +1,4 @@
-"""A certificate that was valid once."""
+"""Creates an expired certificate."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def expired() -> str:
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "situations.example")])
     now = datetime.now(UTC)
-    made = (
+    created = (
         x509.CertificateBuilder()
         .subject_name(name)
         .issuer_name(name)
@@ -26,4 +26,4 @@ def expired() -> str:
         .not_valid_after(now - timedelta(days=1))
         .sign(key, hashes.SHA256())
     )
-    return base64.b64encode(made.public_bytes(Encoding.PEM)).decode()
+    return base64.b64encode(created.public_bytes(Encoding.PEM)).decode()

@@ -1,25 +1,25 @@
-"""What goes wrong with nodes, add-ons and the control plane."""
+"""Problems of nodes, add-ons and the control plane, with their expected findings."""
 
 from __future__ import annotations
 
-from tests.lab.situations.deeds import Deed, both, patched, without
+from tests.lab.situations.mutations import Mutation, combined, patched, without
 from tests.lab.situations.situation import Situation
 
 SYSTEM = "/apis/apps/v1/namespaces/kube-system"
 
 
-def cordoned(node: str) -> Deed:
+def cordoned(node: str) -> Mutation:
     return patched(f"/api/v1/nodes/{node}", {"spec": {"unschedulable": True}})
 
 
-def scaled(deployment: str, replicas: int) -> Deed:
+def scaled(deployment: str, replicas: int) -> Mutation:
     return patched(f"{SYSTEM}/deployments/{deployment}", {"spec": {"replicas": replicas}})
 
 
 SITUATIONS = [
     Situation(
         "two of three workers cordoned",
-        both(cordoned("worker-3"), cordoned("worker-2")),
+        combined(cordoned("worker-3"), cordoned("worker-2")),
         {
             "SYS-19": ("fail", "cluster"),
             "SYS-20": ("fail", "cluster"),

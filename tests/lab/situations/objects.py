@@ -1,4 +1,4 @@
-"""What situations are made of."""
+"""Builders for the Kubernetes objects that situations create."""
 
 from __future__ import annotations
 
@@ -9,38 +9,38 @@ from typing import Any
 
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from tests.lab.situations.deeds import IMAGE, Deed, Object, patched
-from tests.lab.situations.shop import SHOP, WEB, named
+from tests.lab.situations.mutations import IMAGE, Mutation, Object, patched
+from tests.lab.situations.shop import SHOP, WEB, manifest
 
-NOBODY = {"service": {"namespace": SHOP, "name": "nobody"}}
+MISSING_BACKEND = {"service": {"namespace": SHOP, "name": "nobody"}}
 
 
 def container(*args: str, **rest: Any) -> Object:
-    """One of the lab's image that runs this command of it."""
+    """Return a container that runs an agnhost command."""
     resources = {"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"memory": "32Mi"}}
     given = {"name": "app", "image": IMAGE, "imagePullPolicy": "IfNotPresent", "args": [*args], "resources": resources}
     return given | rest
 
 
 def pod(name: str, *args: str, **spec: Any) -> Object:
-    """A pod that nobody manages."""
+    """Return a pod without a controller."""
     bare = {"automountServiceAccountToken": False, "priorityClassName": "serving", "containers": [container(*args)]}
-    return named("Pod", name, spec={**bare, **spec})
+    return manifest("Pod", name, spec={**bare, **spec})
 
 
-def on_template(**spec: Any) -> Deed:
+def on_template(**spec: Any) -> Mutation:
     """The pod template changed while the rollout is paused: the pods that run are untouched."""
     return patched(WEB, {"spec": {"paused": True, "template": {"spec": spec}}})
 
 
-def with_container(**changed: Any) -> Deed:
-    """The same for fields of its container."""
+def with_container(**changed: Any) -> Mutation:
+    """Return a mutation that changes container fields in the pod template while the rollout is paused."""
 
-    def deed(lab: Lab, rest: Rest) -> AbstractContextManager[None]:
+    def mutation(lab: Lab, rest: Rest) -> AbstractContextManager[None]:
         current = rest.get(WEB, dict)["spec"]["template"]["spec"]["containers"][0]
         return on_template(containers=[{**current, **changed}])(lab, rest)
 
-    return deed
+    return mutation
 
 
 def workload(name: str, spec: Mapping[str, Any] | None = None, **pod: Any) -> Object:
@@ -62,7 +62,7 @@ def workload(name: str, spec: Mapping[str, Any] | None = None, **pod: Any) -> Ob
         "topologySpreadConstraints": spread,
         "containers": [container("pause")],
     }
-    return named(
+    return manifest(
         "Deployment",
         name,
         "apps/v1",
@@ -79,7 +79,7 @@ def workload(name: str, spec: Mapping[str, Any] | None = None, **pod: Any) -> Ob
 
 def budget(name: str, labels: Mapping[str, str]) -> Object:
     spec = {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow", "selector": {"matchLabels": labels}}
-    return named("PodDisruptionBudget", name, "policy/v1", spec=spec)
+    return manifest("PodDisruptionBudget", name, "policy/v1", spec=spec)
 
 
 def annotated(each: Object, **annotations: str) -> Object:
@@ -87,15 +87,15 @@ def annotated(each: Object, **annotations: str) -> Object:
 
 
 def drifted() -> Object:
-    applied = named("ConfigMap", "drifted", data={"colour": "green"})
+    applied = manifest("ConfigMap", "drifted", data={"colour": "green"})
     last = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(applied)}
     return annotated({**applied, "data": {"colour": "red"}}, **last)
 
 
 def autoscaler(name: str) -> Object:
-    """One that wants ever more: it measures memory, of which every process has more than a mebibyte."""
+    """Return an HPA that always wants more replicas, because its memory target is 1 MiB."""
     memory = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "1Mi"}}
-    return named(
+    return manifest(
         "HorizontalPodAutoscaler",
         name,
         "autoscaling/v2",
@@ -109,8 +109,8 @@ def autoscaler(name: str) -> Object:
 
 
 def webhook(name: str, policy: str, bundle: str = "") -> Object:
-    """Called for objects of a group that doesn't exist, so that it is in nobody's way."""
-    client = {**NOBODY, **({"caBundle": bundle} if bundle else {})}
+    """Return a webhook for an API group that doesn't exist, so that it blocks no request."""
+    client = {**MISSING_BACKEND, **({"caBundle": bundle} if bundle else {})}
     rule = {"apiGroups": ["situations.example"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["*"]}
     selector = {"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "In", "values": [SHOP]}]}
     hook = {
@@ -123,7 +123,7 @@ def webhook(name: str, policy: str, bundle: str = "") -> Object:
         "admissionReviewVersions": ["v1"],
         "namespaceSelector": selector,
     }
-    return named(
+    return manifest(
         "ValidatingWebhookConfiguration", name, "admissionregistration.k8s.io/v1", namespace="", webhooks=[hook]
     )
 
@@ -135,9 +135,9 @@ def aggregated() -> Object:
         "groupPriorityMinimum": 1000,
         "versionPriority": 15,
         "insecureSkipTLSVerify": True,
-        "service": NOBODY["service"],
+        "service": MISSING_BACKEND["service"],
     }
-    return named("APIService", "v1.situations.example", "apiregistration.k8s.io/v1", namespace="", spec=spec)
+    return manifest("APIService", "v1.situations.example", "apiregistration.k8s.io/v1", namespace="", spec=spec)
 
 
 def binding(name: str, role: str, kind: str, subject: str) -> Object:
@@ -145,31 +145,31 @@ def binding(name: str, role: str, kind: str, subject: str) -> Object:
     who |= {"namespace": SHOP} if kind == "ServiceAccount" else {"apiGroup": "rbac.authorization.k8s.io"}
     reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}
     api = "rbac.authorization.k8s.io/v1"
-    return named("ClusterRoleBinding", name, api, namespace="", roleRef=reference, subjects=[who])
+    return manifest("ClusterRoleBinding", name, api, namespace="", roleRef=reference, subjects=[who])
 
 
-def held() -> Object:
-    """What can't be deleted, because nobody removes its finalizer."""
-    each = named("ConfigMap", "held")
+def config_map_with_finalizer() -> Object:
+    """Return a ConfigMap with a finalizer that no controller removes."""
+    each = manifest("ConfigMap", "held")
     each["metadata"]["finalizers"] = ["situations.example/never"]
     return each
 
 
 def token() -> Object:
     of = {"kubernetes.io/service-account.name": "web"}
-    return annotated(named("Secret", "token", type="kubernetes.io/service-account-token"), **of)
+    return annotated(manifest("Secret", "token", type="kubernetes.io/service-account-token"), **of)
 
 
 def ingress() -> Object:
     backend = {"service": {"name": "nobody", "port": {"number": 80}}}
     paths = [{"path": "/", "pathType": "Prefix", "backend": backend}]
-    return named("Ingress", "lost", "networking.k8s.io/v1", spec={"rules": [{"http": {"paths": paths}}]})
+    return manifest("Ingress", "lost", "networking.k8s.io/v1", spec={"rules": [{"http": {"paths": paths}}]})
 
 
 def outside() -> tuple[Object, Object]:
     """A Service without selector, and the only address behind it."""
-    service = named("Service", "outside", spec={"ports": [{"name": "db", "port": 5432}]})
-    addresses = named(
+    service = manifest("Service", "outside", spec={"ports": [{"name": "db", "port": 5432}]})
+    addresses = manifest(
         "EndpointSlice",
         "outside-1",
         "discovery.k8s.io/v1",

@@ -1,4 +1,4 @@
-"""A second reference application beside the lab's, for situations to happen to: nothing is wrong with it."""
+"""A healthy copy of the reference application, which situations modify."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import Any
 
 import yaml
 
+from evenkeel.clusters import addons
 from evenkeel.kube.rest import Rest
-from evenkeel.lab import addons
 from evenkeel.lab.readiness import wait_for, workload_missing
-from tests.lab.situations import deeds
-from tests.lab.situations.deeds import Object
+from tests.lab.situations import mutations
+from tests.lab.situations.mutations import Object
 
 SHOP = "situations"
 MANIFEST = Path(addons.__file__).with_name("reference.yaml")
@@ -24,8 +24,8 @@ LABELS = {"app": "web"}
 READY_S = 60.0
 
 
-def named(kind: str, name: str, api_version: str = "v1", namespace: str = SHOP, **rest: Any) -> Object:
-    """An object of the shop's namespace; of none when that is empty."""
+def manifest(kind: str, name: str, api_version: str = "v1", namespace: str = SHOP, **rest: Any) -> Object:
+    """Return an object in the test application's namespace, or a cluster-scoped one if `namespace` is empty."""
     metadata = {"name": name} | ({"namespace": namespace} if namespace else {})
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata, **rest}
 
@@ -54,8 +54,8 @@ def open_shop(rest: Rest) -> Iterator[None]:
     every = list(objects())
     try:
         for each in every:
-            deeds.create(rest, each)
+            mutations.create(rest, each)
         wait_for("the shop", lambda: workload_missing(rest, WEB), READY_S)
         yield
     finally:
-        deeds.delete(rest, every[0])
+        mutations.delete(rest, every[0])

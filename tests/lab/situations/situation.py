@@ -1,22 +1,22 @@
-"""A situation: what is done to the lab, and exactly what an audit then says otherwise."""
+"""The definition of a situation: a change to the lab and its expected effect on an audit."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from tests.lab.situations.deeds import Deed
-from tests.lab.situations.eye import Changes
+from tests.lab.situations.auditor import Changes
+from tests.lab.situations.mutations import Mutation
 
 
 @dataclass(frozen=True)
 class Situation:
-    """Something that is wrong: how it comes about, exactly what changes in an audit, and why no more and no less.
+    """A misconfiguration, the exact changes it causes in an audit, and why.
 
-    `within_s` is how long the cluster may take to show it. `evidence`: more than objects must be looked at.
+    `within_s` is how long the cluster may take to show it. `evidence` is set if API objects alone don't show it.
     """
 
     name: str
-    deed: Deed
+    mutation: Mutation
     expected: Changes
     why: str
     within_s: float = 30

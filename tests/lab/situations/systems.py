@@ -1,12 +1,12 @@
-"""One mistake for each control that judges real systems, in the objects as these systems have them."""
+"""One misconfiguration of a real system for each control that evaluates such systems."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from evenkeel.lab.artifacts.versions import IMAGES
-from tests.lab.situations.deeds import Deed, both, made, patched, removed, rewritten
-from tests.lab.situations.shop import named
+from evenkeel.clusters.versions import IMAGES
+from tests.lab.situations.mutations import Mutation, combined, created, patched, removed, rewritten
+from tests.lab.situations.shop import manifest
 
 HERE = "namespaces/reference"
 APPS, CORE = f"/apis/apps/v1/{HERE}", f"/api/v1/{HERE}"
@@ -16,27 +16,27 @@ ISTIO = "/apis/networking.istio.io/v1/namespaces/shop"
 ROUTE, RULE = f"{ISTIO}/virtualservices/shop", f"{ISTIO}/destinationrules/shop"
 INJECTOR = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/istio-sidecar-injector"
 
-NOTHING = made()
+NOTHING = created()
 
 
 @dataclass(frozen=True)
-class Mistake:
-    """What is done, and the object that the control then names. Before and after, it has nothing to say."""
+class Misconfiguration:
+    """A mutation and the object that the control reports for it. The control passes without the mutation."""
 
     control: str
     what: str
-    deed: Deed
-    finds: str
-    given: Deed = NOTHING  # what must be there for the control to have something to judge
+    mutation: Mutation
+    reported_object: str
+    given: Mutation = NOTHING  # what must be there for the control to have something to judge
 
 
-def replicas(kind: str, name: str, count: int, where: str = APPS) -> Deed:
+def replicas(kind: str, name: str, count: int, where: str = APPS) -> Mutation:
     return patched(f"{where}/{kind}/{name}", {"spec": {"replicas": count}})
 
 
-def _foreign() -> Deed:
-    """An address behind Redis that is no pod's."""
-    each = named(
+def _foreign_endpoint() -> Mutation:
+    """Return a mutation that adds an endpoint without a pod to the Redis Service."""
+    each = manifest(
         "EndpointSlice",
         "redis-by-hand",
         "discovery.k8s.io/v1",
@@ -46,11 +46,11 @@ def _foreign() -> Deed:
         ports=[{"name": "redis", "port": 6379, "protocol": "TCP"}],
     )
     each["metadata"]["labels"] = {"kubernetes.io/service-name": "redis"}
-    return made(each)
+    return created(each)
 
 
-def _ignorant() -> Deed:
-    """A pod of DNS that knows no name."""
+def _nxdomain_dns_pod() -> Mutation:
+    """Return a mutation that adds a DNS pod that responds with NXDOMAIN to every query."""
     corefile = ".:53 {\n    template ANY ANY {\n        rcode NXDOMAIN\n    }\n}\n"
     server = {
         "name": "coredns",
@@ -59,65 +59,69 @@ def _ignorant() -> Deed:
         "volumeMounts": [{"name": "configuration", "mountPath": "/etc/coredns"}],
     }
     volume = {"name": "configuration", "configMap": {"name": "ignorant"}}
-    pod = named("Pod", "ignorant", namespace="kube-system", spec={"containers": [server], "volumes": [volume]})
+    pod = manifest("Pod", "ignorant", namespace="kube-system", spec={"containers": [server], "volumes": [volume]})
     pod["metadata"]["labels"] = {"k8s-app": "kube-dns"}
-    return made(named("ConfigMap", "ignorant", namespace="kube-system", data={"Corefile": corefile}), pod)
+    return created(manifest("ConfigMap", "ignorant", namespace="kube-system", data={"Corefile": corefile}), pod)
 
 
-def _anywhere() -> Deed:
+def _volume_without_node_affinity() -> Mutation:
     """A volume without a node: its path is a different directory on each one."""
     spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/srv/data"}}
-    return made(named("PersistentVolume", "by-hand", namespace="", spec=spec))
+    return created(manifest("PersistentVolume", "by-hand", namespace="", spec=spec))
 
 
-def hot(name: str) -> Deed:
+def hot_reloaded(name: str) -> Mutation:
     """A ConfigMap of Argo CD that must change without a restart."""
     annotations = {"evenkeel.dev/hot-reload": "true"}
     return patched(f"/api/v1/namespaces/argocd/configmaps/{name}", {"metadata": {"annotations": annotations}})
 
 
-def wave(number: str) -> Deed:
+def wave(number: str) -> Mutation:
     annotations = {"argocd.argoproj.io/sync-wave": number}
     return patched("/apis/apps/v1/namespaces/orders/deployments/orders", {"metadata": {"annotations": annotations}})
 
 
-MISTAKES: dict[str, list[Mistake]] = {
-    "": [Mistake("ACC-10", "a pod of DNS that knows no name", _ignorant(), "Pod kube-system/ignorant")],
+MISCONFIGURATIONS: dict[str, list[Misconfiguration]] = {
+    "": [
+        Misconfiguration("ACC-10", "a pod of DNS that knows no name", _nxdomain_dns_pod(), "Pod kube-system/ignorant")
+    ],
     "etcd": [
-        Mistake(
+        Misconfiguration(
             "ACC-11", "an even number of members", replicas("statefulsets", "etcd", 2), "StatefulSet reference/etcd"
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-06",
             "no network policy",
-            both(removed(f"{POLICIES}/default-deny"), removed(f"{POLICIES}/etcd")),
+            combined(removed(f"{POLICIES}/default-deny"), removed(f"{POLICIES}/etcd")),
             "Namespace reference",
         ),
     ],
     "redis": [
-        Mistake("ACC-03", "an address of nobody", _foreign(), "Service reference/redis"),
-        Mistake(
+        Misconfiguration("ACC-03", "an address of nobody", _foreign_endpoint(), "Service reference/redis"),
+        Misconfiguration(
             "ACC-04",
             "requests stay on their node",
             patched(f"{CORE}/services/redis", {"spec": {"internalTrafficPolicy": "Local"}}),
             "Service reference/redis",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-05",
             "clients get members that are not Ready",
             patched(f"{CORE}/services/redis", {"spec": {"publishNotReadyAddresses": True}}),
             "Service reference/redis",
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-17",
             "no limit of memory",
             rewritten(f"{CORE}/configmaps/redis", ("maxmemory 96mb", "")),
             "StatefulSet reference/redis",
         ),
     ],
-    "etcd seaweedfs": [Mistake("LCM-11", "a volume on any node", _anywhere(), "PersistentVolume by-hand")],
+    "etcd seaweedfs": [
+        Misconfiguration("LCM-11", "a volume on any node", _volume_without_node_affinity(), "PersistentVolume by-hand")
+    ],
     "rabbitmq": [
-        Mistake(
+        Misconfiguration(
             "LCM-16",
             "both parts of a divided cluster go on",
             rewritten(f"{CORE}/configmaps/rabbitmq", ("pause_minority", "ignore")),
@@ -125,7 +129,7 @@ MISTAKES: dict[str, list[Mistake]] = {
         ),
     ],
     "kafka": [
-        Mistake(
+        Misconfiguration(
             "LCM-16",
             "one copy is enough",
             rewritten(f"{CORE}/configmaps/kafka", ("min.insync.replicas=2", "min.insync.replicas=1")),
@@ -133,7 +137,7 @@ MISTAKES: dict[str, list[Mistake]] = {
         ),
     ],
     "postgresql": [
-        Mistake(
+        Misconfiguration(
             "LCM-18",
             "no backup",
             patched(f"/apis/batch/v1/{HERE}/cronjobs/postgresql-backup", {"spec": {"suspend": True}}),
@@ -141,7 +145,7 @@ MISTAKES: dict[str, list[Mistake]] = {
         ),
     ],
     "alertmanager prometheus victorialogs jaeger": [
-        Mistake(
+        Misconfiguration(
             "LCM-09",
             "an agent on one node only",
             patched(
@@ -150,28 +154,28 @@ MISTAKES: dict[str, list[Mistake]] = {
             ),
             "Node worker-2",
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-10",
             "an agent forgets what it has read",
-            both(
+            combined(
                 patched(f"{APPS}/daemonsets/vlagent", {"spec": {"updateStrategy": {"type": "OnDelete"}}}),
                 rewritten(f"{APPS}/daemonsets/vlagent", ("-tmpDataPath=/data", "-tmpDataPath=/tmp")),
             ),
             "DaemonSet reference/vlagent",
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-12",
             "a single Prometheus",
             replicas("statefulsets", "prometheus", 1),
             "StatefulSet reference/prometheus",
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-14",
             "a rule that is none",
             rewritten(f"{CORE}/configmaps/prometheus", ("has_leader == 0", "has_leader = 0")),
             "ConfigMap reference/prometheus",
         ),
-        Mistake(
+        Misconfiguration(
             "LCM-15",
             "traces are thrown away with their pod",
             rewritten(f"{CORE}/configmaps/jaeger", ("ephemeral: false", "ephemeral: true")),
@@ -179,7 +183,7 @@ MISTAKES: dict[str, list[Mistake]] = {
         ),
     ],
     "etcd traefik redis postgresql rabbitmq shop": [
-        Mistake(
+        Misconfiguration(
             "ACC-06",
             "a route to nobody",
             rewritten(
@@ -187,55 +191,61 @@ MISTAKES: dict[str, list[Mistake]] = {
             ),
             "HTTPRoute reference/shop",
         ),
-        Mistake("ACC-07", "a gateway without a budget", removed(f"{BUDGETS}/traefik"), "Deployment reference/traefik"),
+        Misconfiguration(
+            "ACC-07", "a gateway without a budget", removed(f"{BUDGETS}/traefik"), "Deployment reference/traefik"
+        ),
     ],
     "argocd": [
-        Mistake(
+        Misconfiguration(
             "LCM-08",
             "variables don't change",
-            hot("argocd-cmd-params-cm"),
+            hot_reloaded("argocd-cmd-params-cm"),
             "StatefulSet argocd/argocd-application-controller",
-            given=hot("argocd-ssh-known-hosts-cm"),
+            given=hot_reloaded("argocd-ssh-known-hosts-cm"),
         ),
-        Mistake("LCM-22", "a wave that is no number", wave("late"), "Deployment orders/orders", given=wave("1")),
+        Misconfiguration(
+            "LCM-22", "a wave that is no number", wave("late"), "Deployment orders/orders", given=wave("1")
+        ),
     ],
     "istio": [
-        Mistake(
+        Misconfiguration(
             "ACC-20",
             "a single istiod",
             replicas("deployments", "istiod", 1, "/apis/apps/v1/namespaces/istio-system"),
             "Deployment istio-system/istiod",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-21",
             "a gateway without a budget",
             removed("/apis/policy/v1/namespaces/shop/poddisruptionbudgets/gateway"),
             "Deployment shop/gateway",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-09",
             "no rate limit",
             removed("/apis/networking.istio.io/v1alpha3/namespaces/shop/envoyfilters/limit"),
             "VirtualService shop/shop",
         ),
-        Mistake("ACC-22", "a subset of nobody", rewritten(ROUTE, ('"v2"', '"v3"')), "VirtualService shop/shop"),
-        Mistake(
+        Misconfiguration(
+            "ACC-22", "a subset of nobody", rewritten(ROUTE, ('"v2"', '"v3"')), "VirtualService shop/shop"
+        ),
+        Misconfiguration(
             "ACC-23",
             "all weights are zero",
             rewritten(ROUTE, ('"weight": 80', '"weight": 0'), ('"weight": 20', '"weight": 0')),
             "VirtualService shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-24",
             "one pod for a subset",
             replicas("deployments", "shop-v2", 1, "/apis/apps/v1/namespaces/shop"),
             "DestinationRule shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-25",
             "two rules for one host",
-            made(
-                named(
+            created(
+                manifest(
                     "DestinationRule",
                     "second",
                     "networking.istio.io/v1",
@@ -245,25 +255,25 @@ MISTAKES: dict[str, list[Mistake]] = {
             ),
             "DestinationRule shop/second",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-26",
             "endpoints that fail stay",
             patched(RULE, {"spec": {"trafficPolicy": {"outlierDetection": None}}}),
             "DestinationRule shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-27",
             "no limit of requests",
             patched(RULE, {"spec": {"trafficPolicy": {"connectionPool": None}}}),
             "DestinationRule shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-28",
             "too many attempts",
             rewritten(ROUTE, ('"attempts": 2', '"attempts": 20')),
             "VirtualService shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-29",
             "plain text is accepted",
             patched(
@@ -272,7 +282,7 @@ MISTAKES: dict[str, list[Mistake]] = {
             ),
             "PeerAuthentication istio-system/default",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-30",
             "nobody has this name",
             rewritten(
@@ -280,13 +290,13 @@ MISTAKES: dict[str, list[Mistake]] = {
             ),
             "AuthorizationPolicy shop/shop",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-31",
             "a pod made while nobody added sidecars",
-            both(removed(INJECTOR), replicas("deployments", "shop-v2", 3, "/apis/apps/v1/namespaces/shop")),
+            combined(removed(INJECTOR), replicas("deployments", "shop-v2", 3, "/apis/apps/v1/namespaces/shop")),
             "Pod shop/shop-v2-*",
         ),
-        Mistake(
+        Misconfiguration(
             "ACC-32",
             "a value that was replaced",
             patched(RULE, {"spec": {"trafficPolicy": {"loadBalancer": {"simple": "LEAST_CONN"}}}}),
@@ -294,4 +304,4 @@ MISTAKES: dict[str, list[Mistake]] = {
         ),
     ],
 }
-"""By the systems that are there."""
+"""The misconfigurations, by the space-separated names of the systems that they need."""

@@ -1,11 +1,11 @@
-"""Ways in which nodes, add-ons and the control plane go wrong, in the lab: an audit says exactly that."""
+"""An audit reports exactly the node, add-on or control-plane problem that was created in the lab."""
 
 from __future__ import annotations
 
 import pytest
 
+from tests.lab.situations.auditor import Auditor
 from tests.lab.situations.cluster import SITUATIONS
-from tests.lab.situations.eye import Eye
 from tests.lab.situations.proof import prove
 from tests.lab.situations.situation import Situation
 
@@ -13,5 +13,5 @@ pytestmark = pytest.mark.lab
 
 
 @pytest.mark.parametrize("situation", SITUATIONS, ids=lambda each: each.name)
-def test_exactly_what_is_wrong_is_found(situation: Situation, eye: Eye) -> None:
-    prove(situation, eye)
+def test_audit_reports_exactly_the_expected_findings(situation: Situation, auditor: Auditor) -> None:
+    prove(situation, auditor)

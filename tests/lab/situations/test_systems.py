@@ -1,4 +1,4 @@
-"""Controls judge real systems: they pass, fail with one mistake in the objects, and pass again."""
+"""Controls pass on real systems, fail after one misconfiguration, and pass again when it is reverted."""
 
 from __future__ import annotations
 
@@ -12,54 +12,62 @@ from evenkeel.lab.lab import Lab
 from evenkeel.timing.waiting import attempts
 from tests.lab import test_delivery_on_the_lab as delivery
 from tests.lab import test_mesh_on_the_lab as mesh
-from tests.lab.added import added
 from tests.lab.example import running
-from tests.lab.situations.eye import PAUSE_S, Eye
-from tests.lab.situations.systems import MISTAKES, Mistake
+from tests.lab.reference_systems import installed_system
+from tests.lab.situations.auditor import PAUSE_S, Auditor
+from tests.lab.situations.systems import MISCONFIGURATIONS, Misconfiguration
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
-SEEN_S = 90.0
-EXAMPLES = {"istio": (mesh.EXAMPLE, mesh.missing), "argocd": (delivery.EXAMPLE, delivery.undelivered)}
+DETECTION_TIMEOUT_S = 90.0
+EXAMPLES = {"istio": (mesh.EXAMPLE, mesh.missing), "argocd": (delivery.EXAMPLE, delivery.delivery_problems)}
 
 
 @pytest.fixture(scope="module")
-def looking(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str], Eye]]:
-    """An eye on a lab with the systems that it is given; those of the test before are removed if they are others."""
-    eye, there = Eye.impatient(lab, tmp_path_factory.mktemp("profile")), ""
+def auditor_for(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str], Auditor]]:
+    """Yield a function that installs the named systems in place of the previous ones and returns an auditor."""
+    auditor, installed = Auditor.without_grace_periods(lab, tmp_path_factory.mktemp("profile")), ""
     with ExitStack() as stack:
 
-        def beside(systems: str) -> Eye:
-            nonlocal there
-            if systems != there:
+        def with_systems(systems: str) -> Auditor:
+            nonlocal installed
+            if systems != installed:
                 stack.close()
-                there = ""
+                installed = ""
                 for name in systems.split():
-                    stack.enter_context(running(lab, name, *EXAMPLES[name]) if name in EXAMPLES else added(lab, name))
-                there = systems
-            return eye
+                    stack.enter_context(
+                        running(lab, name, *EXAMPLES[name]) if name in EXAMPLES else installed_system(lab, name)
+                    )
+                installed = systems
+            return auditor
 
-        yield beside
+        yield with_systems
 
 
-def verdict(eye: Eye, mistake: Mistake, wanted: str, finds: str = "") -> str:
-    """What the control says, once that is what is wanted, or after a while."""
-    for _ in attempts(SEEN_S, every_s=PAUSE_S):
-        found, objects = eye.look(evidence=True)[mistake.control]
-        if found == wanted and (not finds or finds in objects):
+def verdict(auditor: Auditor, misconfiguration: Misconfiguration, wanted: str, reported_object: str = "") -> str:
+    """Poll the control until it has the wanted verdict. After a timeout, return its verdict and objects."""
+    for _ in attempts(DETECTION_TIMEOUT_S, every_s=PAUSE_S):
+        found, objects = auditor.audit(evidence=True)[misconfiguration.control]
+        if found == wanted and (not reported_object or reported_object in objects):
             return wanted
     return f"{found} {sorted(objects)}"
 
 
 @pytest.mark.parametrize(
-    ("systems", "mistake"),
-    [pytest.param(there, one, id=f"{one.control} {one.what}") for there, every in MISTAKES.items() for one in every],
+    ("systems", "misconfiguration"),
+    [
+        pytest.param(installed, one, id=f"{one.control} {one.what}")
+        for installed, every in MISCONFIGURATIONS.items()
+        for one in every
+    ],
 )
-def test_a_control_passes_and_finds_a_mistake(looking: Callable[[str], Eye], systems: str, mistake: Mistake) -> None:
-    eye = looking(systems)
-    eye.controls = [catalogue.controls()[mistake.control]]
-    with mistake.given(eye.lab, eye.rest):
-        assert verdict(eye, mistake, "pass") == "pass"
-        with mistake.deed(eye.lab, eye.rest):
-            assert verdict(eye, mistake, "fail", mistake.finds) == "fail"
-        assert verdict(eye, mistake, "pass") == "pass"
+def test_control_fails_only_while_the_system_is_misconfigured(
+    auditor_for: Callable[[str], Auditor], systems: str, misconfiguration: Misconfiguration
+) -> None:
+    auditor = auditor_for(systems)
+    auditor.controls = [catalogue.all_controls()[misconfiguration.control]]
+    with misconfiguration.given(auditor.lab, auditor.rest):
+        assert verdict(auditor, misconfiguration, "pass") == "pass"
+        with misconfiguration.mutation(auditor.lab, auditor.rest):
+            assert verdict(auditor, misconfiguration, "fail", misconfiguration.reported_object) == "fail"
+        assert verdict(auditor, misconfiguration, "pass") == "pass"

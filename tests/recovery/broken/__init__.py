@@ -1,7 +1,6 @@
-"""Set-ups of the lab that are broken on purpose, each in one way that is met in the field, and mended afterwards.
+"""Deliberately broken lab setups that make recovery controls fail, and that are reverted afterwards.
 
-What a control of recovery must see failing; `record.py --broken NAME` breaks, runs and records. A new one is a function
-here, in the file of what it breaks, and a name in SETUPS.
+`record.py --broken NAME` applies one and records a run. To add one, write a function and list it in SETUPS.
 """
 
 from __future__ import annotations
@@ -10,11 +9,11 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 
 from evenkeel.lab.lab import Lab
-from tests.lab.bad_subjects import Deployed
+from tests.lab.fragile_apps import DeployedApp
 from tests.recovery.broken import applications, cluster, etcd, front
 
-SetUp = Callable[[Lab], AbstractContextManager[Deployed | None]]
-"""Breaks the lab and gives the application to aim at, where it made one of its own."""
+SetUp = Callable[[Lab], AbstractContextManager[DeployedApp | None]]
+"""A context manager that breaks the lab and yields the application to test, if it deploys one."""
 
 SETUPS: dict[str, SetUp] = {
     "together": applications.together,

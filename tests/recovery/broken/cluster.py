@@ -1,4 +1,4 @@
-"""Parts of the cluster that were set up carelessly, and automation that undoes what it should leave alone."""
+"""Misconfigured cluster components, and automation that interferes with recovery."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ import msgspec
 import yaml
 from cryptography import x509
 
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.aside import shell
-from evenkeel.chaos.faults.control_plane import certificates, own_webhook
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.control_plane import certificates, helper_webhook
 from evenkeel.chaos.faults.etcd import members
+from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.nodes import resource_hog
 from evenkeel.chaos.faults.pods import autoscaled, endpoints
 from evenkeel.clusters.cluster import ClusterError
+from evenkeel.clusters.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import Rest, RestError, name
-from evenkeel.lab.artifacts.versions import IMAGES
+from evenkeel.kube.rest import Rest, RestError, quote_name
 from evenkeel.lab.lab import Lab
 
 PROXY = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
@@ -34,7 +34,7 @@ WITHIN_S = 120.0
 @contextmanager
 def proxy_cleans_up_when_it_starts(lab: Lab) -> Iterator[None]:
     """kube-proxy takes all rules away before it starts, and is in no hurry to write new ones."""
-    rest = Rest.of(lab)
+    rest = Rest.for_cluster(lab)
     container = msgspec.json.decode(rest.request("GET", PROXY))["spec"]["template"]["spec"]["containers"][0]
     cleaning = {
         "name": "clean",
@@ -55,12 +55,12 @@ def proxy_cleans_up_when_it_starts(lab: Lab) -> Iterator[None]:
 @contextmanager
 def proxy_hangs(lab: Lab) -> Iterator[None]:
     """As soon as the Service of F-44 has its pods, kube-proxy hangs on every node, and nobody looks after it."""
-    rest, nodes = Rest.of(lab), [n.name for n in lab.nodes()]
+    rest, nodes = Rest.for_cluster(lab), [n.name for n in lab.nodes()]
     hanging = False
 
     def hang() -> None:
         nonlocal hanging
-        pods = len(own_pods.endpoints(rest, endpoints.SERVICE))
+        pods = len(helper_pods.ready_endpoints(rest, endpoints.SERVICE))
         if not hanging and pods == endpoints.REPLICAS:
             time.sleep(1.0)  # until every node has the rules
             _signal(lab, nodes, "STOP")
@@ -70,7 +70,7 @@ def proxy_hangs(lab: Lab) -> Iterator[None]:
             hanging = False
 
     try:
-        with _all_the_time(hang, every_s=0.1):
+        with _repeatedly(hang, every_s=0.1):
             yield
     finally:
         _signal(lab, nodes, "CONT")
@@ -84,60 +84,63 @@ def _signal(lab: Lab, nodes: Sequence[str], signal: str) -> None:
 @contextmanager
 def webhook_is_put_back(lab: Lab) -> Iterator[None]:
     """Whatever deployed a webhook deploys it again when it is removed, without a server too."""
-    rest, seen = Rest.of(lab), dict[str, Any]()
+    rest, seen = Rest.for_cluster(lab), dict[str, Any]()
 
     def put_back() -> None:
-        listed = msgspec.json.decode(rest.request("GET", own_webhook.CONFIGURATIONS))["items"]
+        listed = msgspec.json.decode(rest.request("GET", helper_webhook.CONFIGURATIONS_PATH))["items"]
         ours = {one["metadata"]["name"]: one for one in listed if one["metadata"]["name"].startswith("evenkeel-")}
         for gone in seen.keys() - ours.keys():
             seen[gone]["metadata"] = {"name": gone}
-            rest.post(own_webhook.CONFIGURATIONS, seen[gone])
+            rest.post(helper_webhook.CONFIGURATIONS_PATH, seen[gone])
         seen.update(ours)
 
     try:
-        with _all_the_time(put_back, every_s=0.1):
+        with _repeatedly(put_back, every_s=0.1):
             yield
     finally:
         for webhook in seen:
-            rest.delete(f"{own_webhook.CONFIGURATIONS}/{name(webhook)}")
+            rest.delete(f"{helper_webhook.CONFIGURATIONS_PATH}/{quote_name(webhook)}")
 
 
 @contextmanager
 def scaled_down_without_metrics(lab: Lab) -> Iterator[None]:
     """Somebody's automation takes "no metrics" for "no load"."""
-    rest = Rest.of(lab)
-    ours = {"labelSelector": f"{own_pods.LABEL}={autoscaled.ROLE}"}
+    rest = Rest.for_cluster(lab)
+    ours = {"labelSelector": f"{helper_pods.ROLE_LABEL}={autoscaled.ROLE}"}
 
     def shrink() -> None:
-        for scaler in msgspec.json.decode(rest.request("GET", autoscaled.SCALERS, ours))["items"]:
+        for scaler in msgspec.json.decode(rest.request("GET", autoscaled.AUTOSCALERS_PATH, ours))["items"]:
             status = scaler.get("status", {})
             blind = any(
                 c["type"] == "ScalingActive" and c["status"] == "False" and c["reason"] != "ScalingDisabled"
                 for c in status.get("conditions", ())
             )
-            if blind and status.get("desiredReplicas", 0) > autoscaled.FEWEST:
+            if blind and status.get("desiredReplicas", 0) > autoscaled.MIN_REPLICAS:
                 target = scaler["spec"]["scaleTargetRef"]["name"]
-                rest.merge(f"{autoscaled.DEPLOYMENTS}/{name(target)}/scale", {"spec": {"replicas": autoscaled.FEWEST}})
+                rest.merge(
+                    f"{autoscaled.DEPLOYMENTS_PATH}/{quote_name(target)}/scale",
+                    {"spec": {"replicas": autoscaled.MIN_REPLICAS}},
+                )
 
-    with _all_the_time(shrink, every_s=0.5):
+    with _repeatedly(shrink, every_s=0.5):
         yield
 
 
 @contextmanager
 def busy_node_is_emptied(lab: Lab) -> Iterator[None]:
     """A descheduler takes a node with a hog for overloaded, and evicts whoever serves there instead of the hog."""
-    rest, seen = Rest.of(lab), set[str]()
+    rest, seen = Rest.for_cluster(lab), set[str]()
 
     def evict() -> None:
-        hogs = rest.items(own_pods.PATH, Pod, {"labelSelector": f"{own_pods.LABEL}={resource_hog.HOG}"})
+        hogs = rest.items(helper_pods.PODS_PATH, Pod, {"labelSelector": f"{helper_pods.ROLE_LABEL}={resource_hog.HOG}"})
         for hog in hogs:
             if hog.status.phase != "Running" or hog.name in seen:
                 continue
             seen.add(hog.name)
             for pod in rest.items(SERVING, Pod, {"fieldSelector": f"spec.nodeName={hog.spec.node_name}"}):
-                rest.delete(f"{SERVING}/{name(pod.name)}")
+                rest.delete(f"{SERVING}/{quote_name(pod.name)}")
 
-    with _all_the_time(evict, every_s=0.2):
+    with _repeatedly(evict, every_s=0.2):
         yield
 
 
@@ -148,10 +151,10 @@ def certificate_is_young(lab: Lab) -> Iterator[None]:
     settings = yaml.safe_load(before)
     user = settings["users"][0]["user"]
     old = x509.load_pem_x509_certificate(base64.b64decode(user["client-certificate-data"]))
-    master = members.masters(lab)[0]
+    master = members.running_control_planes(lab)[0]
     authority = certificates.read(lab, master, f"{certificates.PKI}/ca.crt")
     key = shell(lab, master, f"cat {certificates.PKI}/ca.key").encode()
-    young = certificates.shortened(old, authority, key, 24 * 3600.0)
+    young = certificates.reissue(old, authority, key, 24 * 3600.0)
     user["client-certificate-data"] = base64.b64encode(young).decode()
     try:
         lab.kubeconfig.write_text(yaml.safe_dump(settings))
@@ -161,8 +164,8 @@ def certificate_is_young(lab: Lab) -> Iterator[None]:
 
 
 @contextmanager
-def _all_the_time(act: Callable[[], None], every_s: float) -> Iterator[None]:
-    """In a thread of its own; what the API refuses is tried again."""
+def _repeatedly(act: Callable[[], None], every_s: float) -> Iterator[None]:
+    """Call `act` periodically in a thread during the block, ignoring API and cluster errors."""
     over = threading.Event()
 
     def work() -> None:

@@ -1,4 +1,4 @@
-"""Balancers that don't balance, or don't look."""
+"""Load balancers with a single backend or without health checks."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ WITHIN_S = 60.0
 
 
 def followers(lab: Lab) -> list[str]:
-    """The masters whose member of etcd follows, in the order in which faults choose them."""
-    leader = members.leading(lab)
-    return [node for node in members.masters(lab) if node != leader]
+    """Return the control-plane nodes with etcd followers, in the order in which faults select them."""
+    leader = members.leader_node(lab)
+    return [node for node in members.running_control_planes(lab) if node != leader]
 
 
 @contextmanager
 def knows_the_leader_only(lab: Lab) -> Iterator[None]:
     """All requests to the API go to the master that leads etcd, as if there were no other."""
-    leader = members.leading(lab)
+    leader = members.leader_node(lab)
     with _knows_only(lab, leader):
         yield
 
@@ -38,7 +38,7 @@ def knows_a_follower_only(lab: Lab) -> Iterator[None]:
 @contextmanager
 def knows_the_last_master_only(lab: Lab) -> Iterator[None]:
     """All requests to the API go to the last master."""
-    with _knows_only(lab, members.masters(lab)[-1]):
+    with _knows_only(lab, members.running_control_planes(lab)[-1]):
         yield
 
 
@@ -59,7 +59,7 @@ def _knows_only(lab: Lab, master: str) -> AbstractContextManager[None]:
 
 
 def _only(text: str, master: str) -> str:
-    """Of the API's servers only one. Pure."""
+    """Return the HAProxy configuration with only one API server."""
     before, rest = text.split("backend api-servers", 1)
     servers, after = rest.split("frontend app", 1)
     kept = [line for line in servers.splitlines(keepends=True) if not line.startswith("    server ") or master in line]
@@ -68,8 +68,8 @@ def _only(text: str, master: str) -> str:
 
 @contextmanager
 def _changed(lab: Lab, file: str, change: Callable[[str], str]) -> Iterator[None]:
-    """Both balancers with another file, and with their own again afterwards."""
-    paths = {balancer.name: balancer.root / file for balancer in lab.site.balancers}
+    """Change a configuration file on both load balancers, and restore it afterwards."""
+    paths = {balancer.name: balancer.root / file for balancer in lab.spec.balancers}
     originals = {name: path.read_text() for name, path in paths.items()}
     try:
         for name, path in paths.items():
@@ -85,11 +85,11 @@ def _changed(lab: Lab, file: str, change: Callable[[str], str]) -> Iterator[None
 
 
 def _restart(lab: Lab) -> None:
-    """Off and on, both; returns when the API answers through whichever has the address."""
-    for balancer in lab.site.balancers:
+    """Restart both load balancers and wait until the API responds."""
+    for balancer in lab.spec.balancers:
         lab.stop_balancer(balancer.name, whole=True)
         lab.start_balancer(balancer.name)
-    rest, deadline, good = Rest.of(lab), time.monotonic() + WITHIN_S, 0
+    rest, deadline, good = Rest.for_cluster(lab), time.monotonic() + WITHIN_S, 0
     while good < 10:
         try:
             rest.request("GET", "/readyz", timeout_s=1.0)

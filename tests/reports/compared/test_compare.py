@@ -1,4 +1,4 @@
-"""Two runs side by side: matched fault by fault, and nothing said that is in neither."""
+"""Two runs are compared fault by fault, and the comparison contains only what the runs recorded."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from typer.testing import CliRunner
 
 from evenkeel.cli.report import app
-from evenkeel.report import compared, runs
+from evenkeel.report import comparison_text, runs
 from evenkeel.report.comparison import Comparison, compare
 from evenkeel.result.model import Check, Cluster, Experiment, Node, Phase, Profile, Run, State, Target, Verdict
 
@@ -31,9 +31,9 @@ def run(timings: str, *experiments: Experiment) -> Run:
     )
 
 
-def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
-    told = f"another kube-scheduler leads after {takeover:.2f} s, budget 5 s" if takeover else ""
-    kept = Verdict.PASS if takeover is not None and takeover <= 5 else Verdict.FAIL
+def control_plane_power_cut(outage_s: float, takeover_s: float | None, verdict: Verdict) -> Experiment:
+    message = f"another kube-scheduler leads after {takeover_s:.2f} s, budget 5 s" if takeover_s else ""
+    takeover_verdict = Verdict.PASS if takeover_s is not None and takeover_s <= 5 else Verdict.FAIL
     return Experiment(
         name="master-power-cut",
         fault="F-10",
@@ -45,8 +45,8 @@ def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
                 name="api-write",
                 kind="api-write",
                 budget_s=4,
-                verdict=Verdict.PASS if out <= 4 else Verdict.FAIL,
-                longest_outage_s=out,
+                verdict=Verdict.PASS if outage_s <= 4 else Verdict.FAIL,
+                longest_outage_s=outage_s,
                 error_bar_s=0.05,
             )
         ],
@@ -54,9 +54,9 @@ def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
             Check(
                 name="takeover",
                 subject="kube-scheduler",
-                verdict=kept,
-                message=told or "not seen: another kube-scheduler leads",
-                seconds=takeover,
+                verdict=takeover_verdict,
+                message=message or "not seen: another kube-scheduler leads",
+                seconds=takeover_s,
                 budget_s=5,
             ),
             Check(name="acknowledged-writes", verdict=Verdict.PASS, message="all there"),
@@ -65,7 +65,7 @@ def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
             Phase(
                 kind="detected",
                 at=AT,
-                since_injection_s=out,
+                since_injection_s=outage_s,
                 event="node-not-ready",
                 node="master-1",
                 what="node master-1 is not Ready",
@@ -73,7 +73,7 @@ def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
             Phase(
                 kind="acted",
                 at=AT,
-                since_injection_s=out + 1,
+                since_injection_s=outage_s + 1,
                 event="takeover",
                 subject="kube-scheduler",
                 what="kube-scheduler on master-2 took over",
@@ -82,35 +82,41 @@ def master(out: float, takeover: float | None, verdict: Verdict) -> Experiment:
     )
 
 
-def both(slow: Experiment, fast: Experiment) -> Comparison:
+def compare_timings(slow: Experiment, fast: Experiment) -> Comparison:
     return compare(run("default", slow), run("fast", fast))
 
 
-def test_missed_budgets_are_told_with_by_how_much() -> None:
-    found = both(master(3.0, 16.2, Verdict.FAIL), master(2.2, 3.3, Verdict.PASS))
-    assert compared.summary(found, 0) == (
-        "default misses 1 of 2 budgets: F-10 takeover of kube-scheduler (16.2 s, by 11.2 s)."
+def test_summary_says_by_how_much_a_limit_was_missed() -> None:
+    comparison = compare_timings(
+        control_plane_power_cut(3.0, 16.2, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
     )
-    assert compared.summary(found, 1) == "fast meets all of its 2 budgets."
+    assert comparison_text.summary(comparison, 0) == (
+        "default misses 1 of 2 limits: F-10 takeover of kube-scheduler (16.2 s, by 11.2 s)."
+    )
+    assert comparison_text.summary(comparison, 1) == "fast meets all of its 2 limits."
 
 
-def test_what_did_not_happen_at_all_is_missed_too() -> None:
-    found = both(master(3.0, None, Verdict.FAIL), master(2.2, 3.3, Verdict.PASS))
-    assert "F-10 takeover of kube-scheduler (not seen)" in compared.summary(found, 0)
-    [row] = [row for row in found.faults[0].rows if row.kind == "time"]
+def test_a_takeover_that_never_happened_misses_its_limit() -> None:
+    comparison = compare_timings(
+        control_plane_power_cut(3.0, None, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
+    )
+    assert "F-10 takeover of kube-scheduler (not seen)" in comparison_text.summary(comparison, 0)
+    [row] = [row for row in comparison.faults[0].rows if row.kind == "time"]
     assert row.figures[1].seconds == 3.3
 
 
-def test_steps_are_matched_by_role_because_names_differ() -> None:
-    found = both(master(3.0, 16.2, Verdict.FAIL), master(2.2, 3.3, Verdict.PASS))
-    steps = {row.what: [f.seconds for f in row.figures] for row in found.faults[0].rows if row.kind == "step"}
+def test_phases_are_matched_by_node_role_and_not_by_node_name() -> None:
+    comparison = compare_timings(
+        control_plane_power_cut(3.0, 16.2, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
+    )
+    steps = {row.what: [f.seconds for f in row.figures] for row in comparison.faults[0].rows if row.kind == "step"}
     assert steps == {
         "detected: node-not-ready (control-plane)": [3.0, 2.2],
         "acted: takeover of kube-scheduler": [4.0, 3.2],
     }
 
 
-def test_pods_of_a_component_are_matched_whatever_node_they_are_named_after() -> None:
+def test_static_pods_of_a_component_are_matched_across_nodes() -> None:
     def killed(node: str, after: float) -> Experiment:
         pod = f"kube-apiserver-{node}"
         lost = Phase(kind="detected", at=AT, since_injection_s=after, event="pod-not-ready", what=f"{pod} is not Ready")
@@ -119,34 +125,38 @@ def test_pods_of_a_component_are_matched_whatever_node_they_are_named_after() ->
             name="api-server-kill", fault="F-11", verdict=Verdict.PASS, injected=AT, phases=[lost], checks=[restart]
         )
 
-    found = both(killed("master-2", 6.8), killed("master-1", 5.8)).faults[0].rows
-    assert {row.what: [f.seconds for f in row.figures] for row in found} == {
+    rows = compare_timings(killed("master-2", 6.8), killed("master-1", 5.8)).faults[0].rows
+    assert {row.what: [f.seconds for f in row.figures] for row in rows} == {
         "restart": [6.8, 5.8],
         "detected: pod-not-ready": [6.8, 5.8],
     }
 
 
-def test_rewording_every_message_changes_nothing() -> None:
-    """Nor do other names of pods, proofs and titles: a comparison goes by typed fields alone."""
-    slow, fast = run("default", master(3.0, 16.2, Verdict.FAIL)), run("fast", master(2.2, 3.3, Verdict.PASS))
+def test_comparison_does_not_depend_on_message_texts() -> None:
+    """The comparison uses only typed fields, so pod names, proofs and titles do not affect it either."""
+    slow = run("default", control_plane_power_cut(3.0, 16.2, Verdict.FAIL))
+    fast = run("fast", control_plane_power_cut(2.2, 3.3, Verdict.PASS))
     assert compare(slow, reworded(fast)) == compare(slow, fast)
 
 
-def reworded(made: Run) -> Run:
-    """The run with every text for people replaced, misleading figures included."""
-    said = "not seen: everything is fine after 99.9 s, budget 1 s"
+def reworded(original: Run) -> Run:
+    """Return the run with every human-readable text replaced by one that contains misleading numbers."""
+    misleading = "not seen: everything is fine after 99.9 s, budget 1 s"
 
     def reword(part: Any) -> Any:
         if isinstance(part, dict):
-            return {key: said if key in ("message", "what", "reason") else reword(value) for key, value in part.items()}
+            return {
+                key: misleading if key in ("message", "what", "reason") else reword(value)
+                for key, value in part.items()
+            }
         return [reword(value) for value in part] if isinstance(part, list) else part
 
-    return msgspec.convert(reword(msgspec.to_builtins(made)), Run)
+    return msgspec.convert(reword(msgspec.to_builtins(original)), Run)
 
 
-def test_a_run_of_an_earlier_version_is_compared_as_far_as_its_fields_go() -> None:
-    """It has neither events nor components: then it is not said that something was not seen."""
-    old = master(3.0, 16.2, Verdict.FAIL)
+def test_fields_missing_from_an_older_run_are_shown_as_not_recorded() -> None:
+    """An older run has no events or subjects. That must not be reported as "not seen"."""
+    old = control_plane_power_cut(3.0, 16.2, Verdict.FAIL)
     old = msgspec.structs.replace(
         old,
         checks=[msgspec.structs.replace(check, subject="") for check in old.checks],
@@ -154,7 +164,7 @@ def test_a_run_of_an_earlier_version_is_compared_as_far_as_its_fields_go() -> No
     )
     rows = {
         row.what: [f.seconds or f.missing for f in row.figures]
-        for row in both(old, master(2.2, 3.3, Verdict.PASS)).faults[0].rows
+        for row in compare_timings(old, control_plane_power_cut(2.2, 3.3, Verdict.PASS)).faults[0].rows
     }
     assert rows == {
         "api-write out": [3.0, 2.2],
@@ -165,18 +175,20 @@ def test_a_run_of_an_earlier_version_is_compared_as_far_as_its_fields_go() -> No
     }
 
 
-def test_of_several_checks_with_one_name_the_latest_counts() -> None:
-    made = master(2.2, 3.3, Verdict.PASS)
-    [takeover, *_] = made.checks
+def test_the_slowest_of_several_checks_with_the_same_name_is_used() -> None:
+    experiment = control_plane_power_cut(2.2, 3.3, Verdict.PASS)
+    [takeover, *_] = experiment.checks
     late = msgspec.structs.replace(takeover, seconds=9.0, verdict=Verdict.FAIL)
-    made = msgspec.structs.replace(made, checks=[late, takeover])
-    [row] = [row for row in both(made, made).faults[0].rows if row.kind == "time"]
+    experiment = msgspec.structs.replace(experiment, checks=[late, takeover])
+    [row] = [row for row in compare_timings(experiment, experiment).faults[0].rows if row.kind == "time"]
     assert [f.seconds for f in row.figures] == [9.0, 9.0]
 
 
-def test_times_beyond_the_recovery_budget_are_listed_whatever_was_allowed() -> None:
-    found = both(master(6.0, 16.2, Verdict.FAIL), master(2.2, 3.3, Verdict.PASS))
-    assert {row.what for _, row in found.beyond()} == {
+def test_times_over_the_default_recovery_objective_are_listed_regardless_of_their_limit() -> None:
+    comparison = compare_timings(
+        control_plane_power_cut(6.0, 16.2, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
+    )
+    assert {row.what for _, row in comparison.over_default_limit()} == {
         "api-write out",
         "takeover of kube-scheduler",
         "detected: node-not-ready (control-plane)",
@@ -184,64 +196,64 @@ def test_times_beyond_the_recovery_budget_are_listed_whatever_was_allowed() -> N
     }
 
 
-def test_a_fault_of_one_run_only_is_not_run_in_the_other() -> None:
-    found = compare(run("default", master(3.0, 16.2, Verdict.FAIL)), run("fast"))
-    assert found.faults[0].verdicts == (Verdict.FAIL, None)
-    assert all(row.figures[1].missing == "not run" for row in found.faults[0].rows)
+def test_a_fault_missing_from_one_run_is_shown_as_not_run() -> None:
+    comparison = compare(run("default", control_plane_power_cut(3.0, 16.2, Verdict.FAIL)), run("fast"))
+    assert comparison.faults[0].verdicts == (Verdict.FAIL, None)
+    assert all(row.figures[1].missing == "not run" for row in comparison.faults[0].rows)
 
 
 def test_the_same_fault_twice_is_matched_in_order() -> None:
-    slow = [master(1.0, 2.0, Verdict.PASS), master(3.0, 4.0, Verdict.PASS)]
-    fast = [master(0.1, 0.2, Verdict.PASS), master(0.3, 0.4, Verdict.PASS)]
-    found = compare(run("default", *slow), run("fast", *fast))
-    outages = [[f.seconds for f in fault.rows[0].figures] for fault in found.faults]
+    slow = [control_plane_power_cut(1.0, 2.0, Verdict.PASS), control_plane_power_cut(3.0, 4.0, Verdict.PASS)]
+    fast = [control_plane_power_cut(0.1, 0.2, Verdict.PASS), control_plane_power_cut(0.3, 0.4, Verdict.PASS)]
+    comparison = compare(run("default", *slow), run("fast", *fast))
+    outages = [[f.seconds for f in fault.rows[0].figures] for fault in comparison.faults]
     assert outages == [[1.0, 0.1], [3.0, 0.3]]
 
 
-def test_an_experiment_in_which_nothing_was_injected_has_no_figures() -> None:
+def test_an_experiment_without_injection_has_no_measurements() -> None:
     refused = Experiment(name="master-power-cut", fault="F-10", verdict=Verdict.UNKNOWN, reason="refused")
-    found = both(refused, master(2.2, 3.3, Verdict.PASS))
-    assert all(row.figures[0].seconds is None for row in found.faults[0].rows)
+    comparison = compare_timings(refused, control_plane_power_cut(2.2, 3.3, Verdict.PASS))
+    assert all(row.figures[0].seconds is None for row in comparison.faults[0].rows)
 
 
 @pytest.fixture
 def directories(tmp_path: Path) -> list[str]:
-    made = []
+    paths = []
     for timings, experiment in (
-        ("default", master(3.0, 16.2, Verdict.FAIL)),
-        ("fast", master(2.2, 3.3, Verdict.PASS)),
+        ("default", control_plane_power_cut(3.0, 16.2, Verdict.FAIL)),
+        ("fast", control_plane_power_cut(2.2, 3.3, Verdict.PASS)),
     ):
         directory = tmp_path / timings
         directory.mkdir()
         runs.write_run(run(timings, experiment), directory)
-        made.append(str(directory))
-    return made
+        paths.append(str(directory))
+    return paths
 
 
-def test_the_command_prints_a_table_for_people(directories: list[str]) -> None:
-    done = CliRunner().invoke(app, ["compare", *directories])
-    assert done.exit_code == 0, done.output
-    line = next(line for line in done.output.splitlines() if line.strip().startswith("api-write out"))
+def test_compare_prints_a_text_table_by_default(directories: list[str]) -> None:
+    result = CliRunner().invoke(app, ["compare", *directories])
+    assert result.exit_code == 0, result.output
+    line = next(line for line in result.output.splitlines() if line.strip().startswith("api-write out"))
     assert line.split() == ["api-write", "out", "4", "s", "3", "s", "±", "50", "ms", "2.2", "s", "±", "50", "ms"]
 
 
-def test_the_command_prints_markdown_with_what_was_missed_in_bold(directories: list[str]) -> None:
-    done = CliRunner().invoke(app, ["compare", *directories, "--output", "markdown"])
-    assert "| takeover of kube-scheduler | 5 s | **16.2 s** | 3.3 s |" in done.output.replace("&#45;", "-")
+def test_compare_prints_missed_limits_in_bold_in_markdown(directories: list[str]) -> None:
+    result = CliRunner().invoke(app, ["compare", *directories, "--output", "markdown"])
+    assert "| takeover of kube-scheduler | 5 s | **16.2 s** | 3.3 s |" in result.output.replace("&#45;", "-")
 
 
-def test_the_command_prints_json_and_nothing_else(directories: list[str]) -> None:
-    done = CliRunner().invoke(app, ["compare", *directories, "-o", "json"])
-    said = json.loads(done.output)
-    assert said["labels"] == ["default", "fast"]
-    assert said["faults"][0]["rows"][0]["figures"][0]["seconds"] == 3.0
+def test_compare_prints_only_json_when_requested(directories: list[str]) -> None:
+    result = CliRunner().invoke(app, ["compare", *directories, "-o", "json"])
+    document = json.loads(result.output)
+    assert document["labels"] == ["default", "fast"]
+    assert document["faults"][0]["rows"][0]["figures"][0]["seconds"] == 3.0
 
 
-def test_runs_that_judged_nothing_can_not_be_compared(tmp_path: Path) -> None:
+def test_runs_without_controls_or_faults_cannot_be_compared(tmp_path: Path) -> None:
     runs.write_run(run("fast"), tmp_path)
-    done = CliRunner().invoke(app, ["compare", str(tmp_path), str(tmp_path)])
-    assert done.exit_code == 4
-    assert "neither run has controls or faults to compare" in done.output
+    result = CliRunner().invoke(app, ["compare", str(tmp_path), str(tmp_path)])
+    assert result.exit_code == 4
+    assert "neither run has controls or faults to compare" in result.output
 
 
 def test_an_unknown_format_is_refused(directories: list[str]) -> None:

@@ -20,8 +20,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{- /* The objects of a generated RBAC file: `file`, the `role` that it names, and the `app` namespace, if it has one.
-       Only names and namespaces are changed: what is allowed stands in the file alone. */ -}}
+{{- /* Renders a generated RBAC file. Arguments: `file`, the `role` that it defines, and optionally the `app` namespace.
+       Only names and namespaces are changed: the rules come from the file. */ -}}
 {{- define "evenkeel.rbac" -}}
 {{- $root := .root }}
 {{- $own := printf "%s-%s" (include "evenkeel.name" $root) .role }}
@@ -48,7 +48,7 @@ securityContext:
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
-  # The files of a run are its owner's alone: they would not stay so if each start opened them to the group.
+  # Reports are readable by their owner only. The default policy would make them group-readable at every start.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- with .Values.image.pullSecrets }}
@@ -76,7 +76,7 @@ volumes:
     {{- end }}
 {{- end }}
 
-{{- /* `store`: whether it copies runs there. */ -}}
+{{- /* `store`: whether the container uploads runs to the object store. */ -}}
 {{- define "evenkeel.container" -}}
 {{- $store := .root.Values.reports.store }}
 {{- $copies := and .store $store.url }}
@@ -109,14 +109,14 @@ volumeMounts:
   - {name: tmp, mountPath: /tmp}
 {{- end }}
 
-{{- /* A run that was killed or evicted is tried again once; one that has a result is not. */ -}}
+{{- /* A run that was killed or evicted is retried once; a run that has a result is not. */ -}}
 {{- define "evenkeel.once" -}}
 {{- $exits := "onExitCodes: {operator: In, values: [1, 2, 3, 4, 5]}" -}}
 {{- if .shared }}
 backoffLimitPerIndex: 1
 podFailurePolicy:
   rules:
-    - action: FailIndex # the other pods have clusters of their own
+    - action: FailIndex # the other pods audit other clusters and go on
       {{ $exits }}
 {{- else }}
 backoffLimit: 1

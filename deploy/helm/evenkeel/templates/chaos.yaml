@@ -11,7 +11,7 @@ spec:
   schedule: {{ .Values.chaos.schedule | quote }}
   timeZone: {{ .Values.audit.timeZone }}
   concurrencyPolicy: Forbid
-  startingDeadlineSeconds: 600 # a fault that was planned for the night must not come in the morning
+  startingDeadlineSeconds: 600 # a fault scheduled for the night must not start in the morning
   successfulJobsHistoryLimit: 3
   failedJobsHistoryLimit: 3
   jobTemplate:
@@ -28,8 +28,8 @@ spec:
             cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
         spec:
           {{- include "evenkeel.pod" . | nindent 10 }}
-          hostname: chaos # the same every night: what a dead run has left is undone only by the host that it ran on
-          terminationGracePeriodSeconds: 120 # to undo what it has broken
+          hostname: chaos # stable, because only the same hostname rolls back the changes of a killed run
+          terminationGracePeriodSeconds: 120 # time for the rollback
           serviceAccountName: {{ $name }}-disruptor
           initContainers:
             - name: heal
@@ -74,7 +74,7 @@ metadata:
   labels: {{ include "evenkeel.labels" . | nindent 4 }}
 {{- if ne .Release.Namespace "evenkeel" }}
 ---
-# Its Lease lets one run in at a time.
+# A Lease in this namespace allows only one run at a time.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -85,7 +85,7 @@ metadata:
 {{- end }}
 {{ include "evenkeel.rbac" (dict "root" . "file" "files/disruptor.yaml" "role" "disruptor" "evidence" true "app" (splitList "/" $app | first)) }}
 ---
-# The audits before and after each fault read what every audit reads.
+# The audits before and after each fault need the same read access as the nightly audit.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

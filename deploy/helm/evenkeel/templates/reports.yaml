@@ -6,7 +6,7 @@ metadata:
   name: {{ include "evenkeel.name" $ }}
   labels: {{ include "evenkeel.labels" $ | nindent 4 }}
   annotations:
-    helm.sh/resource-policy: keep # the history of the cluster
+    helm.sh/resource-policy: keep # keep earlier reports when the release is uninstalled
 spec:
   accessModes: [{{ .accessMode }}]
   {{- with .storageClass }}

@@ -1,118 +1,156 @@
-"""F-29: a pair is a zone outage that no zone foresees: who would notice the dead worker falls together with it. In turn
-it is the update of all nodes: each comes back, and all is well, before the next one goes."""
+"""F-29: several nodes fail, together or one after another.
+
+With a pair, the controller manager that would detect the failed worker can fail with it. Rebooting the workers in turn
+is what an operating system upgrade does.
+"""
 
 from __future__ import annotations
 
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import workers
-from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import NoVictimError, Observation, Victim
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import During, SingleLeader
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import NODES
 from evenkeel.chaos.result import Check, checked
+from evenkeel.clusters.cluster import Capability
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission, Refusal, survivors
+from evenkeel.safety.rollback import Rollback
 
-PAIR, ROLLING = "pair", "rolling"
-HEALTHY_WITHIN_S = 90.0
-SETTLED_S = 3.0  # as long as a dead node may go unnoticed: what seems healthy before has not been looked at
+PAIR = "pair"
+ROLLING = "rolling"
+REBOOT_TIMEOUT_S = 90.0
+SETTLE_S = 3.0  # a failed node can go undetected this long, and the cluster looks healthy meanwhile
 
 
-class SeveralAtOnce(ZoneOutage):
+def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return refusals if the cluster cannot spare both nodes of a pair, or each worker of a rolling reboot."""
+    if victim.target == PAIR:
+        return node_failures.require_spare_nodes(context, victim)
+    cluster_state = context.cluster_state()
+    return [refusal for node in victim.nodes for refusal in survivors(cluster_state, [node])]
+
+
+def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return one footprint for a pair, or one for each worker of a rolling reboot."""
+    if victim.target == PAIR:
+        return node_failures.node_footprints(context, victim)
+    return [Footprint(nodes=[node]) for node in victim.nodes]
+
+
+def one_at_a_time(observation: Observation) -> Check:
+    """Check that no two of the victim's nodes were NotReady at the same time."""
+    down: set[str] = set()
+    most_down: set[str] = set()
+    for change in observation.after_injection:
+        kind, _, node = change.subject.partition("/")
+        if kind != "node" or node not in observation.victim.nodes:
+            continue
+        # A deleted node never becomes Ready; the injection waits for its replacement.
+        if change.new in ("Ready", None):
+            down.discard(node)
+        else:
+            down.add(node)
+        most_down = max(most_down, set(down), key=len)
+    if len(most_down) > 1:
+        return checked("one-at-a-time", False, f"{', '.join(sorted(most_down))} were not Ready at the same time")
+    return checked("one-at-a-time", True, "at most one of the rebooted nodes was not Ready at any time")
+
+
+def _is_rolling(observation: Observation) -> bool:
+    return observation.victim.target == ROLLING
+
+
+class SeveralAtOnce(Fault):
     """Several nodes fail, at once or in turn.
 
-    Target pair cuts the power of the leading master and the busiest worker together. Target rolling reboots every
-    worker, one after the other, each when all is well again.
+    Target pair cuts the power of the control-plane node of etcd's leader and of the busiest worker together. Target
+    rolling reboots every worker, one after another, each when the cluster is healthy again.
     """
 
     id = "F-29"
     title = "lose several nodes"
     targets = {
-        PAIR: "the master that leads etcd and the worker that runs most pods of the application, at once",
-        ROLLING: "every worker is rebooted, one after the other, each when all is well again",
+        PAIR: "the node of etcd's leader and the worker that runs most pods of the application, at once",
+        ROLLING: "every worker is rebooted, one after another, each when the cluster is healthy again",
     }
-    observe_s = (10, 460)
-    claims_by = (NODES,)
-    permissions = (*ZoneOutage.permissions, Permission("list", "pods"))
+    requirements = Requirements(
+        capabilities={Capability.NODE_POWER},
+        permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),
+    )
+    disruption = Disruption(safeguards=(require_spare_nodes,), footprints=footprints, soak_safe=True)
+    timing = Timing(observe_s=(10, 460), healthy_within_s=240)
+    observers = (
+        Steps(node_failures.untimed_failure_steps),
+        Until(lambda observation: _is_rolling(observation) or node_failures.all_detected(observation)),
+    )
+    checks = (
+        SingleLeader(),
+        During(lambda observation: [one_at_a_time(observation)] if _is_rolling(observation) else [], pollers=(NODES,)),
+    )
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == PAIR:
             leader = etcd.leadership(context).leader
-            pair = workers.masters(context, [leader, workers.busiest(context).name], leader, "Nodes")
-            return msgspec.structs.replace(workers.with_replicas(context, pair), target=target)
-        nodes = sorted(n.name for n in context.nodes() if not n.control_plane)
+            worker = node_failures.busiest_worker(context).name
+            pair = node_failures.nodes_with_leaders(context, [leader, worker], leader, "Nodes")
+            return msgspec.structs.replace(node_failures.with_replicas(context, pair), target=target)
+        nodes = tuple(sorted(node.name for node in context.nodes() if not node.control_plane))
         if len(nodes) < 2:
-            raise NoVictimError(f"{context.cluster.name} has {len(nodes)} worker(s): in turn needs two at least")
-        return Victim("Nodes", ", ".join(nodes), node=",".join(nodes), why="one after the other", target=target)
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        if victim.target == PAIR:
-            return super().blast(context, victim)
-        cluster_state = context.cluster_state()
-        return [r for n in victim.nodes for r in survivors(cluster_state, [n])]
-
-    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
-        if victim.target == PAIR:
-            return super().footprints(context, victim)
-        return [Footprint(nodes=[node]) for node in victim.nodes]
+            raise NoVictimError(
+                f"{context.cluster.name} has {len(nodes)} worker(s); a rolling reboot needs at least two"
+            )
+        return Victim("Nodes", ", ".join(nodes), nodes=nodes, reason="one after the other", target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """In turn: returns when the last one is back. Raises `ClusterError` when one does not get well."""
+        """Cut the power of a pair, or reboot each worker and return when the last one is back in service."""
         if victim.target == PAIR:
-            super().inject(context, victim)
+            node_failures.power_off(context, victim)
             return
         for node in victim.nodes:
             _reboot_and_wait(context, node)
 
-    def over(self, seen: Observation) -> bool:
-        return seen.victim.target == ROLLING or super().over(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return node_failures.boot_ids(context, victim)
 
-    def claims(self, seen: Observation) -> list[Check]:
-        return [one_at_a_time(seen)] if seen.victim.target == ROLLING else []
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)
 
 
 def _reboot_and_wait(context: ExperimentContext, node: str) -> None:
     """Reboot a node, and wait until it or its replacement is in service. Raises `ClusterError` after a timeout."""
-    containers = _containers(context, node)
+    containers = _container_ids(context, node)
     rebooted = VictimNodes(context.nodes(), [node])
     context.cluster.reboot(node)
-    workers.await_well(
-        lambda: context.troubles() or rebooted.poll(context) or _silent(context, node, containers),
-        HEALTHY_WITHIN_S,
-        SETTLED_S,
+    node_failures.wait_until_healthy(
+        lambda: context.health_problems() or rebooted.poll(context) or _stale_status(context, node, containers),
+        REBOOT_TIMEOUT_S,
+        SETTLE_S,
         f"the reboot of {node}",
     )
 
 
-def one_at_a_time(seen: Observation) -> Check:
-    """Never two of the nodes not Ready together: then one had not been waited for."""
-    down: set[str] = set()
-    most: set[str] = set()
-    for change in seen.later:
-        kind, _, node = change.subject.partition("/")
-        if kind == "node" and node in seen.victim.nodes:
-            # A deleted node never becomes Ready; the injection waits for its replacement.
-            (down.discard if change.new in ("Ready", None) else down.add)(node)
-            most = max(most, set(down), key=len)
-    if len(most) > 1:
-        return checked("one-at-a-time", False, f"{', '.join(sorted(most))} were not Ready at the same time")
-    return checked("one-at-a-time", True, "of the nodes rebooted in turn never two were not Ready together")
-
-
-def _containers(context: ExperimentContext, node: str) -> set[str]:
-    """Ids of those that run on a node, as its kubelet reported them last. Raises `RestError`."""
+def _container_ids(context: ExperimentContext, node: str) -> set[str]:
+    """Return the ids of the containers on a node, as its kubelet last reported them."""
     pods = context.rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
     return {c.container_id for p in pods if not p.finished for c in p.status.container_statuses or () if c.container_id}
 
 
-def _silent(context: ExperimentContext, node: str, before: set[str]) -> list[str]:
+def _stale_status(context: ExperimentContext, node: str, old_containers: set[str]) -> list[str]:
+    """Return a problem while the API still shows containers from before the node's reboot."""
     try:
-        same = before & _containers(context, node)
+        stale = old_containers & _container_ids(context, node)
     except RestError as error:
         return [str(error)]
-    return [f"{node} has not reported since its reboot"] if same else []
+    return [f"{node} has not reported since its reboot"] if stale else []

@@ -1,5 +1,7 @@
-"""F-30: nothing is left that could help anything else up again: each node must start by itself, etcd find its quorum,
-and what was promised before must be there. Outages are counted from the cut, so they contain the dark seconds."""
+"""F-30: every node loses power, and must boot and rejoin without help.
+
+Outages are measured from the power cut, so they include the time without power.
+"""
 
 from __future__ import annotations
 
@@ -8,75 +10,87 @@ from collections.abc import Mapping
 from typing import Any
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import elections, inside
-from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Observation, Step, Victim
-from evenkeel.chaos.faults.workers import PowerCut, switch_on
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults import elections, node_failures, pod_dns
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.observing.observer import Poller
+from evenkeel.clusters.cluster import Capability
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.preflight import Refusal
+from evenkeel.safety.rollback import Rollback
 
-DARK_S = 2.0
-NAMES = "names"
-ANSWERED, SILENT = "answered", "silent"
+POWER_OFF_S = 2.0
+DNS_POLLER = "names"
+RESOLVED = "answered"
+UNRESOLVED = "silent"
 
 
-class WholeClusterPowerCut(PowerCut):
+def dns_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for which a pod resolves and calls the API's Service. That tests DNS, kube-proxy and the CNI."""
+
+    def poll() -> Mapping[str, Any]:
+        try:
+            return {DNS_POLLER: RESOLVED if pod_dns.resolves(context) else UNRESOLVED}
+        except RestError:
+            return {DNS_POLLER: UNRESOLVED}
+
+    return Poller(DNS_POLLER, poll)
+
+
+def dns_steps(observation: Observation) -> list[Step]:
+    """Return the required step in which a pod can resolve a name again."""
+    resolved = observation.first_time(DNS_POLLER, lambda state: state == RESOLVED)
+    text = "a pod resolves a name and reaches its ClusterIP"
+    return [Step("recovered", resolved, "name-resolved", text, poller=DNS_POLLER, objective="names", transient=True)]
+
+
+class WholeClusterPowerCut(Fault):
     """The whole cluster loses power and comes back.
 
-    Every node is off in the same instant, and on again a moment later. All must start without help, every acknowledged
-    write be there, and names and ClusterIPs work again.
+    Every node is powered off at the same time, and on again a moment later. All must start without help, every
+    acknowledged write must survive, and DNS and ClusterIPs must work again.
     """
 
     id = "F-30"
     title = "cut the power of the whole cluster"
     targets = {"all": "every node at once, all on again after a moment"}
-    observe_s = (10, 150)
-    healthy_within_s = 240
-    settle_s = 12
-    exceeds = "every node loses power, so that nothing answers until they are back"
-    watches_leaders = True
-    permissions = (inside.PERMISSION,)
+    requirements = Requirements(capabilities={Capability.NODE_POWER}, permissions=(pod_dns.PERMISSION,))
+    disruption = Disruption(
+        footprints=node_failures.node_footprints,
+        total_loss="every node loses power, so nothing responds until they are back",
+    )
+    timing = Timing(observe_s=(10, 150), healthy_within_s=240, settle_s=12)
+    observers = (Poll(dns_poller), Steps(node_failures.failure_steps), Steps(dns_steps))
+    checks = (SingleLeader(),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        nodes = sorted(n.name for n in context.cluster.nodes())
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        nodes = tuple(sorted(node.name for node in context.cluster.nodes()))
         if not nodes:
-            raise NoVictimError(f"{context.cluster.name} has no nodes that its provider knows")
-        inside.require(context)
+            raise NoVictimError(f"the provider of {context.cluster.name} knows none of its nodes")
+        pod_dns.require_baseline(context)
         return Victim(
             "Cluster",
             context.cluster.name,
-            node=",".join(nodes),
-            why=f"{len(nodes)} nodes",
-            leads=elections.LEADERS,
+            nodes=nodes,
+            reason=f"{len(nodes)} nodes",
+            leader_of=elections.ELECTED_COMPONENTS,
             replicas=sum(pod.ready for pod in context.app_pods()),
         )
 
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        """None: nothing has to be left, and `exceeds` asks for the permission."""
-        return []
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        """A pod resolves the API's name and calls it by its ClusterIP: DNS, proxies and pod network in one."""
-
-        def look() -> Mapping[str, Any]:
-            try:
-                return {NAMES: ANSWERED if inside.answered(context) else SILENT}
-            except RestError:
-                return {NAMES: SILENT}
-
-        return [Watched(NAMES, look)]
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Every node has booted anew."""
-        return super().proven(victim, before, after) and "off" not in after.values()
-
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        super().inject(context, victim)
-        time.sleep(DARK_S)
-        switch_on(context.cluster, victim.nodes)
+        node_failures.power_off(context, victim)
+        time.sleep(POWER_OFF_S)
+        node_failures.power_on(context.cluster, victim.nodes)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        answered = seen.first(NAMES, lambda said: said == ANSWERED)
-        what = "a pod resolves a name and reaches its ClusterIP"
-        names = Step("recovered", answered, "name-resolved", what, looks=NAMES, budget="names", passes=True)
-        return [*super().steps(seen), names]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return node_failures.boot_ids(context, victim)
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return node_failures.have_rebooted(before, after)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

@@ -1,48 +1,71 @@
-"""F-09: what a zone is, the provider says. In the worst one the leaders fall together with a part of the application,
-so that nobody notices the dead worker before there is a new controller-manager."""
+"""F-09: every node of one zone loses power. The cluster's provider says which zone a node is in.
+
+In the worst case the leaders fail together with a part of the application, and the failed workers are not detected
+until another controller manager has taken over.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
 
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import NoVictimError, Victim
-from evenkeel.chaos.faults.workers import MastersHit, PowerCut, masters, with_replicas
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.rollback import Rollback
 
 
-class ZoneOutage(MastersHit, PowerCut):
+class ZoneOutage(Fault):
     """A zone loses power.
 
-    Every node of it at once, masters and workers. Target leader is the zone of the master that leads etcd, target
-    follower another one.
+    All its nodes fail at once, control-plane nodes and workers. Target leader is the zone of etcd's leader, and target
+    follower is another one.
     """
 
     id = "F-09"
     title = "cut the power of a zone"
     targets = {
-        "leader": "the zone of the master that leads etcd",
-        "follower": "of the others, the one that runs most pods of the application",
+        "leader": "the zone of etcd's leader",
+        "follower": "of the other zones, the one that runs most pods of the application",
     }
-    observe_s = (8, 460)
-    healthy_within_s = 240
-    soaks = True
-    replaced_in_time = False
+    requirements = Requirements(
+        capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
+    )
+    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    timing = Timing(observe_s=(8, 460), healthy_within_s=240)
+    observers = (Steps(node_failures.untimed_failure_steps), Until(node_failures.all_detected))
+    checks = (SingleLeader(),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         zones: dict[str, list[str]] = defaultdict(list)
         for node in context.cluster.nodes():
             if node.zone:
                 zones[node.zone].append(node.name)
         if len(zones) < 2:
-            raise NoVictimError(
-                f"{context.cluster.name} has {len(zones)} zone(s): losing the only one loses everything"
-            )
+            raise NoVictimError(f"{context.cluster.name} has {len(zones)} zone(s); a zone outage needs at least two")
         leader = etcd.leadership(context).leader
-        wanted = {zone: sorted(nodes) for zone, nodes in zones.items() if (leader in nodes) == (target == "leader")}
-        if not wanted:
-            raise NoVictimError(f"etcd is led by {leader!r}, which is in none of the zones {', '.join(sorted(zones))}")
-        found = [
-            with_replicas(context, masters(context, nodes, leader, "Zone", zone)) for zone, nodes in wanted.items()
+        eligible = {zone: sorted(nodes) for zone, nodes in zones.items() if (leader in nodes) == (target == "leader")}
+        if not eligible:
+            raise NoVictimError(
+                f"etcd is led by {leader!r}, which is in none of the zones {', '.join(sorted(zones))}; use --target "
+                "follower"
+            )
+        candidates = [
+            node_failures.with_replicas(context, node_failures.nodes_with_leaders(context, nodes, leader, "Zone", zone))
+            for zone, nodes in eligible.items()
         ]
-        return min(found, key=lambda victim: (-victim.replicas, victim.name))
+        return min(candidates, key=lambda victim: (-victim.replicas, victim.name))
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        node_failures.power_off(context, victim)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return node_failures.boot_ids(context, victim)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

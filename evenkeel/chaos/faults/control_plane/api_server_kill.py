@@ -1,46 +1,58 @@
-"""F-11: SIGKILL to the process of the static pod, in its node."""
+"""F-11: the process of one API server gets SIGKILL."""
 
 from __future__ import annotations
 
+from functools import partial
+
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, restarts, static_pods
-from evenkeel.chaos.faults.fault import NoVictimError, Observation, Step, Victim
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
-from evenkeel.safety.preflight import Permission, Refusal
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.preflight import Permission
 
 
-class ApiServerKill(restarts.ContainerRestart):
+class ApiServerKill(Fault):
     """An API server is killed.
 
-    The others serve on behind the balancer, and the kubelet restarts the one that was killed.
+    The other API servers keep serving behind the load balancer, and the kubelet restarts the killed one.
     """
 
     id = "F-11"
     title = "kill an API server"
-    targets = {"any": "the one with the fewest restarts", "leader": "that of the node whose controller-manager leads"}
-    soaks = True
-    watches_leaders = True
-    permissions = (Permission("get", "pods", "", "kube-system"),)
+    targets = {
+        "any": "the API server with the fewest restarts",
+        "leader": "the API server on the node of the leading controller manager",
+    }
+    requirements = Requirements(
+        capabilities={Capability.NODE_EXEC}, permissions=(Permission("get", "pods", "", "kube-system"),)
+    )
+    disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),), soak_safe=True)
+    timing = Timing(verify_timeout_s=60.0)
+    observers = (Steps(restarts.static_pod_steps),)
+    checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        """The kubelet waits longer before every further restart: one that was killed lately would come back late."""
-        pods = [p for p in context.cluster_state().component(API_SERVER) if p.ready]
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one."""
+        pods = [pod for pod in context.cluster_state().component(API_SERVER) if pod.ready]
         if target == "leader":
             node = elections.leader(context, "kube-controller-manager").node
-            pods = [p for p in pods if p.spec.node_name == node]
+            pods = [pod for pod in pods if pod.spec.node_name == node]
         if not pods:
-            raise NoVictimError(f"no Ready pod of {API_SERVER} in kube-system; is the control plane visible here?")
-        pod = min(pods, key=lambda p: (p.restarts, p.name))
-        return Victim.of(pod, why=f"on {pod.spec.node_name}", container=API_SERVER)
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return elections.no_successor(context, API_SERVER, victim.node)
-
-    def restarts(self, victim: Victim) -> set[str]:
-        return {victim.name}
+            raise NoVictimError(f"no Ready pod of {API_SERVER} in kube-system; a managed control plane can't be hit")
+        selected = min(pods, key=lambda pod: (pod.restarts, pod.name))
+        return Victim.from_pods(selected, reason=f"on {selected.spec.node_name}", container=API_SERVER)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.kill(context.cluster, victim, API_SERVER)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        return restarts.of_static_pod(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return restarts.container_evidence(context, victim)
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return restarts.was_restarted(before, after)

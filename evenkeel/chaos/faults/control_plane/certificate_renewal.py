@@ -1,4 +1,4 @@
-"""F-32: a drill: what everybody must do once a year. Nothing is worse after it, so there is nothing to take back."""
+"""F-32: a drill of the yearly certificate renewal. It leaves nothing to roll back."""
 
 from __future__ import annotations
 
@@ -6,110 +6,128 @@ import time
 
 from cryptography import x509
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.aside import shell
+from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificates
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
-from evenkeel.chaos.faults.workers import await_well
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback, NoOtherRestarts, SingleLeader
+from evenkeel.chaos.faults.node_files import shell
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.preflight import Refusal, quorum
-from evenkeel.timing.waiting import attempts, together
+from evenkeel.timing.waiting import attempts, run_concurrently
 
-# In this order: who only asks first; then the API server, which says goodbye to its clients before it ends, and etcd
-# behind it while nobody asks it.
-COMPONENTS = ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd")
-GRACE_S = 30.0  # what a kubelet gives a static pod to end in
-READY_WITHIN_S = 330.0  # a container restarted often lately waits up to five minutes for its next start
-SETTLED_S = 4.0  # longer than a kubelet takes to say that a container has ended
+# The API server's clients restart first. Then the API server shuts down gracefully, and etcd while it has no client.
+RESTART_ORDER = ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd")
+GRACE_PERIOD_S = 30.0  # the default termination grace period of a pod
+READY_TIMEOUT_S = 330.0  # the restart back-off of a container is up to five minutes
+SETTLE_S = 4.0  # longer than a kubelet takes to report a terminated container
+
+
+def require_quorum_without_each_node(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if etcd would lose its quorum without any single one of the victim's nodes."""
+    cluster_state = context.cluster_state()
+    return [refusal for node in victim.nodes for refusal in quorum(cluster_state, [node])][:1]
+
+
+def restarted_pods(victim: Victim) -> set[str]:
+    """Return the names of the static pods that the renewal restarts."""
+    return {f"{component}-{node}" for node in victim.nodes for component in RESTART_ORDER}
+
+
+def serial_numbers(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the serial number and the expiry of each certificate on the victim's nodes, except those of CAs."""
+    by_node = run_concurrently(lambda node: _read_serials(context.cluster, node), victim.nodes)
+    return {f"{name} of {node}": serial for node, serials in by_node.items() for name, serial in serials.items()}
+
+
+def check_none_expired(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that no certificate on the victim's nodes has expired."""
+    earliest = min(_expiry(serial) for serial in serial_numbers(context, victim).values())
+    return [checked("renewed", earliest > time.strftime("%Y-%m-%d"), f"the first certificate expires on {earliest}")]
 
 
 class CertificateRenewal(Fault):
     """The control plane's certificates are renewed.
 
-    kubeadm renews them on one control-plane node after the other, and the static pods are restarted to load them.
-    Nobody may notice.
+    kubeadm renews them on one control-plane node after another, and the static pods are restarted to load them. Clients
+    must not be affected.
     """
 
     id = "F-32"
     title = "renew the control plane's certificates"
     targets = {"all": "every control-plane node, one after the other"}
-    observe_s = (3, 30)
-    healthy_within_s = 300
-    needs = {Capability.NODE_EXEC}
-    watches_leaders = True
-    asks_to_end = True
+    requirements = Requirements(capabilities={Capability.NODE_EXEC})
+    disruption = Disruption(safeguards=(require_quorum_without_each_node,))
+    timing = Timing(observe_s=(3, 30), healthy_within_s=300)
+    checks = (SingleLeader(graceful_shutdown=True), NoOtherRestarts(restarted_pods), AfterRollback(check_none_expired))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        nodes = members.masters(context.cluster)
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        nodes = members.running_control_planes(context.cluster)
         if len(nodes) < 2:
-            raise NoVictimError(f"{len(nodes)} control-plane node(s): with fewer than two nobody serves meanwhile")
-        return Victim("Certificates", ",".join(nodes), node=",".join(nodes), why="one node after the other")
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        cluster_state = context.cluster_state()
-        return [refusal for node in victim.nodes for refusal in quorum(cluster_state, [node])][:1]
-
-    def restarts(self, victim: Victim) -> set[str]:
-        return {f"{component}-{node}" for node in victim.nodes for component in COMPONENTS}
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Serial number and end of each certificate below the nodes' pki, the authorities' left out."""
-        found = together(lambda node: _serials(context.cluster, node), victim.nodes)
-        return {f"{name} of {node}": one for node, serials in found.items() for name, one in serials.items()}
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Every single one must be another, and none may end sooner."""
-        return super().proven(victim, before, after) and all(_end(after[one]) >= _end(before[one]) for one in before)
+            raise NoVictimError(
+                f"{len(nodes)} control-plane node(s); at least two are needed to keep the API available"
+            )
+        return Victim("Certificates", ",".join(nodes), nodes=tuple(nodes), reason="one node after the other")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         for node in victim.nodes:
             certificates.renew(context.cluster, node)
-            for component in COMPONENTS:
+            for component in RESTART_ORDER:
                 _restart(context.cluster, node, component)
-            _await_ready(context, node)
+            _wait_until_ready(context, node)
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """No certificate that is left has expired."""
-        first = min(_end(one) for one in self.evidence(context, victim).values())
-        return [checked("renewed", first > time.strftime("%Y-%m-%d"), f"the first certificate ends {first}")]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return serial_numbers(context, victim)
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether every certificate was replaced, and none by one that expires sooner."""
+        return all_changed(before, after) and all(_expiry(after[name]) >= _expiry(before[name]) for name in before)
 
 
-def _serials(cluster: Cluster, node: str) -> dict[str, str]:
+def _read_serials(cluster: Cluster, node: str) -> dict[str, str]:
     names = shell(cluster, node, f"cd {certificates.PKI} && ls *.crt etcd/*.crt | grep -v ca.crt").split()
-    found = x509.load_pem_x509_certificates(
-        shell(cluster, node, f"cd {certificates.PKI} && cat {' '.join(names)}").encode()
-    )
-    if len(found) != len(names):
-        raise ClusterError(f"node {node}: {len(names)} files below {certificates.PKI} hold {len(found)} certificates")
+    pem = shell(cluster, node, f"cd {certificates.PKI} && cat {' '.join(names)}")
+    loaded = x509.load_pem_x509_certificates(pem.encode())
+    if len(loaded) != len(names):
+        raise ClusterError(
+            f"node {node}: {len(names)} files in {certificates.PKI} hold {len(loaded)} certificates; this fault needs "
+            "one certificate in each file"
+        )
     return {
-        name.removesuffix(".crt"): f"{one.serial_number:x} until {one.not_valid_after_utc:%Y-%m-%d %H:%M:%S}"
-        for name, one in zip(names, found, strict=True)
+        name.removesuffix(".crt"): f"{cert.serial_number:x} until {cert.not_valid_after_utc:%Y-%m-%d %H:%M:%S}"
+        for name, cert in zip(names, loaded, strict=True)
     }
 
 
-def _end(certificate: str) -> str:
-    return certificate.partition(" until ")[2]
+def _expiry(serial: str) -> str:
+    return serial.partition(" until ")[2]
 
 
 def _restart(cluster: Cluster, node: str, component: str) -> None:
-    """End a process as its kubelet would, which starts another: asked to, and killed when its grace is over. An API
-    server waits a whole minute for the watches that are open, unless it was told to close them."""
-    old = members.process(cluster, node, component)
+    """Terminate a process as the kubelet would: SIGTERM, then SIGKILL after the grace period.
+
+    An API server waits a minute for open watches unless it is configured to close them.
+    """
+    old_pid = members.pid(cluster, node, component)
     cluster.kill(node, component, "TERM")
-    for _ in attempts(GRACE_S, every_s=0.1):
-        if members.process(cluster, node, component) != old or old == members.NOBODY:
+    for _ in attempts(GRACE_PERIOD_S, every_s=0.1):
+        if members.pid(cluster, node, component) != old_pid or old_pid == NONE:
             return
     cluster.kill(node, component)
 
 
-def _await_ready(context: ExperimentContext, node: str) -> None:
-    """The next node's turn comes when this one's is over. Raises `ClusterError`."""
+def _wait_until_ready(context: ExperimentContext, node: str) -> None:
+    def find_problems() -> list[str]:
+        running = all(members.pid(context.cluster, node, component) != NONE for component in RESTART_ORDER)
+        return context.health_problems() if running else [f"not every component runs on {node}"]
 
-    def troubles() -> list[str]:
-        running = all(members.process(context.cluster, node, c) != members.NOBODY for c in COMPONENTS)
-        return context.troubles() if running else [f"not every component runs on {node}"]
-
-    await_well(troubles, READY_WITHIN_S, SETTLED_S, f"the certificates of {node} were renewed")
+    node_failures.wait_until_healthy(
+        find_problems, READY_TIMEOUT_S, SETTLE_S, f"the certificates of {node} were renewed"
+    )

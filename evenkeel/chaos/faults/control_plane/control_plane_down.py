@@ -1,76 +1,80 @@
-"""F-45: the manifest of every API server is put aside, and its process killed: its kubelet has nothing to restart.
+"""F-45: the manifest of every API server is moved away and its process is killed, so no kubelet restarts it.
 
-What runs knows where its peers are: proxies keep their rules, kubelets their containers, DNS its last answers.
+Workloads keep serving, because kube-proxy keeps its rules, kubelets their containers and DNS its last known records.
 """
 
 from __future__ import annotations
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.aside import shell
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd_quorum_loss import api_stopped
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
+from evenkeel.chaos.faults.node_files import shell
+from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
-from evenkeel.chaos.result import Check
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.safety.undo import Undo, rollback, undoes
-from evenkeel.timing.waiting import together
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.timing.waiting import run_concurrently
 
 MANIFEST = f"/etc/kubernetes/manifests/{API_SERVER}.yaml"
-ASIDE = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, and out of the kubelet's sight
+MOVED_MANIFEST = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, outside the kubelet's directory
 
 
 class ControlPlaneDown(Fault):
     """The whole control plane is down.
 
-    Every API server is stopped. Nothing can be changed or repaired meanwhile, yet whatever serves goes on serving, and
-    the control plane returns by itself once it may start.
+    Every API server is stopped. Nothing can be changed or repaired meanwhile, but running workloads must keep serving,
+    and the control plane must return by itself once it can start.
     """
 
     id = "F-45"
     title = "stop every API server"
-    targets = {"api-servers": "all of them, at once"}
-    observe_s = (8, 8)  # nothing recovers before it is healed
-    settle_s = 12
-    needs = {Capability.NODE_CONSOLE, Capability.NODE_EXEC}
-    exceeds = "every API server stops: nothing can be changed, scheduled or repaired until they are back"
-    stops = {"api-read", "api-write"}
-    proof = (members.NOBODY,)
-    watches_leaders = True
+    targets = {"api-servers": "all API servers, at once"}
+    requirements = Requirements(capabilities={Capability.NODE_CONSOLE, Capability.NODE_EXEC})
+    disruption = Disruption(
+        total_loss="every API server stops: nothing can be changed, scheduled or repaired until they are back",
+        stopped_probes={"api-read", "api-write"},
+    )
+    timing = Timing(observe_s=(8, 8), settle_s=12)  # nothing recovers before the rollback
+    checks = (SingleLeader(), AfterRollback(check_api_outage))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        nodes = sorted({p.spec.node_name for p in context.cluster_state().component(API_SERVER)})
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the API servers' nodes as `members`. They are not `nodes`, because other pods keep running."""
+        nodes = tuple(sorted({pod.spec.node_name for pod in context.cluster_state().component(API_SERVER)}))
         if not nodes:
-            raise NoVictimError(f"no pod of {API_SERVER} in kube-system; is the control plane visible here?")
-        return Victim("Nodes", ",".join(nodes), why=f"the {len(nodes)} that run an API server")
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        nodes = victim.name.split(",")
-        return rollback(put_back, f"start {API_SERVER} on {', '.join(nodes)} again", context.cluster, {"nodes": nodes})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        nodes = victim.name.split(",")
-        return {f"{API_SERVER} on {node}": members.process(context.cluster, node, API_SERVER) for node in nodes}
+            raise NoVictimError(f"no pod of {API_SERVER} in kube-system; a managed control plane can't be hit")
+        return Victim("Nodes", ",".join(nodes), members=nodes, reason=f"the {len(nodes)} that run an API server")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        nodes = victim.name.split(",")
-        for node in nodes:
-            shell(context.cluster, node, f"mv {MANIFEST} {ASIDE}")
-        for node in nodes:
+        for node in victim.names:
+            shell(context.cluster, node, f"mv {MANIFEST} {MOVED_MANIFEST}")
+        for node in victim.names:
             context.cluster.kill(node, API_SERVER)
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        return api_stopped(aftermath)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {f"{API_SERVER} on {node}": members.pid(context.cluster, node, API_SERVER) for node in victim.names}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return all_changed(before, after, to=[NONE])
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"start {API_SERVER} on {', '.join(victim.names)} again"
+        return rollback(restore_manifests, text, context.cluster, {"nodes": list(victim.names)})
 
 
-@undoes
-def put_back(cluster: Cluster, nodes: list[str]) -> None:
-    """Let every kubelet find the manifest again; there already is fine. A node that is off is left to whoever switched
-    it off. Every node is tried; raises the first error afterwards."""
+@rollback_action("restore-static-pod-manifests")
+def restore_manifests(cluster: Cluster, nodes: list[str]) -> None:
+    """Move the API server's manifest back on each node that is powered on.
 
-    def put(node: str) -> None:
+    Every node is tried, and the first error is raised afterwards.
+    """
+
+    def restore(node: str) -> None:
         if not cluster.is_off(node):
-            shell(cluster, node, f"[ ! -e {ASIDE} ] || mv {ASIDE} {MANIFEST}")
+            shell(cluster, node, f"[ ! -e {MOVED_MANIFEST} ] || mv {MOVED_MANIFEST} {MANIFEST}")
 
-    together(put, nodes)
+    run_concurrently(restore, nodes)

@@ -1,5 +1,7 @@
-"""F-31: a control-plane node is lost with its disks; its member of etcd is removed and its Node deleted, as an operator
-does who knows that it won't come back. Healing is a new machine: a new member, joined, promoted, and the Node Ready."""
+"""F-31: a control-plane node is lost with its disks, and its etcd member and Node object are removed.
+
+The rollback joins a new machine in its place, with a new etcd member.
+"""
 
 from __future__ import annotations
 
@@ -7,82 +9,97 @@ from collections.abc import Sequence
 
 import msgspec
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import elections, workers
+from evenkeel.chaos.faults import elections, node_failures
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
-from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.kube.rest import name
+from evenkeel.kube.rest import quote_name
 from evenkeel.safety.preflight import Permission, Refusal, survivors
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 
-class ControlPlaneLoss(member_replacement.MemberLost):
-    """A control-plane node is lost for good.
+def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if fewer than two nodes would remain without the victim."""
+    return survivors(context.cluster_state(), victim.nodes, least=2)
 
-    The machine and its disks are gone, the cluster is told to forget it, and a new machine joins in its place. Three
-    control planes must be there again, and nothing acknowledged be lost.
+
+def check_all_ready(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that every running control-plane machine is a Ready node."""
+    ready = sorted(node.name for node in context.nodes() if node.control_plane and node.ready)
+    running = members.running_control_planes(context.cluster)
+    message = f"control planes Ready: {', '.join(ready)} of {running}"
+    return [checked("control-plane-replaced", ready == running, message)]
+
+
+class ControlPlaneLoss(Fault):
+    """A control-plane node is lost permanently.
+
+    The machine and its disks are gone, it is removed from the cluster, and a new machine joins in its place. All
+    control-plane nodes must be Ready again, and no acknowledged write may be lost.
     """
 
     id = "F-31"
-    title = "lose a control-plane node for good"
-    targets = {"follower": "one that does not lead etcd", "leader": "the one that leads etcd"}
-    observe_s = (8, 30)
-    healthy_within_s = 300
-    needs = {Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC}
-    permissions = (elections.PERMISSION, Permission("delete", "nodes"))
+    title = "lose a control-plane node permanently"
+    targets = {"follower": "the node of an etcd follower", "leader": "the node of etcd's leader"}
+    requirements = Requirements(
+        capabilities={Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC},
+        permissions=(elections.PERMISSION, Permission("delete", "nodes")),
+    )
+    disruption = Disruption(safeguards=(members.require_quorum, require_two_remaining_nodes))
+    timing = Timing(observe_s=(8, 30), healthy_within_s=300)
+    observers = (Steps(elections.takeover_steps),)
+    checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced), AfterRollback(check_all_ready))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        member = super().choose(context, target)
-        node = workers.masters(context, member.nodes, leader=member.node if target == "leader" else "")
-        return msgspec.structs.replace(node, uid=member.uid, mark=member.mark)
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return super().blast(context, victim) + survivors(context.cluster_state(), victim.nodes, least=2)
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        arguments = member_replacement.arguments(victim)
-        return rollback(replace_control_plane, f"join a new machine as {victim.node}", context.cluster, arguments)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        uids = [n.metadata.uid for n in context.nodes() if n.name == victim.node]
-        return {
-            **super().evidence(context, victim),
-            f"boot id of {victim.node}": context.cluster.boot_id(victim.node) or "off",
-            f"UID of Node {victim.node}": ", ".join(uids) or members.NOBODY,
-        }
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        member = member_replacement.select_member(context, target)
+        etcd_leader = member.node if target == "leader" else ""
+        node = node_failures.nodes_with_leaders(context, member.nodes, etcd_leader)
+        return msgspec.structs.replace(node, uids=member.uids, addresses=member.addresses)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.wipe(victim.node)
-        member_replacement.forget(context.cluster, victim.node, victim.uid)
-        context.rest.delete(f"/api/v1/nodes/{name(victim.node)}", timeout_s=30.0)
+        member_replacement.remove_member(context.cluster, victim.node, victim.uid)
+        context.rest.delete(f"/api/v1/nodes/{quote_name(victim.node)}", timeout_s=30.0)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        return elections.takeovers(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        uids = [node.metadata.uid for node in context.nodes() if node.name == victim.node]
+        return {
+            **member_replacement.member_id_evidence(context, victim),
+            **node_failures.boot_ids(context, victim),
+            f"UID of Node {victim.node}": ", ".join(uids) or NONE,
+        }
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """Also as many control planes as before."""
-        ready, on = (
-            sorted(n.name for n in context.nodes() if n.control_plane and n.ready),
-            members.masters(context.cluster),
-        )
-        replaced = checked("control-plane-replaced", ready == on, f"control planes Ready: {', '.join(ready)} of {on}")
-        return [*super().examine(context, victim, aftermath), replaced]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        arguments = member_replacement.rollback_arguments(victim)
+        return rollback(replace_control_plane, f"join a new machine as {victim.node}", context.cluster, arguments)
 
 
-@undoes
+@rollback_action("replace-control-plane-node")
 def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequence[str]) -> None:
-    """Bring the node back: as it was when it was not wiped yet, else as a new machine. Called again it goes on where it
-    stands. Raises `ClusterError`, `UndoError`, `EtcdSilentError`."""
-    member = next((m for m in member_replacement.by_others(cluster, node) if set(m.peers) & set(peers)), None)
-    if member is None or cluster.is_off(node) or not member_replacement.runs(cluster, node, member):
+    """Return the node to the cluster, as a new machine if it was wiped. A retry resumes where the last call stopped.
+
+    `lost` is the id of the node's old etcd member, and `peers` are its peer URLs.
+
+    Raises:
+        ClusterError: The machine or etcd could not be reached.
+        RollbackError: The new member did not become a voting member in time.
+    """
+    member = next((m for m in member_replacement.list_members(cluster, node) if set(m.peers) & set(peers)), None)
+    if member is None or cluster.is_off(node) or not member_replacement.is_running(cluster, node, member):
         if member is not None:
-            member_replacement.forget(cluster, node, member.hex)
-        member_replacement.forget(cluster, node, lost)
-        member = member_replacement.add(cluster, node, peers)
+            member_replacement.remove_member(cluster, node, member.hex_id)
+        member_replacement.remove_member(cluster, node, lost)
+        member = member_replacement.add_learner(cluster, node, peers)
         cluster.rebuild(node)
     member_replacement.promote(cluster, node, member)
-    member_replacement.await_voting(cluster, node)
-    cluster.enrol(node)
+    member_replacement.wait_until_voting(cluster, node)
+    cluster.assign_role(node)

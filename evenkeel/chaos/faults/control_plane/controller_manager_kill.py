@@ -1,43 +1,38 @@
-"""F-12: SIGKILL to the leader's process in its node. Its Lease is not given back: it must run out first."""
+"""F-12: the leader's process gets SIGKILL. It does not release its Lease, so a takeover waits for that to expire."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, static_pods
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.preflight import Refusal
 
 
-class LeaderKill(Fault):
+class ControllerManagerKill(Fault):
     """The leading controller-manager is killed.
 
-    Another one takes the Lease over once it has run out. Target scheduler kills the leading scheduler instead.
+    Another instance acquires the Lease once it has expired. Target scheduler kills the leading scheduler instead.
     """
 
     id = "F-12"
     title = "kill the leading controller-manager"
     targets = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
-    soaks = True
-    needs = {Capability.NODE_EXEC}
-    watches_leaders = True
-    permissions = (elections.PERMISSION,)
+    requirements = Requirements(capabilities={Capability.NODE_EXEC}, permissions=(elections.PERMISSION,))
+    disruption = Disruption(safeguards=(elections.require_standby,), soak_safe=True)
+    observers = (Steps(elections.takeover_steps),)
+    checks = (SingleLeader(), NoOtherRestarts(lambda victim: {f"{victim.name}-{victim.node}"}))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         return elections.leader(context, self.targets[target])
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return elections.no_successor(context, victim.name, victim.node)
-
-    def restarts(self, victim: Victim) -> set[str]:
-        return {f"{victim.name}-{victim.node}"}
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        lease = context.lease(victim.name).spec
-        return {f"holder of Lease {victim.name}": lease.holder_identity, "leaseTransitions": lease.lease_transitions}
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.kill(context.cluster, victim, victim.name)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        return elections.takeovers(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        lease = context.lease(victim.name).spec
+        return {f"holder of Lease {victim.name}": lease.holder_identity, "leaseTransitions": lease.lease_transitions}

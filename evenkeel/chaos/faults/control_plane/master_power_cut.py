@@ -1,42 +1,52 @@
-"""F-10: every process of a control-plane node is gone at once, and whatever leads on it falls with it."""
+"""F-10: a control-plane node loses power, and with it every leader that runs there."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, Victim
-from evenkeel.chaos.faults.workers import MastersHit, PowerCut, master
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.undo import undoes
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.rollback import Rollback
 
 
-class MasterPowerCut(MastersHit, PowerCut):
-    """A master loses power.
+class ControlPlanePowerCut(Fault):
+    """A control-plane node loses power.
 
-    Target leader is the master that leads etcd: whatever else leads on it falls with it. Target follower is one that
-    does not. Reads go on, writes return, leaders are replaced, and the node comes back.
+    Target leader is the node of etcd's leader, with any other leaders on it. Target follower is another control-plane
+    node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
     """
 
     id = "F-10"
-    title = "cut the power of a master"
-    targets = {"leader": "the master that leads etcd", "follower": "a master that does not lead etcd"}
-    observe_s = (8, 90)
-    soaks = True
+    title = "cut the power of a control-plane node"
+    targets = {"leader": "the node of etcd's leader", "follower": "the node of an etcd follower"}
+    requirements = Requirements(
+        capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
+    )
+    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    timing = Timing(observe_s=(8, 90))
+    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_detected))
+    checks = (SingleLeader(),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        return master(context, leads=target == "leader")
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return node_failures.control_plane_node(context, leads_etcd=target == "leader")
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        node_failures.power_off(context, victim)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        boots = super().evidence(context, victim)
-        return {**boots, **etcd.evidence(context, avoid=victim.nodes if "off" in boots.values() else ())}
+        boot_ids = node_failures.boot_ids(context, victim)
+        powered_off = victim.nodes if "off" in boot_ids.values() else ()
+        return {**boot_ids, **etcd.leader_evidence(context, avoid=powered_off)}
 
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """The boot id must differ; and where the node led etcd, somebody else must lead it in a later term."""
-        boot = f"boot id of {victim.node}"
-        return after[boot] != before[boot] and etcd.follows_another(before, after, victim.nodes)
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the boot id changed and, if the node led etcd, another member leads in a later term."""
+        key = f"boot id of {victim.node}"
+        return after[key] != before[key] and etcd.leader_left(before, after, victim.nodes)
 
-
-@undoes
-def switch_on(cluster: Cluster, node: str) -> None:
-    """Only journals of earlier versions name it."""
-    cluster.power_on(node)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

@@ -1,6 +1,6 @@
-"""F-24: the webhook stands before, so that the audit can find it while all is well; then its one server ends for good.
+"""F-24: an admission webhook with one server is deployed and audited, and then its server is deleted.
 
-Healing removes the webhook: a new server could not be made in a namespace whose pods the dead one must admit.
+The rollback deletes the webhook. A new server could not be created, because the failed webhook would have to admit it.
 """
 
 from __future__ import annotations
@@ -9,76 +9,85 @@ import secrets
 
 import msgspec
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.control_plane import own_webhook
-from evenkeel.chaos.faults.fault import Evidence, Fault, Victim
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.control_plane import helper_webhook
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
+from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check
 from evenkeel.prober.config import Target
-from evenkeel.safety.undo import Undo, rollback
+from evenkeel.safety.rollback import Rollback, rollback
 
-CREATE = "pod-create"
-HEARD_S = 2.0  # until each API server knows that the webhook has no endpoint any more: they hear of it one by one
+POD_CREATE = "pod-create"  # the name and kind of the probe target
+ENDPOINT_PROPAGATION_S = 2.0  # until every API server knows that the webhook has no endpoint
+
+
+def deploy_webhook(context: ExperimentContext, victim: Victim) -> None:
+    """Deploy the webhook that the fault hits."""
+    context.cluster.load_images([helper_pods.AGNHOST])
+    helper_webhook.deploy(context, victim.name)
+
+
+def pod_creation_targets(context: ExperimentContext) -> list[Target]:
+    """Return a probe target that creates a pod in a dry run five times a second."""
+    return [
+        context.api_target(
+            f"{helper_pods.PODS_PATH}?dryRun=All",
+            name=POD_CREATE,
+            kind=POD_CREATE,
+            method="POST",
+            headers={"Content-Type": "application/json"},
+            body=msgspec.json.encode(helper_webhook.dry_run_pod()).decode(),
+            reuse=True,
+            interval_s=0.2,
+        )
+    ]
+
+
+def check_admission(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that no pod was admitted while the webhook was down, and that admission resumed soon after the rollback."""
+    return [record.check_rejected(POD_CREATE, propagation_s=ENDPOINT_PROPAGATION_S), record.check_recovery(POD_CREATE)]
 
 
 class WebhookDead(Fault):
-    """An admission webhook that must answer is dead.
+    """A required admission webhook is down.
 
-    A webhook of our own, about pods of our own namespace only, loses its server. The audit must have found it before;
-    meanwhile no pod can be made there, and nothing else notices.
+    A webhook that Evenkeel deploys for the pods of its own namespace loses its only server. The audit must report the
+    risk beforehand. During the fault no pod can be created in that namespace, and nothing else may be affected.
     """
 
     id = "F-24"
     title = "kill the server of an admission webhook"
-    targets = {"own": "a webhook of our own with failurePolicy Fail, about pods of our own namespace"}
-    observe_s = (8, 60)
-    soaks = True
-    permissions = own_webhook.PERMISSIONS
-    stops = {CREATE}
-    foreseen_by = ("SYS-23",)
+    targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
+    requirements = Requirements(permissions=helper_webhook.PERMISSIONS, setup=deploy_webhook)
+    disruption = Disruption(stopped_probes={POD_CREATE}, soak_safe=True)
+    timing = Timing(observe_s=(8, 60))
+    observers = (Probe(pod_creation_targets),)
+    checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), AfterRollback(check_admission))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         name = f"evenkeel-webhook-{secrets.token_hex(4)}"
-        return Victim("ValidatingWebhookConfiguration", name, why="our own, with one server")
+        return Victim("ValidatingWebhookConfiguration", name, reason="Evenkeel's own, with one server")
 
-    def probes(self, context: ExperimentContext) -> list[Target]:
-        """Pods that are asked for and, being dry runs, never made."""
-        return [
-            context.api_target(
-                f"{own_pods.PATH}?dryRun=All",
-                name=CREATE,
-                kind=CREATE,
-                method="POST",
-                headers={"Content-Type": "application/json"},
-                body=msgspec.json.encode(own_webhook.pod()).decode(),
-                reuse=True,
-                interval_s=0.2,
-            )
-        ]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        text = f"remove webhook {victim.name} and its server"
-        return rollback(own_webhook.remove, text, context.cluster, {"webhook": victim.name})
-
-    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
-        context.cluster.provide([own_pods.AGNHOST])
-        own_webhook.stand(context, victim.name)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        helper_pods.delete_pod(context.cluster, victim.name)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {
-            f"endpoints of {victim.name}": ", ".join(own_pods.endpoints(context.rest, victim.name)) or "none",
-            "creation of a pod": own_webhook.creation(context.rest),
+            f"endpoints of {victim.name}": ", ".join(helper_pods.ready_endpoints(context.rest, victim.name)) or "none",
+            "creation of a pod": helper_webhook.try_admission(context.rest),
         }
 
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Nobody behind it, and refused for that reason and no other."""
-        gone, refused = after.values()
-        return super().proven(victim, before, after) and gone == "none" and "failed calling webhook" in refused
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the webhook has no endpoint, and pods are rejected for that reason."""
+        ready, admission = after.values()
+        return all_changed(before, after) and ready == "none" and "failed calling webhook" in admission
 
-    def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        own_pods.remove(context.cluster, victim.name)
-
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """None may slip through while it must answer, and all must be let in again once it is out of the way."""
-        return [aftermath.refused(CREATE, heard_s=HEARD_S), aftermath.returned(CREATE)]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"remove webhook {victim.name} and its server"
+        return rollback(helper_webhook.delete_webhook, text, context.cluster, {"webhook": victim.name})

@@ -1,4 +1,7 @@
-"""Who leads etcd, asked of one member that lives: of itself only, because dead members cost seconds of waiting."""
+"""Queries etcd by running etcdctl in its pods, through the API server.
+
+Each member is queried through its own endpoint only, because an unreachable member costs seconds of waiting.
+"""
 
 from __future__ import annotations
 
@@ -27,29 +30,34 @@ ETCDCTL = (
     f"--key={CERTIFICATES}/server.key",
     "--write-out=json",
 )
-ANSWER_S = 4.0
-NOBODY = "none"
+EXEC_TIMEOUT_S = 4.0
+NONE = "none"
+"""The value in evidence for a leader, process or directory that does not exist."""
 PERMISSION = Permission("create", "pods/exec", namespace="kube-system")
 
-Ask = Callable[..., Any]
-"""Runs a command of etcdctl on one member and returns its decoded answer. Raises `EtcdSilentError`."""
-M = TypeVar("M")
+Etcdctl = Callable[..., Any]
+"""A function that runs an etcdctl command on one member and returns the decoded JSON, or raises
+`EtcdUnavailableError`."""
+
+MemberT = TypeVar("MemberT")
 T = TypeVar("T")
 
 
 class Header(msgspec.Struct, frozen=True):
+    """The header of an etcd response."""
+
     cluster_id: int
     member_id: int
     revision: int = 0
 
 
 class Status(msgspec.Struct, frozen=True):
-    """What one member says of itself and of the cluster."""
+    """The output of `etcdctl endpoint status` for one member."""
 
     header: Header
-    leader: int = 0  # 0: it knows none
+    leader: int = 0  # the leader's member id; 0 if the member knows no leader
     term: int = msgspec.field(default=0, name="raftTerm")
-    database: int = msgspec.field(default=0, name="dbSize")  # bytes
+    database_bytes: int = msgspec.field(default=0, name="dbSize")
     learner: bool = msgspec.field(default=False, name="isLearner")
 
 
@@ -62,94 +70,101 @@ class _Members(msgspec.Struct):
 
 
 class Leadership(msgspec.Struct, frozen=True):
-    """What one member says."""
+    """The leader of etcd and the Raft term, as one member reports them."""
 
-    leader: str  # the member's name: in kubeadm clusters its node's; `NOBODY` without one
+    leader: str  # the member's name, which is its node's name in kubeadm clusters; `NONE` if there is no leader
     term: int
 
 
-class EtcdSilentError(ClusterError):
-    """No member could be asked, or there is no leader; the text says what each said."""
+class EtcdUnavailableError(ClusterError):
+    """No etcd member responded, or none knows a leader. The message has the error of each member."""
 
 
 def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leadership:
-    """Who leads etcd, as the first member that knows a leader says. Members on the nodes in `avoid` are not asked.
-    Raises `EtcdSilentError`.
+    """Return etcd's leader according to the first member that knows one. Members on the nodes in `avoid` are skipped.
+
+    Raises:
+        EtcdUnavailableError: No member responded with a leader.
     """
     pods = [p for p in context.cluster_state().component("etcd") if p.ready and p.spec.node_name not in avoid]
 
-    def ask(pod: Pod) -> Leadership:
-        found = known_by(partial(_ask, context, pod))
-        if found.leader == NOBODY:
-            raise EtcdSilentError(f"{pod.name} knows no leader at the moment")
-        return found
+    def query(pod: Pod) -> Leadership:
+        reported = read_leadership(partial(_etcdctl_in_pod, context, pod))
+        if reported.leader == NONE:
+            raise EtcdUnavailableError(f"{pod.name} knows no leader at the moment")
+        return reported
 
-    return first_answer(pods, ask, "no etcd pod is visible and Ready")
+    return first_response(pods, query, "no etcd pod is visible and Ready")
 
 
-def first_answer(members: Iterable[M], question: Callable[[M], T], nobody: str) -> T:
-    """Ask one after the other. Raises `EtcdSilentError` with what each said, or `nobody`."""
-    silent = []
+def first_response(members: Iterable[MemberT], query: Callable[[MemberT], T], no_members_message: str) -> T:
+    """Run `query` on one member after another, and return the first result.
+
+    Raises:
+        EtcdUnavailableError: Every member failed, or there is none.
+    """
+    errors = []
     for member in members:
         try:
-            return question(member)
-        except EtcdSilentError as error:
-            silent.append(str(error))
-    raise EtcdSilentError("; ".join(silent) or nobody)
+            return query(member)
+        except EtcdUnavailableError as error:
+            errors.append(str(error))
+    raise EtcdUnavailableError("; ".join(errors) or no_members_message)
 
 
-def known_by(ask: Ask) -> Leadership:
-    """As one member knows it."""
-    seen = status(ask)
-    names = {member.id: member.name for member in listed(ask)} if seen.leader else {}
-    return Leadership(names.get(seen.leader, NOBODY), seen.term)
+def read_leadership(etcdctl: Etcdctl) -> Leadership:
+    """Return the leader and the term that one member reports."""
+    status = read_status(etcdctl)
+    names = {member.id: member.name for member in read_members(etcdctl)} if status.leader else {}
+    return Leadership(names.get(status.leader, NONE), status.term)
 
 
-def status(ask: Ask) -> Status:
-    return _understood(ask("endpoint", "status"), list[_Endpoint])[0].status
+def read_status(etcdctl: Etcdctl) -> Status:
+    """Return the status of one member."""
+    return _convert(etcdctl("endpoint", "status"), list[_Endpoint])[0].status
 
 
-def listed(ask: Ask) -> list[Member]:
-    """The members, as one of them knows them."""
-    return _understood(ask("member", "list"), _Members).members
+def read_members(etcdctl: Etcdctl) -> list[Member]:
+    """Return the member list that one member reports."""
+    return _convert(etcdctl("member", "list"), _Members).members
 
 
-def _understood(said: Any, kind: type[T]) -> T:
+def _convert(response: Any, expected_type: type[T]) -> T:
     try:
-        return msgspec.convert(said, kind)
+        return msgspec.convert(response, expected_type)
     except msgspec.ValidationError as error:
-        raise EtcdSilentError(f"etcdctl was not understood: {error}: {said!r:.200}") from error
+        raise EtcdUnavailableError(f"unexpected output from etcdctl: {error}: {response!r:.200}") from error
 
 
-def known(context: ExperimentContext) -> Leadership | None:
-    """The same; None where it can't be known."""
+def leadership_or_none(context: ExperimentContext) -> Leadership | None:
+    """Return etcd's leader, or None if it cannot be determined."""
     try:
         return leadership(context)
     except ClusterError:
         return None
 
 
-def evidence(context: ExperimentContext, avoid: Collection[str]) -> Evidence:
-    """Whom members follow; those on the nodes `avoid` are not asked."""
-    found = leadership(context, avoid)
-    return {"etcd leader": found.leader, "etcd term": found.term}
+def leader_evidence(context: ExperimentContext, avoid: Collection[str]) -> Evidence:
+    """Return etcd's leader and term according to the members that are not on the nodes in `avoid`."""
+    current = leadership(context, avoid)
+    return {"etcd leader": current.leader, "etcd term": current.term}
 
 
-def follows_another(before: Evidence, after: Evidence, nodes: Collection[str]) -> bool:
-    """Whether etcd has elected another leader, where one of these nodes led it."""
+def leader_left(before: Evidence, after: Evidence, nodes: Collection[str]) -> bool:
+    """Return whether etcd elected another leader in a later term; True if its leader was not on one of `nodes`."""
     if before["etcd leader"] not in nodes:
         return True
     return bool(after["etcd leader"] != before["etcd leader"] and after["etcd term"] > before["etcd term"])
 
 
-def _ask(context: ExperimentContext, pod: Pod, *command: str) -> Any:
+def _etcdctl_in_pod(context: ExperimentContext, pod: Pod, *command: str) -> Any:
     try:
-        _, out, said = pod_stream.run(
-            context.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=ANSWER_S
+        _, stdout, stderr = pod_stream.run(
+            context.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=EXEC_TIMEOUT_S
         )
     except StreamError as error:
-        raise EtcdSilentError(f"{pod.name}: {error}") from error
+        raise EtcdUnavailableError(f"{pod.name}: {error}") from error
     try:
-        return msgspec.json.decode(out)
+        return msgspec.json.decode(stdout)
     except msgspec.DecodeError as error:
-        raise EtcdSilentError(f"{pod.name}: {said.strip()[-200:] or 'etcdctl said nothing'}") from error
+        raise EtcdUnavailableError(f"{pod.name}: {stderr.strip()[-200:] or 'etcdctl printed nothing'}") from error

@@ -1,48 +1,56 @@
-"""F-13: SIGKILL to the process of the static pod, in its node."""
+"""F-13: the process of one etcd member gets SIGKILL."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import restarts, static_pods
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability
 
 
-class EtcdMemberKill(members.MemberHit):
+def election_steps(observation: Observation) -> list[Step]:
+    """Return the step in which etcd elects a leader. It is required if the victim was the leader."""
+    poller = members.LEADER_POLLER if observation.victim.leader_of else ""
+    elected = members.election_time(observation)
+    return [Step("acted", elected, "takeover", "etcd has elected a leader", subject="etcd", poller=poller)]
+
+
+class EtcdMemberKill(Fault):
     """A member of etcd is killed.
 
-    The one that leads, unless told otherwise. The others elect another leader, and the kubelet restarts the one that
-    was killed.
+    By default it is the leader. The other members elect a new leader, and the kubelet restarts the killed one.
     """
 
     id = "F-13"
     title = "kill a member of etcd"
-    targets = {"leader": "the one that leads", "follower": "one that follows"}
-    needs = {Capability.NODE_EXEC}
-    watches_leaders = True
+    targets = {"leader": "the leader", "follower": "a follower"}
+    requirements = Requirements(capabilities={Capability.NODE_EXEC})
+    disruption = Disruption(safeguards=(members.require_quorum,))
+    observers = (Poll(members.leader_poller), Steps(election_steps), Steps(restarts.static_pod_steps))
+    checks = (SingleLeader(),)
 
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [members.watched(context)]
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        seen = members.leadership(context.cluster, avoid=victim.nodes)
-        process = members.process(context.cluster, victim.node)
-        return {f"etcd's process on {victim.node}": process, "etcd leader": seen.leader, "etcd term": seen.term}
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """The process must be another; and where it led, somebody must lead in a later term."""
-        process = f"etcd's process on {victim.node}"
-        led, leads = before["etcd leader"] == victim.node, after["etcd leader"] != members.NOBODY
-        elected = leads and after["etcd term"] > before["etcd term"]
-        return bool(after[process] != before[process] and (elected or not led))
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return members.select_pod(context, target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.kill(context.cluster, victim, "etcd")
 
-    def steps(self, seen: Observation) -> list[Step]:
-        must = members.WATCHED if seen.victim.leads else ""
-        what = "etcd has elected a leader"
-        election = Step("acted", members.elected(seen), "takeover", what, subject="etcd", looks=must)
-        return [election, *restarts.of_static_pod(seen)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        current = members.leadership(context.cluster, avoid=victim.nodes)
+        pid = members.pid(context.cluster, victim.node)
+        return {f"etcd's process on {victim.node}": pid, "etcd leader": current.leader, "etcd term": current.term}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the process changed and, if it was the leader, there is a leader in a later term."""
+        process = f"etcd's process on {victim.node}"
+        was_leader = before["etcd leader"] == victim.node
+        elected = after["etcd leader"] != NONE and after["etcd term"] > before["etcd term"]
+        return bool(after[process] != before[process] and (elected or not was_leader))

@@ -1,39 +1,50 @@
-"""F-14: the member's process ends, its data directory is gone, and the others are told to forget it. Healing is what an
-operator does: a new member is added as a learner, fills itself from the leader, and is promoted."""
+"""F-14: an etcd member is killed, loses its data directory, and is removed from the member list.
+
+The rollback does what an operator would: it adds a new member as a learner, and promotes it once it has caught up.
+"""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
-from evenkeel.chaos.faults.etcd import member_replacement
-from evenkeel.chaos.faults.fault import Evidence, Victim
-from evenkeel.safety.undo import Undo, rollback
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.etcd import member_replacement, members
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.static_pods import API_SERVER
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.safety.rollback import Rollback, rollback
 
 
-class EtcdMemberLoss(member_replacement.MemberLost):
-    """A member of etcd is lost for good.
+class EtcdMemberLoss(Fault):
+    """A member of etcd is lost permanently.
 
-    Its data is gone and the others forget it. They must go on without it, and a new member take its place without
-    anybody noticing.
+    Its data is gone and it is removed from the member list. The other members must continue without it, and a new
+    member must take its place without affecting clients.
     """
 
     id = "F-14"
-    title = "lose a member of etcd for good"
-    targets = {"follower": "one that follows", "leader": "the one that leads"}
-    observe_s = (5, 20)
-    healthy_within_s = 240
-    needs = static_pods.NEEDS
+    title = "lose a member of etcd permanently"
+    targets = {"follower": "a follower", "leader": "the leader"}
+    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    disruption = Disruption(safeguards=(members.require_quorum,))
+    timing = Timing(observe_s=(5, 20), healthy_within_s=240)
+    checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced))
 
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        text, arguments = f"give etcd a new member on {victim.node}", member_replacement.arguments(victim)
-        return rollback(member_replacement.replace_member, text, context.cluster, arguments)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Also the directory that the member's log is in."""
-        data = member_replacement.inode(context.cluster, victim.node)
-        return {**super().evidence(context, victim), f"data of etcd on {victim.node}": data}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return member_replacement.select_member(context, target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        static_pods.hold(context.cluster, victim.node, static_pods.API_SERVER, "etcd")
-        member_replacement.lose(context.cluster, victim.node)
-        member_replacement.forget(context.cluster, victim.node, victim.uid)
+        static_pods.keep_down(context.cluster, victim.node, API_SERVER, "etcd")
+        member_replacement.move_data_away(context.cluster, victim.node)
+        member_replacement.remove_member(context.cluster, victim.node, victim.uid)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        inode = member_replacement.data_inode(context.cluster, victim.node)
+        return {**member_replacement.member_id_evidence(context, victim), f"data of etcd on {victim.node}": inode}
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"give etcd a new member on {victim.node}"
+        arguments = member_replacement.rollback_arguments(victim)
+        return rollback(member_replacement.replace_member, text, context.cluster, arguments)

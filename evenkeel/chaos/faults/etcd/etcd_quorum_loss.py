@@ -1,82 +1,90 @@
-"""F-15: the leader and as many others as it takes end at once; their data stays. What is left can't decide anything: no
-write may be acknowledged, clients must be refused and not left waiting, and running pods must serve on."""
+"""F-15: enough etcd members are stopped at once that the rest have no majority. Their data is kept."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
-from evenkeel.chaos.faults.static_pods import RUNTIME
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.undo import Undo, rollback, undoes
-from evenkeel.timing.waiting import together
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.timing.waiting import run_concurrently
 
-LEAST = 3  # members: fewer have no majority to lose a part of
-API = ("api-read", "api-read-reused", "api-write")
+MIN_MEMBERS = 3
+API_PROBES = ("api-read", "api-read-reused", "api-write")
+
+
+def check_fast_failure(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that API requests failed with an error instead of hanging."""
+    return [record.check_fast_failure(API_PROBES)]
+
+
+def check_api_outage(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that no API write was acknowledged during the fault, and that the API responded soon after the rollback."""
+    return [record.check_rejected("api-write"), *(record.check_recovery(target) for target in API_PROBES)]
 
 
 class EtcdQuorumLoss(Fault):
     """etcd loses its quorum.
 
-    Two of three members end at once. The API must refuse what it can't do instead of leaving clients waiting, what runs
-    must serve on, and everything acknowledged must be there when the members are back.
+    Two of three members stop at once. The API must reject requests instead of leaving clients waiting, running
+    workloads must keep serving, and every acknowledged write must still exist when the members are back.
     """
 
     id = "F-15"
-    title = "take etcd's quorum"
+    title = "break etcd's quorum"
     targets = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
-    observe_s = (7, 15)
-    healthy_within_s = 240
-    settle_s = 12
-    needs = static_pods.NEEDS
-    exceeds = "etcd's quorum: until it is healed nothing can be written, started, moved or repaired"
-    stops = {"api-read", "api-write"}
-    proof = (members.NOBODY,)
+    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    disruption = Disruption(
+        total_loss="etcd's quorum: nothing can be written, started, moved or repaired until the rollback",
+        stopped_probes={"api-read", "api-write"},
+    )
+    timing = Timing(observe_s=(7, 15), healthy_within_s=240, settle_s=12)
+    checks = (AfterRollback(check_fast_failure), AfterRollback(check_api_outage))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        leader = members.leading(context.cluster)
-        nodes = sorted(p.spec.node_name for p in context.cluster_state().component("etcd") if p.ready)
-        if len(nodes) < LEAST:
-            raise NoVictimError(f"etcd has {len(nodes)} Ready pod(s) in kube-system; {LEAST} or more are needed")
-        order = sorted(nodes, key=lambda node: ((node != leader) == (target == "leader"), node))
-        lost = sorted(order[: len(nodes) - len(nodes) // 2])
-        why = f"{len(lost)} of {len(nodes)} members" + (", the leader among them" if leader in lost else "")
-        return Victim("Pods", ",".join(f"etcd-{node}" for node in lost), "kube-system", ",".join(lost), why=why)
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return rollback(start_members, f"start etcd on {victim.node} again", context.cluster, {"nodes": victim.nodes})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """By a member that stays: with a quorum it knows a leader, without one it can't."""
-        leader = members.leadership(context.cluster, avoid=victim.nodes).leader
-        running = together(lambda node: members.process(context.cluster, node), victim.nodes)
-        return {"etcd leader": leader, **{f"etcd's process on {node}": pid for node, pid in running.items()}}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        leader = members.leader_node(context.cluster)
+        nodes = sorted(pod.spec.node_name for pod in context.cluster_state().component("etcd") if pod.ready)
+        if len(nodes) < MIN_MEMBERS:
+            raise NoVictimError(f"etcd has {len(nodes)} Ready pod(s) in kube-system; {MIN_MEMBERS} or more are needed")
+        preferred = sorted(nodes, key=lambda node: ((node != leader) == (target == "leader"), node))
+        stopped = tuple(sorted(preferred[: len(nodes) - len(nodes) // 2]))
+        reason = f"{len(stopped)} of {len(nodes)} members" + (", the leader among them" if leader in stopped else "")
+        return Victim("Pods", ",".join(f"etcd-{node}" for node in stopped), "kube-system", stopped, reason=reason)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         stop_members(context.cluster, victim.nodes)
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """Nothing acknowledged without a quorum, refusals without waiting, and back soon after the members are."""
-        return [aftermath.hanging(API), *api_stopped(aftermath)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the stopped members' process ids, and the leader as a remaining member sees it."""
+        leader = members.leadership(context.cluster, avoid=victim.nodes).leader
+        pids = run_concurrently(lambda node: members.pid(context.cluster, node), victim.nodes)
+        return {"etcd leader": leader, **{f"etcd's process on {node}": pid for node, pid in pids.items()}}
 
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return all_changed(before, after, to=[NONE])
 
-def api_stopped(aftermath: Aftermath) -> list[Check]:
-    """No write was acknowledged meanwhile, and everything answers soon after."""
-    return [aftermath.refused("api-write"), *(aftermath.returned(target) for target in API)]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"start etcd on {', '.join(victim.nodes)} again"
+        return rollback(start_members, text, context.cluster, {"nodes": list(victim.nodes)})
 
 
 def stop_members(cluster: Cluster, nodes: Sequence[str]) -> None:
-    """End the members on these nodes at once, and keep them from being started again."""
-    together(lambda node: static_pods.hold(cluster, node, by=RUNTIME), nodes)
-    together(lambda node: static_pods.end(cluster, node, "etcd"), nodes)
+    """Kill the etcd members on these nodes at the same time, and prevent their restart."""
+    run_concurrently(lambda node: static_pods.keep_down(cluster, node, service=static_pods.RUNTIME), nodes)
+    run_concurrently(lambda node: static_pods.kill_until_gone(cluster, node, "etcd"), nodes)
 
 
-@undoes
+@rollback_action("start-etcd-members")
 def start_members(cluster: Cluster, nodes: Sequence[str]) -> None:
-    """Let the members on these nodes be started again; running already is fine."""
-    together(lambda node: cluster.start_service(node, RUNTIME), nodes)
+    """Start the container runtime on these nodes, so that their kubelets restart the etcd members."""
+    run_concurrently(lambda node: cluster.start_service(node, static_pods.RUNTIME), nodes)

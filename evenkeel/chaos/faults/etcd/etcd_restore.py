@@ -1,9 +1,8 @@
-"""F-33: etcd loses all of its data, and is restored from a snapshot on every member.
+"""F-33: etcd loses all of its data, and every member is restored from a snapshot.
 
-What a restore can promise is what the snapshot holds: every write acknowledged before the snapshot was asked for is
-there afterwards, and so is every one acknowledged after the restore. What was acknowledged in between is gone, and the
-report counts it. Revisions are bumped and what was before is marked as compacted, so that no client goes on watching
-from a revision that now means something else; API servers, whose memory is of the time that is gone, start anew.
+Writes that were acknowledged before the snapshot or after the restore must exist afterwards. Those in between are lost,
+and the report counts them. The restore bumps the revision and marks it as compacted, so that no client resumes a watch
+from a revision that now means something else. The control-plane components are restarted to drop their caches.
 """
 
 from __future__ import annotations
@@ -13,133 +12,150 @@ import time
 from collections.abc import Mapping, Sequence
 from functools import partial
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
-from evenkeel.chaos.faults.aside import shell
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
-from evenkeel.chaos.faults.etcd.etcd_quorum_loss import api_stopped, start_members, stop_members
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Victim
+from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage, start_members, stop_members
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.node_files import shell
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.undo import Undo, rollback, undoes
-from evenkeel.timing.waiting import together
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.timing.waiting import run_concurrently
 
-GAP_S = 2.0  # between the snapshot and the loss, so that there is something to be lost
-BUMP = 1_000_000_000  # revisions: more than any cluster writes between its snapshot and its loss
-SAVE_S = 60.0
-RESTARTED = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+DATA_LOSS_WINDOW_S = 2.0  # between the snapshot and the failure, so that some writes are lost
+REVISION_BUMP = 1_000_000_000  # more revisions than any cluster writes between a snapshot and a failure
+SNAPSHOT_TIMEOUT_S = 60.0
+CACHING_COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+
+
+def check_restored(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that etcd has a new cluster id, which only a restore produces, and that every member votes."""
+    cluster_id = members.on_any_member(context.cluster, partial(_cluster_id, context.cluster))
+    voting = sorted(member.name for member in member_replacement.list_members(context.cluster) if member.is_voter)
+    message = f"cluster id {victim.uid} became {cluster_id}; voting: {', '.join(voting)}"
+    return [checked("restored", cluster_id != victim.uid and voting == list(victim.nodes), message)]
 
 
 class EtcdRestore(Fault):
     """etcd loses all of its data and is restored from a snapshot.
 
-    A snapshot is taken, then every member's data is gone. Restored from the snapshot, the cluster must have every write
-    acknowledged before it, running pods must have served on, and what was acknowledged after it is counted.
+    A snapshot is taken, and then every member's data is removed. After the restore, every write acknowledged before the
+    snapshot must exist, and running pods must have kept serving. Writes acknowledged after the snapshot are counted.
     """
 
     id = "F-33"
     title = "lose all of etcd's data"
     targets = {"all": "every member, after a snapshot"}
-    observe_s = (2, 8)
-    healthy_within_s = 300
-    settle_s = 12
-    needs = static_pods.NEEDS
-    exceeds = "all of etcd's data: the whole cluster's state goes back to a snapshot"
-    stops = {"api-read", "api-write"}
-    proof = (members.NOBODY,)
-    forgets = True
+    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    disruption = Disruption(
+        total_loss="all of etcd's data: the whole cluster's state goes back to a snapshot",
+        stopped_probes={"api-read", "api-write"},
+        loses_writes=True,
+    )
+    timing = Timing(observe_s=(2, 8), healthy_within_s=300, settle_s=12)
+    checks = (AfterRollback(check_restored), AfterRollback(check_api_outage))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        leader, masters = members.leading(context.cluster), members.masters(context.cluster)
-        nodes = sorted(m.name for m in members.listed(context.cluster, leader))
-        if nodes != masters:
-            raise NoVictimError(f"etcd's members are {nodes}, the control-plane nodes that are on {masters}")
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token."""
+        leader = members.leader_node(context.cluster)
+        running = members.running_control_planes(context.cluster)
+        nodes = sorted(member.name for member in members.member_list(context.cluster, leader))
+        if nodes != running:
+            raise NoVictimError(
+                f"etcd's members are {nodes}, but the running control-plane nodes are {running}; a restore needs one "
+                "member on each"
+            )
         return Victim(
             "Members",
             ",".join(f"etcd-{node}" for node in nodes),
             "kube-system",
-            ",".join(nodes),
-            uid=_cluster_id(context.cluster, leader),
-            mark=f"{leader} {secrets.token_hex(4)}",
-            why="all of them",
+            tuple(nodes),
+            uids=(_cluster_id(context.cluster, leader),),
+            tag=f"{leader} {secrets.token_hex(4)}",
+            reason="all of them",
         )
 
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        source, token = victim.mark.split()
-        peers = {m.name: m.peers for m in members.listed(context.cluster, source)}
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        cluster = context.cluster
+        source, _ = victim.tag.split()
+        save = ("snapshot", "save", _snapshot_path(cluster, source), f"--command-timeout={SNAPSHOT_TIMEOUT_S:.0f}s")
+        members.etcdctl(cluster, source, *save, timeout_s=SNAPSHOT_TIMEOUT_S)
+        time.sleep(DATA_LOSS_WINDOW_S)
+        stop_members(cluster, victim.nodes)
+        run_concurrently(partial(member_replacement.move_data_away, cluster), victim.nodes)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        inodes = run_concurrently(partial(member_replacement.data_inode, context.cluster), victim.nodes)
+        return {f"data of etcd on {node}": inode for node, inode in inodes.items()}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return all_changed(before, after, to=[NONE])
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        source, token = victim.tag.split()
+        peers = {member.name: member.peers for member in members.member_list(context.cluster, source)}
         arguments = {"peers": peers, "source": source, "token": f"evenkeel-{token}"}
         return rollback(restore, "restore etcd from the snapshot on every member", context.cluster, arguments)
 
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        found = together(partial(member_replacement.inode, context.cluster), victim.nodes)
-        return {f"data of etcd on {node}": directory for node, directory in found.items()}
-
-    def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        cluster, source = context.cluster, victim.mark.split()[0]
-        file = _snapshot(cluster, source)
-        members.tell(cluster, source, "snapshot", "save", file, f"--command-timeout={SAVE_S:.0f}s", timeout_s=SAVE_S)
-        time.sleep(GAP_S)
-        stop_members(cluster, victim.nodes)
-        together(partial(member_replacement.lose, cluster), victim.nodes)
-
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """Another cluster id than before, as only a restore makes; nothing acknowledged while there was no etcd."""
-        now = members.ask_any(context.cluster, partial(_cluster_id, context.cluster))
-        voting = sorted(m.name for m in member_replacement.by_others(context.cluster) if m.votes)
-        said = f"cluster id {victim.uid} became {now}; voting: {', '.join(voting)}"
-        return [checked("restored", now != victim.uid and voting == victim.nodes, said), *api_stopped(aftermath)]
-
 
 def _cluster_id(cluster: Cluster, node: str) -> str:
-    return f"{members.view(cluster, node).header.cluster_id:x}"
+    return f"{members.member_status(cluster, node).header.cluster_id:x}"
 
 
-def _snapshot(cluster: Cluster, node: str) -> str:
-    """Its file, beside the data that it is of."""
+def _snapshot_path(cluster: Cluster, node: str) -> str:
     return f"{member_replacement.data_directory(cluster, node)}.evenkeel-snapshot.db"
 
 
-@undoes
+@rollback_action("restore-etcd")
 def restore(cluster: Cluster, peers: Mapping[str, Sequence[str]], source: str, token: str) -> None:
-    """From the snapshot when all data is lost; where some or the snapshot is not, from the data that was put aside."""
+    """Restore etcd from the snapshot on node `source`. `peers` has each member's peer URLs, by node.
+
+    If the injection stopped before every member lost its data, or the snapshot is unusable, the original data is moved
+    back instead.
+    """
     nodes = sorted(peers)
-    lost = [node for node in nodes if member_replacement.is_lost(cluster, node)]
-    file = _snapshot(cluster, source)
-    if lost == nodes and cluster.exec(source, ["etcdutl", "snapshot", "status", file]).returncode == 0:
-        _copy(cluster, source, file, [node for node in nodes if node != source])
-        together(lambda node: _fill(cluster, node, file, peers, token), nodes)
-        if all(members.process(cluster, node) == members.NOBODY for node in nodes):
-            for program in RESTARTED:  # what holds a memory of the time that is gone; the kubelets start it anew
-                together(partial(cluster.kill, process=program), nodes)
-    elif lost:
+    without_data = [node for node in nodes if member_replacement.is_data_moved(cluster, node)]
+    snapshot = _snapshot_path(cluster, source)
+    if without_data == nodes and cluster.exec(source, ["etcdutl", "snapshot", "status", snapshot]).returncode == 0:
+        _copy_snapshot(cluster, source, snapshot, [node for node in nodes if node != source])
+        run_concurrently(lambda node: _restore_member(cluster, node, snapshot, peers, token), nodes)
+        if all(members.pid(cluster, node) == NONE for node in nodes):
+            for program in CACHING_COMPONENTS:  # the kubelets restart them
+                run_concurrently(partial(cluster.kill, process=program), nodes)
+    elif without_data:
         stop_members(cluster, nodes)
-        together(partial(member_replacement.give_back, cluster), lost)
+        run_concurrently(partial(member_replacement.move_data_back, cluster), without_data)
     start_members(cluster, nodes)
     for node in nodes:
-        member_replacement.await_voting(cluster, node)
-    together(lambda node: member_replacement.tidy(cluster, node, file), nodes)
+        member_replacement.wait_until_voting(cluster, node)
+    run_concurrently(lambda node: member_replacement.delete_moved_data(cluster, node, snapshot), nodes)
 
 
-def _copy(cluster: Cluster, source: str, file: str, targets: Sequence[str]) -> None:
-    """Bring the snapshot to the other nodes, complete or not at all. In its own words, base64."""
-    text = shell(cluster, source, f"base64 {file}", timeout_s=SAVE_S)
-    command = f"umask 077; base64 -d > {file}.new && mv {file}.new {file}"
-    together(lambda node: shell(cluster, node, command, SAVE_S, stdin=text), targets)
+def _copy_snapshot(cluster: Cluster, source: str, path: str, destinations: Sequence[str]) -> None:
+    """Copy the snapshot to other nodes atomically. It is base64-encoded, because commands on nodes exchange text."""
+    encoded = shell(cluster, source, f"base64 {path}", timeout_s=SNAPSHOT_TIMEOUT_S)
+    command = f"umask 077; base64 -d > {path}.new && mv {path}.new {path}"
+    run_concurrently(lambda node: shell(cluster, node, command, SNAPSHOT_TIMEOUT_S, stdin=encoded), destinations)
 
 
-def _fill(cluster: Cluster, node: str, file: str, peers: Mapping[str, Sequence[str]], token: str) -> None:
-    """Give a node's member the snapshot's data, unless it has some already. The same token everywhere: the cluster's
-    and the members' ids come from it."""
-    if member_replacement.inode(cluster, node) != members.NOBODY:
+def _restore_member(cluster: Cluster, node: str, snapshot: str, peers: Mapping[str, Sequence[str]], token: str) -> None:
+    """Restore a member that has no data. All members need the same token, from which etcd derives the ids."""
+    if member_replacement.data_inode(cluster, node) != NONE:
         return
     data = member_replacement.data_directory(cluster, node)
-    new = f"{data}.evenkeel-new"
-    everyone = ",".join(f"{name}={url}" for name, urls in sorted(peers.items()) for url in urls)
-    restored = (
-        f"rm -rf {new} && etcdutl snapshot restore {file} --data-dir={new} --name={node}"
-        f" --initial-cluster={everyone} --initial-cluster-token={token}"
-        f" --initial-advertise-peer-urls={','.join(peers[node])} --bump-revision={BUMP} --mark-compacted"
+    staged = f"{data}.evenkeel-new"
+    initial_cluster = ",".join(f"{name}={url}" for name, urls in sorted(peers.items()) for url in urls)
+    restore_command = (
+        f"rm -rf {staged} && etcdutl snapshot restore {snapshot} --data-dir={staged} --name={node}"
+        f" --initial-cluster={initial_cluster} --initial-cluster-token={token}"
+        f" --initial-advertise-peer-urls={','.join(peers[node])} --bump-revision={REVISION_BUMP} --mark-compacted"
     )
-    command = f"{restored} && mkdir -p -m 700 {data} && mv {new}/member {data}/member && rm -rf {new}"
-    shell(cluster, node, command, timeout_s=SAVE_S)
+    command = f"{restore_command} && mkdir -p -m 700 {data} && mv {staged}/member {data}/member && rm -rf {staged}"
+    shell(cluster, node, command, timeout_s=SNAPSHOT_TIMEOUT_S)

@@ -1,7 +1,7 @@
-"""Taking a member of etcd its data, and giving the cluster a new member in its place.
+"""Removes the data of an etcd member, and replaces the member with a new one.
 
-Everything here may be called again after it was cut off anywhere: where it stands is read from the node and from the
-other members, never remembered.
+Every function can be called again after an interruption, because it reads the current state from the node and from the
+other members.
 """
 
 from __future__ import annotations
@@ -13,217 +13,244 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.system.etcd import Member
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import aside, static_pods
-from evenkeel.chaos.faults.aside import shell
+from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import EtcdSilentError
-from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Victim
-from evenkeel.chaos.faults.static_pods import ETCD, KUBELET
+from evenkeel.chaos.faults.etcd.etcd import NONE, EtcdUnavailableError
+from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.faults.node_files import shell
+from evenkeel.chaos.faults.static_pods import API_SERVER, ETCD_MANIFEST
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.undo import UndoError, undoes
+from evenkeel.safety.rollback import RollbackError, rollback_action
 from evenkeel.timing.waiting import attempts
 
-JOINS_WITHIN_S = 60.0
-HEALTHY_WITHIN_S = 20.0
-SERVES_WITHIN_S = 1
-PAUSE_S = 0.3
+JOIN_TIMEOUT_S = 60.0
+ADD_TIMEOUT_S = 20.0
+STATUS_TIMEOUT_S = 1
+RETRY_INTERVAL_S = 0.3
 
 
-class MemberLost(members.MemberHit):
-    """A fault that loses a member for good. The victim's UID is that of the member, its mark the URLs of its peer."""
+def select_member(context: ExperimentContext, target: str) -> Victim:
+    """Return the leader or a follower, with its member id as the UID and its peer URLs as the addresses.
 
-    watches_leaders = True
-
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        victim = super().choose(context, target)
-        listed = members.listed(context.cluster, victim.node)
-        member = next((m for m in listed if m.name == victim.node), None)
-        if member is None:
-            raise NoVictimError(f"no member of etcd is called {victim.node}, but {[m.name for m in listed]}")
-        return msgspec.structs.replace(victim, uid=member.hex, mark=",".join(member.peers))
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """As the others know it."""
-        ids = [
-            m.hex for m in by_others(context.cluster, victim.node) if victim.mark in m.peers or m.name == victim.node
-        ]
-        return {f"member id of etcd on {victim.node}": ", ".join(ids) or members.NOBODY}
-
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """As many voting members as before, the lost one's place taken by a new one."""
-        listed = by_others(context.cluster)
-        good = all(m.name for m in listed) and any(
-            m.name == victim.node and m.hex != victim.uid and m.votes for m in listed
-        )
-        told = ", ".join(f"{m.name or 'not started'} {m.hex}{' (learner)' if m.learner else ''}" for m in listed)
-        return [checked("member-replaced", good, f"{victim.uid} was lost; members now: {told}")]
+    Raises:
+        NoVictimError: No member is named after the selected pod's node.
+    """
+    victim = members.select_pod(context, target)
+    all_members = members.member_list(context.cluster, victim.node)
+    member = next((m for m in all_members if m.name == victim.node), None)
+    if member is None:
+        names = [m.name for m in all_members]
+        raise NoVictimError(f"no etcd member is named after node {victim.node}, as this fault needs; they are {names}")
+    return msgspec.structs.replace(victim, uids=(member.hex_id,), addresses=tuple(member.peers))
 
 
-def arguments(victim: Victim) -> dict[str, Any]:
-    """Of the functions that bring a lost member back."""
-    return {"node": victim.node, "lost": victim.uid, "peers": victim.mark.split(",")}
+def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the id under which the other members list the member on the victim's node."""
+    listed = list_members(context.cluster, victim.node)
+    ids = [m.hex_id for m in listed if set(victim.addresses) & set(m.peers) or m.name == victim.node]
+    return {f"member id of etcd on {victim.node}": ", ".join(ids) or NONE}
+
+
+def check_replaced(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that every member has started, and that a new voting member runs on the victim's node."""
+    listed = list_members(context.cluster)
+    all_started = all(m.name for m in listed)
+    replaced = any(m.name == victim.node and m.hex_id != victim.uid and m.is_voter for m in listed)
+    summary = ", ".join(f"{m.name or 'not started'} {m.hex_id}{' (learner)' if m.learner else ''}" for m in listed)
+    return [checked("member-replaced", all_started and replaced, f"{victim.uid} was lost; members now: {summary}")]
+
+
+def rollback_arguments(victim: Victim) -> dict[str, Any]:
+    """Return the arguments of the rollback actions that replace the victim's member."""
+    return {"node": victim.node, "lost": victim.uid, "peers": list(victim.addresses)}
 
 
 def data_directory(cluster: Cluster, node: str) -> str:
-    """As the node's manifest names it. Raises `ClusterError`."""
-    found = re.search(r"--data-dir=(\S+)", aside.original(cluster, node, ETCD))
-    if found is None:
-        raise ClusterError(f"node {node}: the manifest of etcd names no --data-dir")
-    return found[1].strip("\"'")
+    """Return the `--data-dir` in a node's etcd manifest.
+
+    Raises:
+        ClusterError: The manifest cannot be read or has no such flag.
+    """
+    flag = re.search(r"--data-dir=(\S+)", node_files.read_original(cluster, node, ETCD_MANIFEST))
+    if flag is None:
+        raise ClusterError(f"node {node}: {ETCD_MANIFEST} has no --data-dir, which this fault needs")
+    return flag[1].strip("\"'")
 
 
-def taken(data: str) -> str:
-    """Where lost data is kept until it is replaced: beside it, on the same file system."""
+def moved_data_directory(data: str) -> str:
+    """Return the directory, on the same file system as `data`, that holds removed data until the rollback."""
     return f"{data}.evenkeel-lost"
 
 
-def inode(cluster: Cluster, node: str) -> str:
-    """Which directory a member's log is in; `none` when there is none."""
-    done = cluster.exec(node, ["stat", "-c", "%i", f"{data_directory(cluster, node)}/member"])
-    return done.stdout.strip() if done.returncode == 0 else members.NOBODY
+def data_inode(cluster: Cluster, node: str) -> str:
+    """Return the inode number of a member's data directory as text; `NONE` if it has no data."""
+    result = cluster.exec(node, ["stat", "-c", "%i", f"{data_directory(cluster, node)}/member"])
+    return result.stdout.strip() if result.returncode == 0 else NONE
 
 
-def lose(cluster: Cluster, node: str) -> None:
-    """Take an ended member its data. Lost already is fine: then what is there now is worth nothing."""
+def move_data_away(cluster: Cluster, node: str) -> None:
+    """Move a stopped member's data out of its data directory. If that was done before, delete any newer data."""
     data = data_directory(cluster, node)
-    away = taken(data)
+    away = moved_data_directory(data)
     command = f"if [ -e {away} ]; then rm -rf {data}/member; else mkdir {away} && mv {data}/member {away}/member; fi"
     shell(cluster, node, command)
 
 
-def give_back(cluster: Cluster, node: str) -> None:
-    """Put lost data back where it was, instead of whatever is there now."""
+def move_data_back(cluster: Cluster, node: str) -> None:
+    """Replace a member's current data with the data that `move_data_away` moved."""
     data = data_directory(cluster, node)
-    away = taken(data)
+    away = moved_data_directory(data)
     command = f"if [ -e {away}/member ]; then rm -rf {data}/member && mv {away}/member {data}/member; fi; rm -rf {away}"
     shell(cluster, node, command)
 
 
-def is_lost(cluster: Cluster, node: str) -> bool:
-    return cluster.exec(node, ["test", "-e", f"{taken(data_directory(cluster, node))}/member"]).returncode == 0
+def is_data_moved(cluster: Cluster, node: str) -> bool:
+    """Return whether `move_data_away` has moved the data of a node's member."""
+    away = moved_data_directory(data_directory(cluster, node))
+    return cluster.exec(node, ["test", "-e", f"{away}/member"]).returncode == 0
 
 
-@undoes
+@rollback_action("replace-etcd-member")
 def replace_member(cluster: Cluster, node: str, lost: str, peers: Sequence[str]) -> None:
-    """Bring the node's member back: as it was when its data is still there, else as a new member. Raises `UndoError`,
-    `ClusterError`, `EtcdSilentError`: called again it goes on where it stands."""
-    if is_lost(cluster, node):
-        forget(cluster, node, lost)
+    """Restart a node's member, as a new member if its data is gone. A retry resumes where the last call stopped.
+
+    `lost` is the id of the old member, and `peers` are its peer URLs.
+
+    Raises:
+        ClusterError: The node or etcd could not be reached.
+        RollbackError: The member did not become a voting member in time.
+    """
+    if is_data_moved(cluster, node):
+        remove_member(cluster, node, lost)
         join(cluster, node, peers)
-    cluster.start_service(node, KUBELET)
-    await_voting(cluster, node)
-    # It stays told to join a cluster that exists, as kubeadm's own join leaves it: its data is there now, so that has
-    # no meaning any more, and taking it back would restart the member once more.
-    aside.drop(cluster, node, ETCD)
-    tidy(cluster, node)
+    cluster.start_service(node, static_pods.KUBELET)
+    wait_until_voting(cluster, node)
+    # The manifest keeps --initial-cluster-state=existing, as after `kubeadm join`. etcd ignores the flag once it has
+    # data, and restoring the manifest would restart the member again.
+    node_files.discard_backup(cluster, node, ETCD_MANIFEST)
+    delete_moved_data(cluster, node)
 
 
-def tidy(cluster: Cluster, node: str, *files: str) -> None:
-    """Remove lost data that has been replaced, and these files."""
-    shell(cluster, node, f"rm -rf {' '.join([taken(data_directory(cluster, node)), *files])}")
+def delete_moved_data(cluster: Cluster, node: str, *other_files: str) -> None:
+    """Delete the data that `move_data_away` moved on a node, and `other_files`."""
+    paths = [moved_data_directory(data_directory(cluster, node)), *other_files]
+    shell(cluster, node, f"rm -rf {' '.join(paths)}")
 
 
-def forget(cluster: Cluster, node: str, lost: str) -> None:
-    """Have the other members forget the lost one, if they still know it."""
-    if any(m.hex == lost for m in by_others(cluster, node)):
-        members.ask_any(cluster, lambda one: members.tell(cluster, one, "member", "remove", lost), avoid=[node])
+def remove_member(cluster: Cluster, node: str, member_id: str) -> None:
+    """Remove a member from the member list, if it is listed, through a member that is not on `node`."""
+    if any(member.hex_id == member_id for member in list_members(cluster, node)):
+        members.on_any_member(cluster, lambda via: members.etcdctl(cluster, via, "member", "remove", member_id), [node])
 
 
 def join(cluster: Cluster, node: str, peers: Sequence[str]) -> None:
-    """Add the node's member anew and wait until it votes. One added earlier that does not run is removed first."""
-    known = next((m for m in by_others(cluster, node) if set(m.peers) & set(peers)), None)
-    if known is not None and not runs(cluster, node, known):
-        forget(cluster, node, known.hex)
-        known = None
-    if known is None:
-        static_pods.hold(cluster, node, static_pods.API_SERVER, "etcd")
-        lose(cluster, node)
-        known = add(cluster, node, peers)
-        aside.replace(cluster, node, ETCD, _manifest(cluster, node))
-    cluster.start_service(node, KUBELET)
-    promote(cluster, node, known)
+    """Add a new member on a node and promote it. One from an earlier attempt that does not run is removed first."""
+    member = next((m for m in list_members(cluster, node) if set(m.peers) & set(peers)), None)
+    if member is not None and not is_running(cluster, node, member):
+        remove_member(cluster, node, member.hex_id)
+        member = None
+    if member is None:
+        static_pods.keep_down(cluster, node, API_SERVER, "etcd")
+        move_data_away(cluster, node)
+        member = add_learner(cluster, node, peers)
+        node_files.replace_file(cluster, node, ETCD_MANIFEST, _joining_manifest(cluster, node))
+    cluster.start_service(node, static_pods.KUBELET)
+    promote(cluster, node, member)
 
 
-def add(cluster: Cluster, node: str, peers: Sequence[str]) -> Member:
-    """Announce a new member, which does not vote before it has caught up. etcd takes none before all of the others have
-    been connected for a few seconds. Raises `EtcdSilentError` when it still doesn't."""
+def add_learner(cluster: Cluster, node: str, peers: Sequence[str]) -> Member:
+    """Add a learner to the member list. etcd rejects that until all other members have been connected for some seconds.
+
+    Raises:
+        EtcdUnavailableError: etcd still rejects it after `ADD_TIMEOUT_S`.
+    """
     command = ("member", "add", node, "--learner", f"--peer-urls={','.join(peers)}")
-    refused = ""
-    for _ in attempts(HEALTHY_WITHIN_S, PAUSE_S):
+    last_error = ""
+    for _ in attempts(ADD_TIMEOUT_S, RETRY_INTERVAL_S):
         try:
-            said = members.ask_any(cluster, lambda one: members.ctl(cluster, one, *command), avoid=[node])
-            return msgspec.convert(said["member"], Member)
-        except EtcdSilentError as error:
-            refused = str(error)
-    raise EtcdSilentError(refused)
+            response = members.on_any_member(cluster, lambda via: members.etcdctl_json(cluster, via, *command), [node])
+            return msgspec.convert(response["member"], Member)
+        except EtcdUnavailableError as error:
+            last_error = str(error)
+    raise EtcdUnavailableError(last_error)
 
 
-def _manifest(cluster: Cluster, node: str) -> str:
-    """The node's own, told to join a cluster that exists."""
-    urls = ",".join(f"{m.name or node}={url}" for m in by_others(cluster, node) for url in m.peers)
-    text = static_pods.with_flag(aside.original(cluster, node, ETCD), "initial-cluster-state", "existing")
-    return static_pods.with_flag(text, "initial-cluster", urls)
+def _joining_manifest(cluster: Cluster, node: str) -> str:
+    """Return the node's etcd manifest with the flags for joining an existing cluster."""
+    urls = ",".join(f"{m.name or node}={url}" for m in list_members(cluster, node) for url in m.peers)
+    original = node_files.read_original(cluster, node, ETCD_MANIFEST)
+    manifest = static_pods.with_flag(original, "initial-cluster-state", "existing")
+    return static_pods.with_flag(manifest, "initial-cluster", urls)
 
 
 def promote(cluster: Cluster, node: str, member: Member) -> None:
-    """Make a learner a voter, which etcd refuses until it has caught up, and see to it that it serves. Raises
-    `UndoError`."""
-    said = "it has not started"
-    for _ in attempts(JOINS_WITHIN_S, PAUSE_S):
-        try:
-            if not any(m.id == member.id and m.votes for m in by_others(cluster, node)):
-                members.ask_any(
-                    cluster, lambda one: members.tell(cluster, one, "member", "promote", member.hex), [node]
-                )
-            break
-        except EtcdSilentError as error:
-            said = str(error)
-    else:
-        raise UndoError(f"the new member of etcd on {node} does not vote after {JOINS_WITHIN_S:.0f} s: {said[-300:]}")
-    _serve(cluster, node)
+    """Promote a learner to a voting member once it has caught up, and make sure that it serves clients.
 
-
-def _serve(cluster: Cluster, node: str) -> None:
-    """End a member that votes and serves nobody; its kubelet starts it again.
-
-    A new member announces its address through the others, and serves clients when it sees that applied. Where the
-    leader sends it a snapshot that holds the announcement already, it never does, and tries again only after etcd's own
-    timeout: 5 s and two elections, seen in half of all joins. Started again with its data there, it gets no snapshot.
+    Raises:
+        RollbackError: etcd still rejects the promotion after `JOIN_TIMEOUT_S`.
     """
-    old = members.process(cluster, node)
-    try:
-        members.ctl(cluster, node, "endpoint", "status", f"--command-timeout={SERVES_WITHIN_S}s")
-    except EtcdSilentError:
-        cluster.kill(node, "etcd")
-        members.await_restart(cluster, node, old)
-
-
-def await_voting(cluster: Cluster, node: str) -> None:
-    """Wait until the node's member runs as its manifest says, follows a leader, and votes."""
-    said = ""
-    for _ in attempts(JOINS_WITHIN_S, PAUSE_S):
+    command = ("member", "promote", member.hex_id)
+    problem = "it has not started"
+    for _ in attempts(JOIN_TIMEOUT_S, RETRY_INTERVAL_S):
         try:
-            seen = members.view(cluster, node)
-            voting = seen.header.member_id in {m.id for m in by_others(cluster, node) if m.votes}
-            if seen.leader and not seen.learner and voting:
-                return
-            said = f"it sees leader {seen.leader:x}, votes: {voting}"
-        except EtcdSilentError as error:
-            said = str(error)
-    raise UndoError(f"etcd on {node} does not take part after {JOINS_WITHIN_S:.0f} s: {said[-300:]}")
+            if not any(m.id == member.id and m.is_voter for m in list_members(cluster, node)):
+                members.on_any_member(cluster, lambda via: members.etcdctl(cluster, via, *command), [node])
+            break
+        except EtcdUnavailableError as error:
+            problem = str(error)
+    else:
+        raise RollbackError(
+            f"the new member of etcd on {node} does not vote after {JOIN_TIMEOUT_S:.0f} s: {problem[-300:]}"
+        )
+    _restart_unless_serving(cluster, node)
 
 
-def runs(cluster: Cluster, node: str, member: Member) -> bool:
-    """Whether the node's process is this member."""
+def _restart_unless_serving(cluster: Cluster, node: str) -> None:
+    """Kill a voting member that does not serve clients, so that its kubelet restarts it.
+
+    A new member publishes its address through Raft, and serves clients once it has applied that entry. If the leader
+    sends it a snapshot that already contains the entry, it only retries after a timeout of 5 s plus two elections.
+    After a restart it has its data and gets no snapshot.
+    """
+    old_pid = members.pid(cluster, node)
     try:
-        return members.view(cluster, node).header.member_id == member.id
-    except EtcdSilentError:
+        members.etcdctl_json(cluster, node, "endpoint", "status", f"--command-timeout={STATUS_TIMEOUT_S}s")
+    except EtcdUnavailableError:
+        cluster.kill(node, "etcd")
+        members.wait_for_restart(cluster, node, old_pid)
+
+
+def wait_until_voting(cluster: Cluster, node: str) -> None:
+    """Wait until a node's member runs, knows a leader, and is a voting member.
+
+    Raises:
+        RollbackError: That did not happen within `JOIN_TIMEOUT_S`.
+    """
+    problem = ""
+    for _ in attempts(JOIN_TIMEOUT_S, RETRY_INTERVAL_S):
+        try:
+            status = members.member_status(cluster, node)
+            voting = status.header.member_id in {m.id for m in list_members(cluster, node) if m.is_voter}
+            if status.leader and not status.learner and voting:
+                return
+            problem = f"it sees leader {status.leader:x}, votes: {voting}"
+        except EtcdUnavailableError as error:
+            problem = str(error)
+    raise RollbackError(f"etcd on {node} is not a voting member after {JOIN_TIMEOUT_S:.0f} s: {problem[-300:]}")
+
+
+def is_running(cluster: Cluster, node: str, member: Member) -> bool:
+    """Return whether the etcd process on a node responds with the id of `member`."""
+    try:
+        return members.member_status(cluster, node).header.member_id == member.id
+    except EtcdUnavailableError:
         return False
 
 
-def by_others(cluster: Cluster, node: str = "") -> list[Member]:
-    """All members, as one of them knows them that is not on `node`."""
-    return members.ask_any(cluster, lambda one: members.listed(cluster, one), avoid=[node])
+def list_members(cluster: Cluster, avoid_node: str = "") -> list[Member]:
+    """Return the member list according to any member that is not on `avoid_node`."""
+    return members.on_any_member(cluster, lambda via: members.member_list(cluster, via), avoid=[avoid_node])

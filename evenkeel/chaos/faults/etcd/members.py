@@ -1,7 +1,6 @@
-"""etcd as it is seen on its members' own nodes: without the API, and without a quorum.
+"""Queries etcd by running etcdctl on its members' nodes, which works without the API server and without a quorum.
 
-Each member is asked for its own view only, through its own endpoint: what another one would have to forward hangs when
-that one is dead.
+Each member is queried through its own endpoint only, because a request that is forwarded to a failed member hangs.
 """
 
 from __future__ import annotations
@@ -16,143 +15,178 @@ import msgspec
 from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.etcd.etcd import ETCDCTL, EtcdSilentError, Leadership, Status
-from evenkeel.chaos.faults.etcd.etcd import NOBODY as NOBODY
-from evenkeel.chaos.faults.fault import Fault, NoVictimError, Observation, Victim
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.etcd.etcd import ETCDCTL, NONE, EtcdUnavailableError, Leadership, Status
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.clusters.cluster import CONTROL_PLANE, Cluster, ClusterError, Unsupported
 from evenkeel.safety.preflight import Refusal, quorum
 from evenkeel.timing.waiting import attempts
 
-LEADER = "etcd/leader"  # subject of the observer's changes
-WATCHED = "etcd-leader"  # and the name of the looks that show them
-ANSWER_S = 10.0
-FLAGS = ETCDCTL[1:]
-RESTART_S = 60.0
+LEADER_SUBJECT = "etcd/leader"
+LEADER_POLLER = "etcd-leader"
+COMMAND_TIMEOUT_S = 10.0
+ETCDCTL_FLAGS = ETCDCTL[1:]
+RESTART_TIMEOUT_S = 60.0
+
 T = TypeVar("T")
 
 
-class MemberHit(Fault):
-    """A fault of one member: the one that leads, or the first that follows."""
+class LeaderTerm(msgspec.Struct, frozen=True):
+    """A Raft term and its leader. A term has at most one leader, and each election starts a later term."""
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        led_by = leading(context.cluster)
-        pods = sorted((p for p in context.cluster_state().component("etcd") if p.ready), key=lambda p: p.name)
-        wanted = [p for p in pods if (p.spec.node_name == led_by) == (target == "leader")]
-        if not wanted:
-            raise NoVictimError(f"etcd is led by {led_by!r}; no Ready pod of etcd in kube-system is the {target}")
-        leads = target == "leader"
-        why = "leads etcd" if leads else "follows in etcd"
-        return Victim.of(wanted[0], container="etcd", why=why, leads=("etcd",) if leads else ())
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return quorum(context.cluster_state(), victim.nodes)
-
-
-class Reign(msgspec.Struct, frozen=True):
-    """Who leads, as a member knows it. One term has one leader at most; each election is of a later one."""
-
-    leader: int  # 0: nobody
+    leader: int  # the member id; 0 if there is no leader
     term: int
 
 
-def masters(cluster: Cluster) -> list[str]:
-    """The control-plane nodes that are on."""
-    return sorted(n.name for n in cluster.nodes() if n.role == CONTROL_PLANE and n.power == "on")
+def select_pod(context: ExperimentContext, target: str) -> Victim:
+    """Return the pod of etcd's leader if `target` is "leader", and otherwise that of the first follower.
+
+    Raises:
+        NoVictimError: No such pod is Ready.
+        EtcdUnavailableError: etcd has no leader.
+    """
+    leader = leader_node(context.cluster)
+    wants_leader = target == "leader"
+    pods = sorted((p for p in context.cluster_state().component("etcd") if p.ready), key=lambda p: p.name)
+    candidates = [pod for pod in pods if (pod.spec.node_name == leader) == wants_leader]
+    if not candidates:
+        raise NoVictimError(f"etcd is led by {leader!r}; no Ready pod of etcd in kube-system is the {target}")
+    reason = "leads etcd" if wants_leader else "follows in etcd"
+    return Victim.from_pods(candidates[0], container="etcd", reason=reason, leader_of=("etcd",) if wants_leader else ())
 
 
-def ctl(cluster: Cluster, node: str, *command: str) -> Any:
-    """etcdctl's answer on a node, decoded. Raises `EtcdSilentError` with what it said instead."""
-    said = tell(cluster, node, *command)
+def require_quorum(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if etcd would lose its quorum without the members on the victim's nodes."""
+    return quorum(context.cluster_state(), victim.nodes)
+
+
+def running_control_planes(cluster: Cluster) -> list[str]:
+    """Return the sorted names of the control-plane nodes that are powered on."""
+    return sorted(node.name for node in cluster.nodes() if node.role == CONTROL_PLANE and node.power == "on")
+
+
+def etcdctl_json(cluster: Cluster, node: str, *command: str) -> Any:
+    """Run an etcdctl command on a node and return its decoded output.
+
+    Raises:
+        EtcdUnavailableError: The command failed, or its output is not JSON.
+    """
+    output = etcdctl(cluster, node, *command)
     try:
-        return msgspec.json.decode(said) if said.strip() else {}
+        return msgspec.json.decode(output) if output.strip() else {}
     except msgspec.DecodeError as error:
-        raise EtcdSilentError(f"{node}: etcdctl {command[0]}: {error}") from error
+        raise EtcdUnavailableError(f"{node}: etcdctl {command[0]}: {error}") from error
 
 
-def tell(cluster: Cluster, node: str, *command: str, timeout_s: float = ANSWER_S) -> str:
-    """etcdctl's answer on a node, as it is. Raises `EtcdSilentError`."""
+def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMAND_TIMEOUT_S) -> str:
+    """Run an etcdctl command on a node and return its standard output.
+
+    Raises:
+        EtcdUnavailableError: The command failed or timed out.
+    """
     try:
-        done = cluster.exec(node, [*ETCDCTL, *command], timeout_s=timeout_s)
+        result = cluster.exec(node, [*ETCDCTL, *command], timeout_s=timeout_s)
     except (ClusterError, Unsupported) as error:
-        raise EtcdSilentError(f"{node}: {error}") from error
-    if done.returncode:
-        said = done.stderr.strip().splitlines() or [f"exit {done.returncode}"]  # the last line: its client logs in JSON
-        raise EtcdSilentError(f"{node}: etcdctl {command[0]}: {said[-1][-200:]}")
-    return done.stdout
+        raise EtcdUnavailableError(f"{node}: {error}") from error
+    if result.returncode:
+        lines = result.stderr.strip().splitlines() or [f"exit {result.returncode}"]
+        raise EtcdUnavailableError(f"{node}: etcdctl {command[0]}: {lines[-1][-200:]}")  # earlier lines are JSON logs
+    return result.stdout
 
 
-def view(cluster: Cluster, node: str) -> Status:
-    """What the node's member says; it answers without a quorum too. Raises `EtcdSilentError`."""
-    return etcd.status(partial(ctl, cluster, node))
+def member_status(cluster: Cluster, node: str) -> Status:
+    """Return the status of a node's member, which responds even without a quorum.
+
+    Raises:
+        EtcdUnavailableError: The member did not respond.
+    """
+    return etcd.read_status(partial(etcdctl_json, cluster, node))
 
 
-def listed(cluster: Cluster, node: str) -> list[Member]:
-    """The members as a node's member knows them. Raises `EtcdSilentError`."""
-    return etcd.listed(partial(ctl, cluster, node))
+def member_list(cluster: Cluster, node: str) -> list[Member]:
+    """Return the member list that a node's member reports.
+
+    Raises:
+        EtcdUnavailableError: The member did not respond.
+    """
+    return etcd.read_members(partial(etcdctl_json, cluster, node))
 
 
-def ask_any(cluster: Cluster, question: Callable[[str], T], avoid: Collection[str] = ()) -> T:
-    """The first answer that a member gives. Raises `EtcdSilentError` with what each said."""
+def on_any_member(cluster: Cluster, query: Callable[[str], T], avoid: Collection[str] = ()) -> T:
+    """Call `query` with each running control-plane node not in `avoid`, and return the first result.
+
+    Raises:
+        EtcdUnavailableError: The query failed on every node.
+    """
     nodes = (node for node in cluster.control_planes() if node not in avoid and not cluster.is_off(node))
-    return etcd.first_answer(nodes, question, "no control-plane node is on")
+    return etcd.first_response(nodes, query, "no control-plane node is on")
 
 
 def leadership(cluster: Cluster, avoid: Collection[str] = ()) -> Leadership:
-    """The leader, by one member that lives."""
-    return ask_any(cluster, lambda node: etcd.known_by(partial(ctl, cluster, node)), avoid)
+    """Return the leader and the term according to the first member that responds and is not on a node in `avoid`."""
+    return on_any_member(cluster, lambda node: etcd.read_leadership(partial(etcdctl_json, cluster, node)), avoid)
 
 
-def leading(cluster: Cluster) -> str:
-    """The node that leads. Raises `EtcdSilentError` when none does."""
+def leader_node(cluster: Cluster) -> str:
+    """Return the name of the node of etcd's leader.
+
+    Raises:
+        EtcdUnavailableError: etcd has no leader.
+    """
     leader = leadership(cluster).leader
-    if leader == NOBODY:
-        raise EtcdSilentError("etcd has no leader at the moment")
+    if leader == NONE:
+        raise EtcdUnavailableError("etcd has no leader at the moment; wait for an election")
     return leader
 
 
-def process(cluster: Cluster, node: str, program: str = "etcd") -> str:
-    """The pid of a program on a node, as the node counts; `none` when it does not run."""
-    done = cluster.exec(node, ["sh", "-c", 'grep -slx "$1" /proc/[0-9]*/comm', "-", program[:15]])
-    return " ".join(path.split("/")[2] for path in done.stdout.split()) or NOBODY
+def pid(cluster: Cluster, node: str, program: str = "etcd") -> str:
+    """Return the process id of a program in the node's PID namespace, as text; `NONE` if it does not run."""
+    result = cluster.exec(node, ["sh", "-c", 'grep -slx "$1" /proc/[0-9]*/comm', "-", program[:15]])
+    return " ".join(path.split("/")[2] for path in result.stdout.split()) or NONE
 
 
-def await_restart(cluster: Cluster, node: str, old: str) -> None:
-    """Wait until another process of etcd runs on a node and takes part. Raises `ClusterError`."""
-    said = "its process is still the old one"
-    for _ in attempts(RESTART_S, every_s=0.2):
-        if process(cluster, node) not in (old, NOBODY):
+def wait_for_restart(cluster: Cluster, node: str, old_pid: str) -> None:
+    """Wait until a new etcd process runs on a node and knows a leader.
+
+    Raises:
+        ClusterError: That did not happen within `RESTART_TIMEOUT_S`.
+    """
+    problem = "its process is still the old one"
+    for _ in attempts(RESTART_TIMEOUT_S, every_s=0.2):
+        if pid(cluster, node) not in (old_pid, NONE):
             try:
-                if view(cluster, node).leader:
+                if member_status(cluster, node).leader:
                     return
-                said = "it knows no leader"
-            except EtcdSilentError as error:
-                said = str(error)
-    raise ClusterError(f"etcd on {node} did not come back within {RESTART_S:.0f} s: {said}")
+                problem = "it knows no leader"
+            except EtcdUnavailableError as error:
+                problem = str(error)
+    raise ClusterError(f"etcd on {node} did not come back within {RESTART_TIMEOUT_S:.0f} s: {problem}")
 
 
-def watched(context: ExperimentContext) -> Watched:
-    """Who leads, a `Reign` of subject `LEADER`. Whoever answered last without leading is asked first: leaders are what
-    dies."""
-    order = deque(masters(context.cluster))
+def leader_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the `LeaderTerm`. It prefers to query a follower, because the leader is the likely victim."""
+    nodes = deque(running_control_planes(context.cluster))
 
-    def look() -> Mapping[str, Any]:
-        for _ in range(len(order)):
+    def poll() -> Mapping[str, Any]:
+        for _ in range(len(nodes)):
             try:
-                seen = view(context.cluster, order[0])
-            except EtcdSilentError:
-                order.rotate(-1)
+                status = member_status(context.cluster, nodes[0])
+            except EtcdUnavailableError:
+                nodes.rotate(-1)
                 continue
-            if seen.leader == seen.header.member_id:
-                order.rotate(-1)
-            return {LEADER: Reign(seen.leader, seen.term)}
-        raise EtcdSilentError("no member of etcd answers")
+            if status.leader == status.header.member_id:
+                nodes.rotate(-1)
+            return {LEADER_SUBJECT: LeaderTerm(status.leader, status.term)}
+        raise EtcdUnavailableError("no etcd member responds")
 
-    return Watched(WATCHED, look)
+    return Poller(LEADER_POLLER, poll)
 
 
-def elected(seen: Observation) -> float | None:
-    """When a leader of a later term than that of the injection was first seen. It may be the same member: a process
-    that is back before the others miss it can be elected again, as was seen 1.3 s after a SIGKILL."""
-    changes = seen.of(LEADER)
-    return seen.first(LEADER, lambda reign: reign.leader and reign.term > changes[0].old.term)
+def election_time(observation: Observation) -> float | None:
+    """Return when a leader of a later term than at the injection was first observed, or None.
+
+    It may be the same member, because one that restarts quickly enough can be elected again.
+    """
+    changes = observation.changes_to(LEADER_SUBJECT)
+    return observation.first_time(LEADER_SUBJECT, lambda state: state.leader and state.term > changes[0].old.term)

@@ -1,19 +1,25 @@
-"""F-18: a node's link is slow, lossy, narrow or noisy, in both directions. Nothing is down, so nobody takes the node
-out: what is judged is how many requests fail, and how late the others are."""
+"""F-18: a node's network link has packet loss, low bandwidth, high latency or corruption, in both directions.
+
+The node stays Ready, so the experiment evaluates the error rate and the latency instead of an outage.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import workers
-from evenkeel.chaos.faults.fault import Evidence, Victim
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, Netem
-from evenkeel.prober.config import ONLY_WATCHED
-from evenkeel.prober.latency import latency
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.prober.config import OBSERVED_ONLY_KINDS
+from evenkeel.prober.latency import latency_quantiles
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 IMPAIRMENTS: Mapping[str, Netem] = {
     "loss": Netem(loss_percent=5),
@@ -21,72 +27,78 @@ IMPAIRMENTS: Mapping[str, Netem] = {
     "latency": Netem(delay_ms=100, jitter_ms=20),
     "corruption": Netem(corrupt_percent=2),
 }
-ENOUGH = 20  # packets that met it: fewer say nothing about a share
+MIN_PACKETS = 20  # fewer say nothing about a percentage
 
 
-class BadLink(workers.NodesHit):
-    """The link of a node is bad.
+def check_errors_and_latency(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check each probe target's error rate and 99th latency percentile during the fault against their limits."""
+    targets = [name for name in record.samples if not name.startswith(OBSERVED_ONLY_KINDS)]
+    return [check for target in targets for check in _check_target(target, record)]
 
-    Packets to and from the worker with most pods of the application are lost, late, held back or broken. Few requests
-    may fail, and the others must not wait for long.
+
+def _check_target(target: str, record: InjectionRecord) -> list[Check]:
+    samples = record.during(target)
+    if not samples:
+        return [checked(f"{target}-failed-percent", None, f"{target} was not probed meanwhile")]
+    failed_percent = 100 * sum(not sample.ok for sample in samples) / len(samples)
+    p99_s = latency_quantiles(samples).p99_s
+    max_percent = record.limit("failed-percent")
+    max_p99_s = record.limit("p99")
+    errors = f"{failed_percent:.2f} % of {len(samples)} requests to {target} failed during the fault"
+    latency = "no response" if p99_s is None else f"99 % of the responses within {1000 * p99_s:.0f} ms"
+    return [
+        checked(f"{target}-failed-percent", failed_percent <= max_percent, f"{errors}, limit {max_percent:g} %"),
+        checked(f"{target}-p99", p99_s is not None and p99_s <= max_p99_s, f"{latency}, limit {1000 * max_p99_s:g} ms"),
+    ]
+
+
+class BadLink(Fault):
+    """A node's network link is degraded.
+
+    Packets to and from the worker with most pods of the application are dropped, delayed, throttled or corrupted. The
+    error rate and the latency must stay within their limits.
     """
 
     id = "F-18"
-    title = "make a node's link bad"
+    title = "degrade a node's network link"
     targets = {
         "loss": "5 % of the packets are lost, each way",
         "bandwidth": "4 Mbit/s each way",
-        "latency": "100 ms more each way, 20 ms more or less",
-        "corruption": "in 2 % of the frames one bit is wrong, each way",
+        "latency": "100 ms of delay each way, with 20 ms of jitter",
+        "corruption": "one bit is flipped in 2 % of the frames, each way",
     }
-    observe_s = (15, 40)
-    healthy_within_s = 60
-    needs = {Capability.NETEM}
+    requirements = Requirements(capabilities={Capability.NETEM})
+    disruption = node_failures.DISRUPTION
+    timing = Timing(observe_s=(15, 40), healthy_within_s=60)
+    observers = (Steps(node_failures.failure_steps),)
+    checks = (AfterRollback(check_errors_and_latency),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        """Counts no replicas: a bad link is borne, not repaired."""
-        worker = workers.busiest(context)
-        by = context.cluster.impaired_by(IMPAIRMENTS[target])
-        why = f"{self.targets[target]}, made by {by}; {worker.why}"
-        return Victim("Link", worker.name, node=worker.name, why=why, target=target)
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return rollback(mend, f"mend the link of {victim.node}", context.cluster, {"node": victim.node})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """What the link did to packets, as whoever does it counts them."""
-        return dict(context.cluster.impaired(victim.node))
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Enough packets met it, and of loss and noise some were hit: a rule that touches nothing is no fault."""
-        hits = [after[key] for key in ("lost", "corrupted", "delayed", "held back") if key in after]
-        met = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
-        return met >= ENOUGH and (not hits or any(hits))
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the busiest worker's link. It has no replicas, because no pod needs to be replaced."""
+        worker = node_failures.busiest_worker(context)
+        mechanism = context.cluster.describe_impairment(IMPAIRMENTS[target])
+        reason = f"{self.targets[target]}, made by {mechanism}; {worker.reason}"
+        return Victim("Link", worker.name, nodes=worker.nodes, reason=reason, target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.impair(victim.node, IMPAIRMENTS[victim.target])
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        judged = [name for name in aftermath.samples if not name.startswith(ONLY_WATCHED)]
-        return [check for name in judged for check in _borne(name, aftermath)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the packet counters of the impairment."""
+        return dict(context.cluster.impairment_counters(victim.node))
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether enough packets passed through the impairment, and it affected some of them."""
+        affected = [after[key] for key in ("lost", "corrupted", "delayed", "held back") if key in after]
+        total = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
+        return total >= MIN_PACKETS and (not affected or any(affected))
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"remove the impairment from the link of {victim.node}"
+        return rollback(remove_impairment, text, context.cluster, {"node": victim.node})
 
 
-def _borne(target: str, aftermath: Aftermath) -> list[Check]:
-    """Share of failed requests and 99th percentile of the good ones while it lasted, each against its budget."""
-    during = aftermath.during(target)
-    if not during:
-        return [checked(f"{target}-failed-percent", None, f"{target} was not probed meanwhile")]
-    failed, slowest = 100 * sum(not s.ok for s in during) / len(during), latency(during).p99_s
-    few, soon = aftermath.budget("failed-percent"), aftermath.budget("p99")
-    said = f"{failed:.2f} % of {len(during)} requests to {target} failed while it lasted, budget {few:g} %"
-    late = "no answer" if slowest is None else f"99 % of the answers within {1000 * slowest:.0f} ms"
-    return [
-        checked(f"{target}-failed-percent", failed <= few, said),
-        checked(f"{target}-p99", slowest is not None and slowest <= soon, f"{late}, budget {1000 * soon:g} ms"),
-    ]
-
-
-@undoes
-def mend(cluster: Cluster, node: str) -> None:
-    """Mend the node's link; not bad, or off, is fine."""
+@rollback_action("remove-link-impairment")
+def remove_impairment(cluster: Cluster, node: str) -> None:
+    """Remove the impairment from a node's link. Does nothing if there is none, or if the node is off."""
     cluster.unimpair(node)

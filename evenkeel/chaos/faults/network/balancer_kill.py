@@ -1,76 +1,91 @@
-"""F-20: every client's connection goes through the active balancer and is lost with it; what is judged is when the next
-one succeeds."""
+"""F-20: the active load balancer fails with all its connections, and the standby must take over the virtual IP."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-SUBJECT = "balanced-address"
-MACHINE, PROCESS = "Balancer", "Proxy"
-LOOK_S = 0.1
+VIP_SUBJECT = "balanced-address"
+MACHINE = "Balancer"
+PROCESS = "Proxy"
+POLL_INTERVAL_S = 0.1
+
+
+def require_standby(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal unless another load balancer is running."""
+    others = [balancer for balancer in context.cluster.balancers() if balancer.name != victim.name]
+    if any(balancer.power == "on" and balancer.serves for balancer in others):
+        return []
+    problem = f"no other balancer serves: {', '.join(balancer.name for balancer in others) or 'there is none'}"
+    return [Refusal(str(victim), problem, "start a second load balancer that can take over the virtual IP")]
+
+
+def vip_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the names of the load balancers that hold the virtual IP."""
+    return Poller(VIP_SUBJECT, lambda: {VIP_SUBJECT: tuple(context.cluster.active_balancers())}, POLL_INTERVAL_S)
+
+
+def failover_steps(observation: Observation) -> list[Step]:
+    """Return the required step in which only other load balancers than the victim hold the virtual IP."""
+    changes = observation.changes_to(VIP_SUBJECT)
+    failover = next((c for c in changes if c.new and observation.victim.name not in c.new), None)
+    text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
+    return [Step("acted", failover.at if failover else None, "takeover", text, subject="balancer", poller=VIP_SUBJECT)]
 
 
 class BalancerKill(Fault):
-    """The active balancer dies.
+    """The active load balancer fails.
 
-    The machine that has the balanced address of API and application, or its proxy alone. The other one must take the
-    address over before anybody has waited for long.
+    Either the machine that holds the virtual IP of the API and the application fails, or only its proxy. The standby
+    must take over the address before clients have waited for long.
     """
 
     id = "F-20"
-    title = "kill the active balancer"
+    title = "kill the active load balancer"
     targets = {
-        "machine": "the machine that has the balanced address: its neighbours must miss it",
-        "process": "the proxy on that machine, for good: its machine must notice and give the address up",
+        "machine": "the machine that holds the virtual IP: the standby must detect the failure",
+        "process": "the proxy on that machine, without a restart: the machine must release the virtual IP",
     }
-    observe_s = (6, 60)
-    healthy_within_s = 60
-    needs = {Capability.LOAD_BALANCER}
-    watches_leaders = True
+    requirements = Requirements(capabilities={Capability.LOAD_BALANCER})
+    disruption = Disruption(safeguards=(require_standby,))
+    timing = Timing(observe_s=(6, 60), healthy_within_s=60)
+    observers = (Poll(vip_poller), Steps(failover_steps))
+    checks = (SingleLeader(),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        holders = context.cluster.balanced_by()
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        holders = context.cluster.active_balancers()
         if len(holders) != 1:
-            held = f"the balanced address of {context.cluster.name} is held by {holders or 'nobody'}"
-            raise NoVictimError(f"{held}, not by one")
+            raise NoVictimError(
+                f"the virtual IP of {context.cluster.name} is held by {holders or 'no load balancer'}; wait until "
+                "exactly one holds it"
+            )
         kind = MACHINE if target == "machine" else PROCESS
-        return Victim(kind, holders[0], node=holders[0], why="has the balanced address")
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        others = [b for b in context.cluster.balancers() if b.name != victim.name]
-        if any(b.power == "on" and b.serves for b in others):
-            return []
-        value = f"no other balancer serves: {', '.join(b.name for b in others) or 'there is none'}"
-        return [Refusal(str(victim), value, "nobody could take the address over: start a second one")]
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [Watched(SUBJECT, lambda: {SUBJECT: tuple(context.cluster.balanced_by())}, LOOK_S)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return rollback(start_again, f"start {victim.name} again", context.cluster, {"balancer": victim.name})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """What became of the victim. Whether anybody takes the address over is the question, not the proof."""
-        found = next(b for b in context.cluster.balancers() if b.name == victim.name)
-        state = found.power if victim.kind == MACHINE else ("runs" if found.serves else "dead")
-        return {f"{victim.kind.lower()} {victim.name}": state}
+        return Victim(kind, holders[0], nodes=(holders[0],), reason="holds the virtual IP")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.stop_balancer(victim.name, whole=victim.kind == MACHINE)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        """By the first look at which only others had the address."""
-        taken = next((c for c in seen.of(SUBJECT) if c.new and seen.victim.name not in c.new), None)
-        what = f"{taken.new[-1] if taken else 'another balancer'} has the balanced address"
-        return [Step("acted", taken.at if taken else None, "takeover", what, subject="balancer", looks=SUBJECT)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the victim's state. The failover is not evidence, because it is what the experiment tests."""
+        balancer = next(b for b in context.cluster.balancers() if b.name == victim.name)
+        proxy_state = "runs" if balancer.serves else "dead"
+        return {f"{victim.kind.lower()} {victim.name}": balancer.power if victim.kind == MACHINE else proxy_state}
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return rollback(start_balancer, f"start {victim.name} again", context.cluster, {"balancer": victim.name})
 
 
-@undoes
-def start_again(cluster: Cluster, balancer: str) -> None:
-    """Switch the balancer on and start what it runs; running already is fine."""
+@rollback_action("start-load-balancer")
+def start_balancer(cluster: Cluster, balancer: str) -> None:
+    """Power a load balancer on and start its processes, unless they are running."""
     cluster.start_balancer(balancer)

@@ -1,41 +1,52 @@
-"""F-19: meanwhile a pod of the application is asked, through the API, to resolve a name as any program in the cluster
-would: by the resolver of its own container."""
+"""F-19: CoreDNS pods are deleted while a pod of the application keeps resolving a name."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import inside, killed_pods
-from evenkeel.chaos.faults.fault import NoVictimError, Victim
-from evenkeel.prober.config import Target
+from evenkeel.chaos.faults import pod_deletion, pod_dns
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.safety.preflight import Refusal
 
+SELECTOR = "k8s-app=kube-dns"
 
-class CorednsKill(killed_pods.SystemPodsKill):
+
+def require_all_ready(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if a CoreDNS pod that is not terminating is not Ready."""
+    pods = pod_deletion.system_pods(context, SELECTOR)
+    not_ready = [pod.name for pod in pods if not pod.ready and not pod.metadata.deletion_timestamp]
+    return [Refusal(f"Pod {name}", "not Ready", "DNS is already degraded: wait for it") for name in not_ready[:1]]
+
+
+class CorednsKill(Fault):
     """CoreDNS is killed.
 
-    Target one kills one of its pods, target all every one at once. Names are asked for from inside meanwhile.
+    Target one kills one of its pods, and target all kills all at once. DNS is probed from inside the cluster meanwhile.
     """
 
     id = "F-19"
     title = "kill CoreDNS"
     targets = {"one": "one of its pods", "all": "all of its pods at once"}
-    soaks = True
-    selector = "k8s-app=kube-dns"
+    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
+    disruption = Disruption(safeguards=(require_all_ready,), soak_safe=True)
+    observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(pod_dns.dns_targets))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        pods = [p for p in killed_pods.of_service(context, self.selector) if p.ready]
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        pods = [pod for pod in pod_deletion.system_pods(context, SELECTOR) if pod.ready]
         if not pods:
-            raise NoVictimError(f"no Ready pod with label {self.selector} in kube-system; is DNS named otherwise?")
-        if "dns" not in context.inside:  # then clients of our own ask, and there is a baseline of theirs
-            inside.require(context)
-        chosen = pods if target == "all" else pods[:1]
-        return Victim.of(*chosen, why=f"{len(chosen)} of {len(pods)} Ready")
+            raise NoVictimError(
+                f"no Ready pod with label {SELECTOR} in kube-system; skip this fault if DNS runs elsewhere"
+            )
+        if "dns" not in context.internal_routes:  # otherwise the in-cluster clients provide the baseline
+            pod_dns.require_baseline(context)
+        selected = pods if target == "all" else pods[:1]
+        return Victim.from_pods(*selected, reason=f"{len(selected)} of {len(pods)} Ready")
 
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        pods = killed_pods.of_service(context, self.selector)
-        sick = [p.name for p in pods if not p.ready and not p.metadata.deletion_timestamp]
-        return [Refusal(f"Pod {pod}", "not Ready", "DNS is already reduced: wait for it") for pod in sick[:1]]
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod_deletion.delete_pods(context, victim)
 
-    def probes(self, context: ExperimentContext) -> list[Target]:
-        """One pod of the application, which this fault leaves alone. None where it can't be asked: `choose` says so."""
-        return inside.targets(context)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return pod_deletion.pod_uids(context, victim)

@@ -1,160 +1,180 @@
-"""F-28: the kubelet's probes come from the pod's own node and are spared: the pod stays Ready, and its Service goes on
-sending requests to it. Only a balancer, gateway or mesh that watches the answers can take it out."""
+"""F-28: a packet filter breaks the traffic to one pod, except from its own node.
+
+The kubelet's probes still succeed, so the pod stays Ready and its Service keeps sending requests to it. Only a load
+balancer, gateway or mesh with outlier detection can take it out of rotation.
+"""
 
 from __future__ import annotations
 
 import re
 import time
-import urllib.request
 from collections.abc import Mapping
-from typing import Any
 from urllib.parse import urljoin
+from urllib.request import urlopen
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.aside import shell
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.node_files import shell
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.clusters.nodes.cut import chain, table
+from evenkeel.clusters.nodes.partition import nft_chain, nft_table_script
 from evenkeel.confidentiality.redact import address
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.preflight import APP, Permission
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-TABLE = "inet evenkeel_endpoint"
-ACTIONS: Mapping[str, str] = {
+NFT_TABLE = "inet evenkeel_endpoint"
+NFT_ACTIONS: Mapping[str, str] = {
     "refuses": "reject with tcp reset",
     "silent": "drop",
     "slow": "numgen random mod 2 < 1 drop",
 }
-"""What the node's packet filter does with packets to the pod, in nftables' words."""
-HELD_S = 15.0  # how long it fails
-ANSWERING = "answering"  # the observer's look at who answers clients
-TRIES = 4  # requests in one look
-ENOUGH = 20  # requests: of fewer, a share says nothing
+"""The nftables statement for packets to the pod, by target."""
+FAILURE_DURATION_S = 15.0
+RESPONDING_PODS = "answering"  # the name and the subject of the poller
+REQUESTS_PER_POLL = 4
+MIN_REQUESTS = 20  # fewer say nothing about a percentage
+
+
+def why_not_applicable(context: ExperimentContext) -> str:
+    """Return a reason if the application has no external address, and so nothing that could detect outliers."""
+    if context.external_url:
+        return ""
+    return (
+        f"{context.app} has no known external address: pass that of its load balancer, gateway or mesh with --app-url. "
+        "A Service alone sends to every Ready pod"
+    )
+
+
+def responding_pods_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the names of the pods that respond at the application's external address."""
+    return Poller(RESPONDING_PODS, lambda: {RESPONDING_PODS: _responding_pods(context.external_url)})
+
+
+def readmission_steps(observation: Observation) -> list[Step]:
+    """Return the step in which the victim gets traffic again.
+
+    It is required only if responses name their pod, as those of agnhost's netexec do at /hostname.
+    """
+    pod = observation.victim.name
+    failure_end = observation.injected + FAILURE_DURATION_S
+    polls = [(c.at, c.new) for c in observation.changes if c.subject == RESPONDING_PODS and c.new]
+    identifiable = any(pod in names for at, names in polls if at <= observation.injected)
+    readmitted = next((at for at, names in polls if at > failure_end and pod in names), None)
+    return [
+        Step(
+            "recovered",
+            readmitted,
+            "endpoint-taken-back",
+            f"{pod} responds to clients again",
+            poller=RESPONDING_PODS if identifiable else "",
+            objective="taken-back",
+            since=failure_end,
+            transient=True,
+            timed=False,
+        )
+    ]
+
+
+def check_external_clients(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check the ejection for external clients only. In-cluster clients use the Service, which cannot eject a pod."""
+    return [check_ejected(name, record) for name in record.samples if name.startswith("app")]
+
+
+def check_ejected(target: str, record: InjectionRecord) -> Check:
+    """Check that few requests to a probe target failed after the time limit for ejecting the endpoint."""
+    limit_s = record.limit("taken-out")
+    max_percent = record.limit("failed-percent")
+    name = f"{target}-taken-out"
+    failure_end = min(record.in_place, record.injected + FAILURE_DURATION_S)
+    samples = record.sent(target, record.injected + limit_s, failure_end)
+    failed = sum(not sample.ok for sample in samples)
+    message = (
+        f"{failed} of {len(samples)} requests to {target} failed later than {limit_s:g} s after the endpoint began to "
+        "fail"
+    )
+    if len(samples) < MIN_REQUESTS:
+        return checked(name, None, f"{message}: too few to evaluate")
+    return checked(name, 100 * failed <= max_percent * len(samples), f"{message}, allowed {max_percent:g} %")
 
 
 class EndpointFailure(Fault):
     """A Ready endpoint fails its clients.
 
-    One pod of the application refuses connections, does not answer or is slow, for 15 s, while its readiness probe
-    succeeds. What stands in front must stop sending there, and begin again afterwards.
+    One pod of the application refuses connections, does not respond or is slow for 15 s, while its readiness probe
+    succeeds. The load balancer, gateway or mesh must stop sending requests to it, and resume afterwards.
     """
 
     id = "F-28"
     title = "let a Ready endpoint fail its clients"
     targets = {
-        "refuses": "connections to it are refused",
-        "silent": "packets to it vanish, so clients wait until their own timeout",
-        "slow": "half of the packets to it vanish and are sent again, so answers take long",
+        "refuses": "connections to the pod are refused",
+        "silent": "packets to the pod are dropped, so clients wait until their own timeout",
+        "slow": "half of the packets to the pod are dropped and retransmitted, so responses are slow",
     }
-    observe_s = (20, 75)
-    needs = {Capability.NODE_EXEC}
-    permissions = (Permission("get", "pods", "", APP),)
+    requirements = Requirements(
+        capabilities={Capability.NODE_EXEC},
+        permissions=(Permission("get", "pods", "", APP),),
+        why_not_applicable=why_not_applicable,
+    )
+    timing = Timing(observe_s=(20, 75))
+    observers = (Poll(responding_pods_poller), Steps(readmission_steps))
+    checks = (AfterRollback(check_external_clients),)
 
-    def absent(self, context: ExperimentContext) -> str:
-        if context.outside:
-            return ""
-        return (
-            f"no address is known at which clients outside reach {context.app}: name that of its balancer, gateway or "
-            "mesh with --app-url. A Service alone sends to every Ready pod"
-        )
-
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        ready = app_pods.ready(context)
-        return Victim.of(ready[0], why=f"one of {len(ready)} Ready pods of {context.app}", target=target)
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        def look() -> Mapping[str, Any]:
-            return {ANSWERING: _answering(context.outside)}
-
-        return [Watched(ANSWERING, look)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return rollback(mend, f"let clients reach {victim.name} again", context.cluster, {"node": victim.node})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """The packet filter goes on counting until it is taken away."""
-        said = context.cluster.exec(victim.node, ["nft", "list", "table", *TABLE.split()]).stdout
-        found = re.search(r"counter met \{\s*packets (\d+)", said)
-        return {f"packets that {victim.name} did not get as they were sent": int(found[1]) if found else 0}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        ready = app_pods.ready_pods(context)
+        return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready pods of {context.app}", target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod = context.pod(victim.namespace, victim.name)
-        own = pod.status.pod_ip if pod is not None and pod.metadata.uid == victim.uid else ""
-        if not own:
-            raise ClusterError(f"{victim} is gone, or has no address")
-        shell(context.cluster, victim.node, breaking(own, victim.target))
-        time.sleep(HELD_S)
-        shell(context.cluster, victim.node, f"nft flush chain {TABLE} forward")
+        pod_ip = pod.status.pod_ip if pod is not None and pod.metadata.uid == victim.uid else ""
+        if not pod_ip:
+            raise ClusterError(f"{victim} is gone, or has no address; run the experiment again")
+        shell(context.cluster, victim.node, filter_script(pod_ip, victim.target))
+        time.sleep(FAILURE_DURATION_S)
+        shell(context.cluster, victim.node, f"nft flush chain {NFT_TABLE} forward")
 
-    def steps(self, seen: Observation) -> list[Step]:
-        """Nobody waits for it where answers don't say which pod gave them: those of agnhost's netexec do, at
-        /hostname."""
-        pod, could = seen.victim.name, seen.injected + HELD_S
-        answers = [(c.at, c.new) for c in seen.changes if c.subject == ANSWERING and c.new]
-        named = any(pod in names for at, names in answers if at <= seen.injected)
-        back = next((at for at, names in answers if at > could and pod in names), None)
-        return [
-            Step(
-                "recovered",
-                back,
-                "endpoint-taken-back",
-                f"{pod} answers clients again",
-                looks=ANSWERING if named else "",
-                budget="taken-back",
-                since=could,
-                passes=True,
-                judged=False,
-            )
-        ]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the filter's packet counter, which remains readable until the rollback."""
+        listing = context.cluster.exec(victim.node, ["nft", "list", "table", *NFT_TABLE.split()]).stdout
+        counter = re.search(r"counter met \{\s*packets (\d+)", listing)
+        return {f"filtered packets to {victim.name}": int(counter[1]) if counter else 0}
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        """Judges only clients outside the cluster. Those inside use the Service, which sends to every Ready pod."""
-        return [taken_out(name, aftermath) for name in aftermath.samples if name.startswith("app")]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return rollback(remove_filter, f"let clients reach {victim.name} again", context.cluster, {"node": victim.node})
 
 
-def taken_out(target: str, aftermath: Aftermath) -> Check:
-    """Whether few requests failed once the time for taking the endpoint out was over. Pure."""
-    budget, allowed = aftermath.budget("taken-out"), aftermath.budget("failed-percent")
-    name, until = f"{target}-taken-out", min(aftermath.in_place, aftermath.injected + HELD_S)
-    later = aftermath.sent(target, aftermath.injected + budget, until)
-    failed = sum(not sample.ok for sample in later)
-    said = (
-        f"{failed} of {len(later)} requests to {target} failed later than {budget:g} s after the endpoint began to fail"
-    )
-    if len(later) < ENOUGH:
-        return checked(name, None, f"{said}: too few to judge")
-    return checked(name, 100 * failed <= allowed * len(later), f"{said}, allowed {allowed:g} %")
+def filter_script(pod_ip: str, target: str) -> str:
+    """Return the shell script that filters forwarded TCP packets to a pod. The kubelet's probes are not forwarded."""
+    family = "ip6" if ":" in pod_ip else "ip"
+    rule = f"{family} daddr {pod_ip} meta l4proto tcp counter name met {NFT_ACTIONS[target]}"
+    return nft_table_script(NFT_TABLE, "  counter met { }\n" + nft_chain("forward", "forward priority -10", [rule]))
 
 
-def breaking(pod: str, target: str) -> str:
-    """The script that breaks the pod with this address. Packets from its own node are spared, so that the
-    kubelet's probes succeed."""
-    family = "ip6" if ":" in pod else "ip"
-    rule = f"{family} daddr {pod} meta l4proto tcp counter name met {ACTIONS[target]}"
-    return table(TABLE, "  counter met { }\n" + chain("forward", "forward priority -10", [rule]))
-
-
-def _answering(outside: str) -> frozenset[str]:
-    """What /hostname says at the application's address. Raises `RestError` when nothing answers."""
-    said = set()
+def _responding_pods(url: str) -> frozenset[str]:
+    """Return the responses of /hostname at the application's address. Raises `RestError` if there is none."""
+    hostnames = set()
     try:
-        for _ in range(TRIES):
-            with urllib.request.urlopen(urljoin(outside, "/hostname"), timeout=1.0) as answer:
-                said.add(answer.read(253).decode(errors="replace").strip())
+        for _ in range(REQUESTS_PER_POLL):
+            with urlopen(urljoin(url, "/hostname"), timeout=1.0) as response:
+                hostnames.add(response.read(253).decode(errors="replace").strip())
     except (OSError, ValueError) as error:
-        if not said:
-            raise RestError(f"{address(outside)} does not say which pod answers: {error}") from error
-    return frozenset(said)
+        if not hostnames:
+            raise RestError(f"{address(url)} does not say which pod responds: {error}") from error
+    return frozenset(hostnames)
 
 
-@undoes
-def mend(cluster: Cluster, node: str) -> None:
-    """Remove the packet filter. Does nothing where there is none, no nft, or no running machine."""
+@rollback_action("remove-packet-filter")
+def remove_filter(cluster: Cluster, node: str) -> None:
+    """Remove the packet filter. Does nothing if there is none, if the node has no nft, or if it is off."""
     if cluster.is_off(node):
         return
-    shell(cluster, node, f"command -v nft > /dev/null || exit 0; nft 'add table {TABLE}; delete table {TABLE}'")
+    shell(cluster, node, f"command -v nft > /dev/null || exit 0; nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}'")

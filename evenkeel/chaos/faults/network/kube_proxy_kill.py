@@ -1,39 +1,56 @@
-"""F-07: connections and new ones go on by the rules in place; only changes of Services wait for the replacement. A pod
-of that very node is asked all the time: clients outside are led to other nodes as soon as this one fails, and would not
-notice."""
+"""F-07: the kube-proxy pod of one worker is deleted. Its rules stay in place, and only Service changes have to wait.
+
+A pod on that worker is probed throughout, because external clients would just be routed to other nodes.
+"""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import inside, killed_pods, workers
-from evenkeel.chaos.faults.fault import NoVictimError, Victim
+from evenkeel.chaos.faults import node_failures, pod_deletion, pod_dns
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.prober.config import Target
 
+SELECTOR = "k8s-app=kube-proxy"
 
-class KubeProxyKill(killed_pods.SystemPodsKill):
+
+def worker_dns_targets(context: ExperimentContext) -> list[Target]:
+    """Return a DNS probe from a pod on the worker that loses its kube-proxy; none if there is no such pod."""
+    try:
+        return pod_dns.dns_targets(context, node_failures.busiest_worker(context).name)
+    except ClusterError:
+        return []
+
+
+class KubeProxyKill(Fault):
     """kube-proxy is killed on a worker.
 
-    The rules that it wrote go on working, so nobody may notice; its DaemonSet replaces it.
+    Its rules keep working, so clients must not be affected. Its DaemonSet replaces it.
     """
 
     id = "F-07"
     title = "kill kube-proxy"
-    targets = {"worker": "that of the worker that runs most pods of the application"}
-    soaks = True
-    selector = "k8s-app=kube-proxy"
+    targets = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
+    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
+    disruption = Disruption(soak_safe=True)
+    observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(worker_dns_targets))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        worker = workers.busiest(context)
-        for pod in killed_pods.of_service(context, self.selector):
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        worker = node_failures.busiest_worker(context)
+        for pod in pod_deletion.system_pods(context, SELECTOR):
             if pod.ready and pod.spec.node_name == worker.name:
-                return Victim.of(pod, why=f"of {worker.name}, which {worker.why}")
-        missing = f"no Ready pod of kube-proxy ({self.selector}) in kube-system on {worker.name}"
-        raise NoVictimError(f"{missing}: something else serves Services here")
+                return Victim.from_pods(pod, reason=f"of {worker.name}, which {worker.reason}")
+        raise NoVictimError(
+            f"no Ready pod of kube-proxy ({SELECTOR}) in kube-system on {worker.name}; skip this fault if the cluster "
+            "uses a replacement for kube-proxy"
+        )
 
-    def probes(self, context: ExperimentContext) -> list[Target]:
-        """A pod on the worker that loses its proxy. None where it can't be asked; the rest is judged without it."""
-        try:
-            return inside.targets(context, workers.busiest(context).name)
-        except ClusterError:
-            return []
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod_deletion.delete_pods(context, victim)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return pod_deletion.pod_uids(context, victim)

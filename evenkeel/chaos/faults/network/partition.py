@@ -1,5 +1,7 @@
-"""F-17: packets vanish, so nothing is refused: every client waits until a timeout of its own. Who was cut off still
-believes to lead until it can't renew its Lease, and must have stopped by the time that somebody else begins."""
+"""F-17: a network partition. Packets are dropped and not rejected, so every client waits until its own timeout.
+
+An isolated leader keeps acting until it fails to renew its Lease, and must have stopped before another one starts.
+"""
 
 from __future__ import annotations
 
@@ -8,103 +10,116 @@ from collections.abc import Mapping
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import workers
+from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, NoVictimError, Victim
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import SingleLeader
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import Capability, Cluster, Direction
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-CABLE = "Cable"  # the kind of a victim that is one node, unplugged
+LINK = "Link"  # the kind of victim for one node whose network link goes down
 DIRECTIONS: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
 
 
-class Partition(workers.MastersHit):
+class Partition(Fault):
     """A part of the network is cut off.
 
-    A worker, a master, the leading master or a whole zone: packets to and from it vanish, or those of one direction.
-    Nobody may be missed for long, nobody may lead twice, and everything must be as before when the packets flow again.
+    Packets to and from a worker, a control-plane node or a whole zone are dropped, or those of one direction. Outages
+    must be short, no component may have two leaders, and the cluster must recover when the partition ends.
     """
 
     id = "F-17"
-    title = "cut a part of the network off"
+    title = "partition the network"
     targets = {
-        "worker": "the worker that runs most pods of the application: its cable is pulled",
-        "leader": "the master that leads etcd, from everybody else",
-        "minority-master": "a master that does not lead etcd, from everybody else",
-        "halves": "the zone of the master that leads etcd, from the other zones; its nodes go on talking to each other",
-        "one-way": "the master that leads etcd: what it sends arrives, what is sent to it does not",
+        "worker": "the worker that runs most pods of the application: its network link goes down",
+        "leader": "the node of etcd's leader, from all other nodes",
+        "minority-master": "the node of an etcd follower, from all other nodes",
+        "halves": "the zone of etcd's leader, from the other zones; its nodes still reach each other",
+        "one-way": "the node of etcd's leader: its outbound packets arrive, and its inbound packets are dropped",
     }
-    observe_s = (8, 120)
-    healthy_within_s = 60
-    settle_s = 12
-    needs = {Capability.NODE_LINK, Capability.PARTITION}
+    requirements = Requirements(
+        capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
+    )
+    disruption = node_failures.DISRUPTION
+    timing = Timing(observe_s=(8, 120), healthy_within_s=60, settle_s=12)
+    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_detected))
+    checks = (SingleLeader(),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == "worker":
-            return msgspec.structs.replace(workers.busiest(context), kind=CABLE)
-        master = workers.master(context, leads=target != "minority-master")
+            return msgspec.structs.replace(node_failures.busiest_worker(context), kind=LINK)
+        node = node_failures.control_plane_node(context, leads_etcd=target != "minority-master")
         if target == "halves":
-            return workers.masters(context, _zone(context, master.name), master.name, "Network")
-        return msgspec.structs.replace(master, kind="Inbound" if target == "one-way" else "Network")
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        if victim.kind == CABLE:
-            return plugged_in(context, victim)
-        return rollback(rejoin, f"let {victim.name} talk to the others again", context.cluster)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Of a cable: whether it is plugged in. Else what the rules swallowed, and whom the others follow now.
-
-        Only the others are asked, before the cut as well: right after it nothing has been swallowed yet, and a member
-        that is cut off answers neither yes nor no until the time for a proof is over.
-        """
-        if victim.kind == CABLE:
-            return cable(context, victim)
-        return {_swallowed(victim): context.cluster.vanished(), **etcd.evidence(context, avoid=victim.nodes)}
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Packets must have vanished; and where etcd's leader was cut off, the others must follow another one."""
-        if victim.kind == CABLE:
-            return super().proven(victim, before, after)
-        swallowed = _swallowed(victim)
-        return after[swallowed] > before[swallowed] and etcd.follows_another(before, after, victim.nodes)
+            return node_failures.nodes_with_leaders(
+                context, _nodes_in_zone_of(context, node.name), node.name, "Network"
+            )
+        return msgspec.structs.replace(node, kind="Inbound" if target == "one-way" else "Network")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.kind == CABLE:
+        if victim.kind == LINK:
             context.cluster.link_down(victim.node)
         else:
             context.cluster.isolate(victim.nodes, DIRECTIONS[victim.kind])
 
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the state of a link, or the number of dropped packets and etcd's leader.
 
-def cable(context: ExperimentContext, victim: Victim) -> Evidence:
-    return {f"cable of {victim.node}": "plugged in" if context.cluster.link_is_up(victim.node) else "pulled"}
+        Only etcd members outside the partition are queried, because a query to an isolated one would hang.
+        """
+        if victim.kind == LINK:
+            return link_evidence(context, victim)
+        return {
+            _dropped_key(victim): context.cluster.dropped_packets(),
+            **etcd.leader_evidence(context, avoid=victim.nodes),
+        }
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the link is down, or packets were dropped and an isolated etcd leader was replaced."""
+        if victim.kind == LINK:
+            return all_changed(before, after)
+        dropped = _dropped_key(victim)
+        return after[dropped] > before[dropped] and etcd.leader_left(before, after, victim.nodes)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        if victim.kind == LINK:
+            return link_up_rollback(context, victim)
+        return rollback(remove_partition, f"reconnect {victim.name} to the other nodes", context.cluster)
 
 
-def plugged_in(context: ExperimentContext, victim: Victim) -> Undo:
-    return rollback(plug_in, f"plug {victim.node} in again", context.cluster, {"node": victim.node})
+def link_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return whether the network link of the victim's node is "up" or "down"."""
+    return {f"link of {victim.node}": "up" if context.cluster.link_is_up(victim.node) else "down"}
 
 
-def _swallowed(victim: Victim) -> str:
-    return f"packets swallowed around {victim.node}"
+def link_up_rollback(context: ExperimentContext, victim: Victim) -> Rollback:
+    """Return the rollback that brings the network link of the victim's node up."""
+    return rollback(bring_link_up, f"bring the link of {victim.node} up", context.cluster, {"node": victim.node})
 
 
-def _zone(context: ExperimentContext, master: str) -> list[str]:
-    """Every node of a master's zone. Raises `NoVictimError` where there is no other zone."""
-    everyone = context.cluster.nodes()
-    zone = next(n.zone for n in everyone if n.name == master)
-    inside = sorted(n.name for n in everyone if n.zone == zone)
-    if not zone or len(inside) == len(everyone):
-        raise NoVictimError(f"{context.cluster.name} has no second zone that {master}'s could be cut off from")
-    return inside
+def _dropped_key(victim: Victim) -> str:
+    return f"packets dropped around {','.join(victim.nodes)}"
 
 
-@undoes
-def plug_in(cluster: Cluster, node: str) -> None:
-    """Plug the node's cable in; plugged in already is fine."""
+def _nodes_in_zone_of(context: ExperimentContext, name: str) -> list[str]:
+    """Return the nodes in the same zone as node `name`. Raises `NoVictimError` if there is no other zone."""
+    nodes = context.cluster.nodes()
+    zone = next(node.zone for node in nodes if node.name == name)
+    in_zone = sorted(node.name for node in nodes if node.zone == zone)
+    if not zone or len(in_zone) == len(nodes):
+        raise NoVictimError(f"{context.cluster.name} has no second zone besides that of {name}; use --target leader")
+    return in_zone
+
+
+@rollback_action("restore-node-link")
+def bring_link_up(cluster: Cluster, node: str) -> None:
+    """Bring a node's network link up, unless it is up."""
     cluster.link_up(node)
 
 
-@undoes
-def rejoin(cluster: Cluster) -> None:
-    """Let everybody talk to everybody; nobody cut off is fine."""
+@rollback_action("remove-network-partition")
+def remove_partition(cluster: Cluster) -> None:
+    """Remove the packet filter rules of a network partition, if there are any."""
     cluster.rejoin()

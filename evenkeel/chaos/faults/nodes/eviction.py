@@ -1,6 +1,6 @@
-"""Emptying a node through the Eviction API, as disruption budgets allow it.
+"""Drains a node through the Eviction API, which respects PodDisruptionBudgets.
 
-Of our own, because what chaostoolkit-kubernetes offers gives up at the first 429 and leaves the node cordoned.
+The drain of chaostoolkit-kubernetes is not used, because it gives up at the first 429 and leaves the node cordoned.
 """
 
 from __future__ import annotations
@@ -12,72 +12,84 @@ from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes.shells import pod as node_shell
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import Rest, RestError, name, resource
-from evenkeel.safety.undo import undoes
+from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
+from evenkeel.safety.rollback import rollback_action
 from evenkeel.timing.waiting import attempts
 
-MIRROR = "kubernetes.io/config.mirror"
-PAUSE_S = 0.5
-# An API server takes the room out of the budget first and deletes the pod then. Who hangs up between the two leaves the
-# room taken for two minutes, until the disruption controller gives the pod up: so nobody is in a hurry here.
-ANSWER_S = 30.0
+MIRROR_POD_ANNOTATION = "kubernetes.io/config.mirror"
+RETRY_INTERVAL_S = 0.5
+# The API server first decrements the budget's allowed disruptions and then deletes the pod. If the client disconnects
+# in between, the disruption stays reserved for two minutes, so this timeout is generous.
+EVICTION_TIMEOUT_S = 30.0
 
 
 def evictable(rest: Rest, node: str) -> list[Pod]:
-    """The pods that a drain must move: neither a DaemonSet's, which would come back at once, nor static ones, nor
-    finished ones, nor the one by which we enter the node. Raises `RestError`."""
+    """Return the pods that a drain of a node must evict.
+
+    DaemonSet pods, mirror pods, finished pods and Evenkeel's node shell are left out.
+
+    Raises:
+        RestError: The pods could not be listed.
+
+    Source: Kubernetes documentation, "Safely Drain a Node".
+    """
     pods = rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
     return [
-        p
-        for p in pods
-        if not p.finished
-        and p.namespace != node_shell.NAMESPACE
-        and MIRROR not in p.annotations
-        and not (p.controller is not None and p.controller.kind in ("DaemonSet", "Node"))
+        pod
+        for pod in pods
+        if not pod.finished
+        and pod.namespace != node_shell.NAMESPACE
+        and MIRROR_POD_ANNOTATION not in pod.annotations
+        and not (pod.controller is not None and pod.controller.kind in ("DaemonSet", "Node"))
     ]
 
 
 def evict_all(
     rest: Rest,
     node: str,
-    within_s: float,
+    timeout_s: float,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], None] = time.sleep,
 ) -> None:
-    """Evict every evictable pod and wait until the last one is gone.
+    """Evict every evictable pod of a node, and wait until the last one is gone.
 
-    A budget's 429 is tried again, as are API servers that don't answer. Raises `ClusterError` naming what is left and
-    why after `within_s` seconds; the node stays cordoned then, which is the caller's to undo.
+    An eviction is retried if a budget rejects it with 429 or the API server does not respond.
+
+    Raises:
+        ClusterError: Pods remain after `timeout_s` seconds. The caller must uncordon the node.
+
+    Source: Kubernetes documentation, "API-initiated Eviction".
     """
-    why: dict[str, str] = {}
-    left: Sequence[Pod] = ()
-    for _ in attempts(within_s, PAUSE_S, clock, sleep):
+    status_by_uid: dict[str, str] = {}
+    list_error = None
+    remaining: Sequence[Pod] = ()
+    for _ in attempts(timeout_s, RETRY_INTERVAL_S, clock, sleep):
         try:
-            left = evictable(rest, node)
+            remaining = evictable(rest, node)
         except RestError as error:
-            why["the API"] = str(error)
-            left = ()
+            list_error = str(error)
+            remaining = ()
         else:
-            if not left:
+            if not remaining:
                 return
-        for pod in left:
+        for pod in remaining:
             if pod.metadata.deletion_timestamp:
-                why[pod.metadata.uid] = "is still ending"
+                status_by_uid[pod.metadata.uid] = "is still terminating"
                 continue
             try:
                 _evict(rest, pod)
-                why[pod.metadata.uid] = "was evicted"
+                status_by_uid[pod.metadata.uid] = "was evicted"
             except RestError as error:
-                why[pod.metadata.uid] = str(error)
-    waiting = [f"{p.namespace}/{p.name} ({why.get(p.metadata.uid, '')})" for p in left]
+                status_by_uid[pod.metadata.uid] = str(error)
+    blocked = [f"{pod.namespace}/{pod.name} ({status_by_uid.get(pod.metadata.uid, '')})" for pod in remaining]
     raise ClusterError(
-        f"node {node} is not empty after {within_s:.0f} s: {', '.join(waiting) or why.get('the API')}; see "
-        "`kubectl get pdb -A` for budgets that never have room"
+        f"node {node} is not empty after {timeout_s:.0f} s: {', '.join(blocked) or list_error}; see "
+        "`kubectl get pdb -A` for budgets that allow no disruption"
     )
 
 
 def _evict(rest: Rest, pod: Pod) -> None:
-    """Ask for one eviction; gone already is fine. Raises `RestError`, with 429 when a budget has no room."""
+    """Request one eviction. Raises `RestError`, with status 429 if a budget allows no disruption."""
     body = {
         "apiVersion": "policy/v1",
         "kind": "Eviction",
@@ -85,23 +97,26 @@ def _evict(rest: Rest, pod: Pod) -> None:
         "deleteOptions": {"preconditions": {"uid": pod.metadata.uid}},
     }
     try:
-        path = resource("pods", pod.namespace, pod.name, "eviction")
-        rest.post(path, body, timeout_s=ANSWER_S)
+        rest.post(resource_path("pods", pod.namespace, pod.name, "eviction"), body, timeout_s=EVICTION_TIMEOUT_S)
     except RestError as error:
-        if error.status not in (404, 409):  # gone, or another one of this name by now
+        if error.status not in (404, 409):  # the pod is gone, or was replaced by one with the same name
             raise
 
 
 def cordon(rest: Rest, node: str, unschedulable: bool) -> None:
-    """Close a node for new pods, or open it. Raises `RestError`."""
-    rest.merge(f"/api/v1/nodes/{name(node)}", {"spec": {"unschedulable": unschedulable or None}})
+    """Mark a node as unschedulable, or as schedulable again.
+
+    Raises:
+        RestError: The node could not be patched.
+    """
+    rest.merge(f"/api/v1/nodes/{quote_name(node)}", {"spec": {"unschedulable": unschedulable or None}})
 
 
-@undoes
+@rollback_action("uncordon-node")
 def uncordon(cluster: Cluster, node: str, provider_id: str = "") -> None:
     """Uncordon the node. Does nothing if it was deleted, or if its machine is no longer `provider_id`."""
-    rest = Rest.of(cluster)
-    if provider_id and all(one.spec.provider_id != provider_id for one in rest.items("/api/v1/nodes", Node)):
+    rest = Rest.for_cluster(cluster)
+    if provider_id and all(listed.spec.provider_id != provider_id for listed in rest.items("/api/v1/nodes", Node)):
         return
     try:
         cordon(rest, node, unschedulable=False)

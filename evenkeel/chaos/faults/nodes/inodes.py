@@ -1,64 +1,69 @@
-"""A node without a free inode in its runtime state, and with them again.
+"""Exhausts the inodes of /run on a node, and restores them.
 
-Simulated in this: the file system is made as small as what is in it, instead of being filled with millions of files.
-It is /run, a file system in memory that belongs to the node alone, where the container runtime keeps what it must write
-to start anything; no disk is touched.
+This is partly simulated: the inode limit is lowered to the current usage instead of creating millions of files. /run is
+the node's own tmpfs, where the container runtime must write to start a container, so no disk is touched.
 """
 
 from __future__ import annotations
 
 from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.undo import undoes
+from evenkeel.safety.rollback import rollback_action
 
-STATE = "/run"
-SPARE = 32
+RUNTIME_DIRECTORY = "/run"
+SPARE_INODES = 32
 
-_FREE = f"stat --file-system --format=%d {STATE}"
-_TOTAL = f"stat --file-system --format=%c {STATE}"
-# $1: the directory of ours. Bounded twice: by the limit just set, and by the count.
-_FILL = f"""\
+_FREE = f"stat --file-system --format=%d {RUNTIME_DIRECTORY}"
+_TOTAL = f"stat --file-system --format=%c {RUNTIME_DIRECTORY}"
+# $1 is the directory for the filler files. The loop is bounded by the new limit and by the count.
+_EXHAUST = f"""\
 set -e
 mkdir "$1"
 used=$(( $({_TOTAL}) - $({_FREE}) ))
-mount -o remount,nr_inodes=$(( used + {SPARE} )) {STATE}
+mount -o remount,nr_inodes=$(( used + {SPARE_INODES} )) {RUNTIME_DIRECTORY}
 count=0
-while [ $count -lt {4 * SPARE} ] && touch "$1/$count" 2>/dev/null; do count=$(( count + 1 )); done
+while [ $count -lt {4 * SPARE_INODES} ] && touch "$1/$count" 2>/dev/null; do count=$(( count + 1 )); done
 """
-# $1: the directory of ours, $2: how many inodes there were
-_CLEAR = f"""\
+# $1 is the directory of the filler files, and $2 the original inode limit.
+_RESTORE = f"""\
 set -e
-mount -o remount,nr_inodes="$2" {STATE}
+mount -o remount,nr_inodes="$2" {RUNTIME_DIRECTORY}
 rm -rf "$1"
 """
 
 
-def free(cluster: Cluster, node: str) -> int:
-    """Free inodes of the node's runtime state. Raises `ClusterError`."""
-    return int(_run(cluster, node, _FREE))
+def free_inodes(cluster: Cluster, node: str) -> int:
+    """Return the number of free inodes in /run on a node."""
+    return int(_run_script(cluster, node, _FREE))
 
 
-def total(cluster: Cluster, node: str) -> int:
-    return int(_run(cluster, node, _TOTAL))
+def total_inodes(cluster: Cluster, node: str) -> int:
+    """Return the inode limit of /run on a node."""
+    return int(_run_script(cluster, node, _TOTAL))
 
 
-def fill(cluster: Cluster, node: str, mark: str) -> None:
-    """Raises `ClusterError` when the file system can't be made that small."""
-    _run(cluster, node, _FILL, _directory(mark))
+def exhaust(cluster: Cluster, node: str, tag: str) -> None:
+    """Use up the inodes of /run on a node, with files in a directory named after `tag`.
+
+    Raises:
+        ClusterError: The inode limit could not be lowered.
+    """
+    _run_script(cluster, node, _EXHAUST, _filler_directory(tag))
 
 
-@undoes
-def clear(cluster: Cluster, node: str, mark: str, inodes: int) -> None:
-    """As many inodes as there were, and our files gone. A node that is off has lost all that with its memory."""
+@rollback_action("restore-inodes")
+def restore_inodes(cluster: Cluster, node: str, tag: str, inodes: int) -> None:
+    """Restore the inode limit and delete the filler files. Does nothing on a node that is off, as its tmpfs is gone."""
     if not cluster.is_off(node):
-        _run(cluster, node, _CLEAR, _directory(mark), str(inodes))
+        _run_script(cluster, node, _RESTORE, _filler_directory(tag), str(inodes))
 
 
-def _directory(mark: str) -> str:
-    return f"{STATE}/evenkeel-{mark}"
+def _filler_directory(tag: str) -> str:
+    return f"{RUNTIME_DIRECTORY}/evenkeel-{tag}"
 
 
-def _run(cluster: Cluster, node: str, script: str, *arguments: str) -> str:
-    done = cluster.exec(node, ["sh", "-c", script, "sh", *arguments])
-    if done.returncode:
-        raise ClusterError(f"inodes of {STATE} on {node}: {done.stderr.strip() or done.stdout.strip()}")
-    return done.stdout
+def _run_script(cluster: Cluster, node: str, script: str, *arguments: str) -> str:
+    result = cluster.exec(node, ["sh", "-c", script, "sh", *arguments])
+    if result.returncode:
+        output = result.stderr.strip() or result.stdout.strip()
+        raise ClusterError(f"cannot read or change the inodes of {RUNTIME_DIRECTORY} on {node}: {output}")
+    return result.stdout

@@ -1,29 +1,40 @@
-"""F-06: nobody looks after a worker's containers any more. No client may notice: neither when the kubelet stops, nor
-when the pods are replaced because the node seems dead, nor when it comes back and ends the ones that were replaced."""
+"""F-06: a worker's kubelet or container runtime stops while its containers keep running.
+
+Clients must not be affected by the stop, by the replacement of the pods once the node is NotReady, or by the
+termination of the old pods when the kubelet returns.
+"""
 
 from __future__ import annotations
 
 import time
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import replacements
-from evenkeel.chaos.faults.fault import Evidence, Observation, Victim
-from evenkeel.chaos.faults.workers import NodesHit, busiest
+from evenkeel.chaos.faults import node_failures, replacements
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.kube.rest import RestError, name
+from evenkeel.kube.rest import RestError, quote_name
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, rollback, undoes
-from evenkeel.snapshot.views.leases import HEARTBEATS
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.snapshot.views.leases import NODE_LEASE_NAMESPACE
 
 SERVICES = {"kubelet": "kubelet", "runtime": "containerd"}
-ANSWER_S = 10.0
+KUBELET_TIMEOUT_S = 10.0
 
 
-class KubeletStop(NodesHit):
+def pods_replaced(observation: Observation) -> bool:
+    """Return whether the application's pods on the victim's node have Ready replacements."""
+    return replacements.RESTORED in replacements.event_times(observation)
+
+
+class KubeletStop(Fault):
     """A worker's kubelet or container runtime stops.
 
-    Its containers go on running, and no client may notice. Target kubelet stops the kubelet, target runtime the
-    container runtime.
+    Its containers keep running, and clients must not be affected. Target kubelet stops the kubelet, and target runtime
+    the container runtime.
     """
 
     id = "F-06"
@@ -32,61 +43,63 @@ class KubeletStop(NodesHit):
         "kubelet": "the kubelet of the worker that runs most pods of the application",
         "runtime": "that worker's container runtime",
     }
-    observe_s = (15, 90)
-    soaks = True
-    needs = {Capability.NODE_SERVICES}
-    permissions = (Permission("get", "nodes/proxy"), Permission("get", "leases", "coordination.k8s.io", HEARTBEATS))
-    proof_within_s = 120.0
+    requirements = Requirements(
+        capabilities={Capability.NODE_SERVICES},
+        permissions=(
+            Permission("get", "nodes/proxy"),
+            Permission("get", "leases", "coordination.k8s.io", NODE_LEASE_NAMESPACE),
+        ),
+    )
+    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    timing = Timing(observe_s=(15, 90), verify_timeout_s=120.0)
+    observers = (Steps(node_failures.failure_steps), Until(pods_replaced))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        """Counts no replicas: what was not lost need not be replaced."""
-        worker = busiest(context)
-        return Victim("Service", SERVICES[target], node=worker.name, why=f"of {worker.name}, which {worker.why}")
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        text = f"start {victim.name} of {victim.node} again"
-        return rollback(start_service, text, context.cluster, {"node": victim.node, "service": victim.name})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """A kubelet that runs renews its node's Lease; one whose runtime is gone can't say which pods run."""
-        if victim.name == SERVICES["kubelet"]:
-            return {f"Lease {HEARTBEATS}/{victim.node}": _renewing(context, victim.node)}
-        return {f"running pods of {victim.node}": _lists_pods(context, victim.node)}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return a service of the busiest worker. It has no replicas, because running pods need no replacement."""
+        worker = node_failures.busiest_worker(context)
+        return Victim(
+            "Service", SERVICES[target], nodes=worker.nodes, reason=f"of {worker.name}, which {worker.reason}"
+        )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.stop_service(victim.node, victim.name)
 
-    def over(self, seen: Observation) -> bool:
-        """When the pods of the node that seems dead are replaced."""
-        return replacements.RESTORED in replacements.happened(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return whether the kubelet renews its node's Lease, or whether it can list the runtime's pods."""
+        if victim.name == SERVICES["kubelet"]:
+            return {f"Lease {NODE_LEASE_NAMESPACE}/{victim.node}": _lease_state(context, victim.node)}
+        return {f"running pods of {victim.node}": _runtime_state(context, victim.node)}
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"start {victim.name} of {victim.node} again"
+        return rollback(start_service, text, context.cluster, {"node": victim.node, "service": victim.name})
 
 
-def _renewing(context: ExperimentContext, node: str) -> str:
-    """Whether the node's Lease is renewed: looked at twice, half its duration apart, while a kubelet renews it after a
-    quarter. Raises `RestError`."""
+def _lease_state(context: ExperimentContext, node: str) -> str:
+    """Read the node's Lease twice, half its duration apart. A running kubelet renews it after a quarter."""
     try:
-        before = context.lease(node, HEARTBEATS)
+        before = context.lease(node, NODE_LEASE_NAMESPACE)
         time.sleep((before.spec.lease_duration_seconds or 40) / 2)
-        after = context.lease(node, HEARTBEATS)
+        after = context.lease(node, NODE_LEASE_NAMESPACE)
     except RestError as error:
-        if error.status != 404 or any(one.name == node for one in context.nodes()):
+        if error.status != 404 or any(listed.name == node for listed in context.nodes()):
             raise
         return "was deleted with its node"
-    return "stands still" if after.spec.renew_time == before.spec.renew_time else "is renewed"
+    return "is not renewed" if after.spec.renew_time == before.spec.renew_time else "is renewed"
 
 
-def _lists_pods(context: ExperimentContext, node: str) -> str:
-    """Whether the kubelet gets an answer from its runtime. Raises `RestError` when the kubelet can't be asked."""
+def _runtime_state(context: ExperimentContext, node: str) -> str:
+    """Say whether the kubelet can list its runtime's pods. Raises `RestError` if the kubelet cannot be reached."""
     try:
-        context.rest.request("GET", f"/api/v1/nodes/{name(node)}/proxy/runningpods/", timeout_s=ANSWER_S)
+        context.rest.request("GET", f"/api/v1/nodes/{quote_name(node)}/proxy/runningpods/", timeout_s=KUBELET_TIMEOUT_S)
     except RestError as error:
-        if error.status == 500:  # the kubelet itself answered
+        if error.status == 500:  # the kubelet itself responded
             return "unknown to its kubelet"
         raise
     return "known"
 
 
-@undoes
+@rollback_action("start-node-service")
 def start_service(cluster: Cluster, node: str, service: str) -> None:
-    """Start a service of a node; running already is fine. A node that is off is left to whoever switched it off."""
+    """Start a system service on a node. Does nothing if the service is running or the node is off."""
     cluster.start_service(node, service)

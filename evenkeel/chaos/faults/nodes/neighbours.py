@@ -1,4 +1,4 @@
-"""Who shares a node with a troublemaker, and whether it was harmed."""
+"""Observes the pods that share a node with a resource hog, and checks that they are not harmed."""
 
 from __future__ import annotations
 
@@ -8,79 +8,80 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Observation
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import resource
+from evenkeel.kube.rest import resource_path
 
-SUBJECT = "neighbour/"
-WATCHED = "neighbours"  # the name of the observer's looks
+SUBJECT_PREFIX = "neighbour/"
+POLLER_NAME = "neighbours"
 
 
 class Neighbour(msgspec.Struct, frozen=True, kw_only=True):
-    """A pod at one look."""
+    """The state of a pod in one poll."""
 
     node: str
     ready: bool
     restarts: int
-    reason: str  # why it failed as a whole
+    reason: str  # the pod's status.reason, such as "Evicted"
 
 
-def _paths(context: ExperimentContext) -> list[str]:
-    """Pods of the application's namespace and of the cluster's own."""
-    return [resource("pods", one) for one in sorted({context.app_namespace, "kube-system"})]
+def _pod_paths(context: ExperimentContext) -> list[str]:
+    return [resource_path("pods", namespace) for namespace in sorted({context.app_namespace, "kube-system"})]
 
 
-def watched(context: ExperimentContext) -> Watched:
-    """The subjects are `neighbour/NAMESPACE/NAME`."""
+def neighbour_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the pods of the application's namespace and kube-system, as `neighbour/NAMESPACE/NAME`."""
+    pod_lists = [CachedList(context.rest, path, Pod) for path in _pod_paths(context)]
 
-    lists = [CachedList(context.rest, path, Pod) for path in _paths(context)]
-
-    def look() -> Mapping[str, Any]:
-        found: dict[str, Any] = {"neighbours": ""}
-        for pod in (pod for pods in lists for pod in pods.read()):
-            found[f"{SUBJECT}{pod.namespace}/{pod.name}"] = Neighbour(
+    def poll() -> Mapping[str, Any]:
+        states: dict[str, Any] = {"neighbours": ""}
+        for pod in (pod for pods in pod_lists for pod in pods.read()):
+            states[f"{SUBJECT_PREFIX}{pod.namespace}/{pod.name}"] = Neighbour(
                 node=pod.spec.node_name, ready=pod.ready, restarts=pod.restarts, reason=pod.status.reason
             )
-        return found
+        return states
 
-    return Watched(WATCHED, look, 0.5)
-
-
-def count(context: ExperimentContext, node: str) -> int:
-    """How many of them there are on a node. Raises `RestError`."""
-    here = {"fieldSelector": f"spec.nodeName={node}"}
-    return sum(len(context.rest.items(path, Pod, here)) for path in _paths(context))
+    return Poller(POLLER_NAME, poll, 0.5)
 
 
-def harms(seen: Observation) -> list[tuple[float, str]]:
-    """What became of pods on the victim's node: gone, evicted, restarted, or not Ready any more. In order of time."""
-    found = []
-    for change in seen.later:
-        old, new = change.old, change.new
-        if not change.subject.startswith(SUBJECT) or old is None or old.node != seen.victim.node:
+def count_on_node(context: ExperimentContext, node: str) -> int:
+    """Return how many pods of the application's namespace and kube-system are on a node.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    on_node = {"fieldSelector": f"spec.nodeName={node}"}
+    return sum(len(context.rest.items(path, Pod, on_node)) for path in _pod_paths(context))
+
+
+def disruptions(observation: Observation) -> list[tuple[float, str]]:
+    """Return `(time, description)` for each deletion, eviction, restart or loss of readiness on the victim's node."""
+    events = []
+    for change in observation.after_injection:
+        old = change.old
+        new = change.new
+        if not change.subject.startswith(SUBJECT_PREFIX) or old is None or old.node != observation.victim.node:
             continue
-        pod = change.subject.removeprefix(SUBJECT)
+        pod = change.subject.removeprefix(SUBJECT_PREFIX)
         if new is None:
-            found.append((change.at, f"{pod} is gone"))
+            events.append((change.at, f"{pod} is gone"))
         elif new.reason and new.reason != old.reason:
-            found.append((change.at, f"{pod} was ended: {new.reason}"))
+            events.append((change.at, f"{pod} was terminated: {new.reason}"))
         elif new.restarts > old.restarts:
-            found.append((change.at, f"{pod} was restarted"))
+            events.append((change.at, f"{pod} was restarted"))
         elif old.ready and not new.ready:
-            found.append((change.at, f"{pod} is not Ready"))
-    return found
+            events.append((change.at, f"{pod} is not Ready"))
+    return events
 
 
-def unharmed(harmed: Sequence[tuple[float, str]], neighbours: int, node: str, injected: float) -> Check:
-    """No neighbour may pay for it. Pure."""
-    check = "neighbours-unharmed"
-    if not neighbours:
-        return checked(check, None, f"nothing else runs on {node}: nobody could be harmed")
-    said = (
-        "; ".join(f"{what} after {at - injected:.1f} s" for at, what in harmed)
-        or "none was ended, restarted or not Ready"
-    )
-    return checked(check, not harmed, f"of {neighbours} pods beside it on {node}: {said}")
+def check_unharmed(events: Sequence[tuple[float, str]], pod_count: int, node: str, injected: float) -> Check:
+    """Check that there are no `disruptions` among the `pod_count` pods on a node. It is unknown without such pods."""
+    name = "neighbours-unharmed"
+    if not pod_count:
+        return checked(name, None, f"no other pod runs on {node}, so none could be harmed")
+    summary = "; ".join(f"{description} after {at - injected:.1f} s" for at, description in events)
+    summary = summary or "none was terminated, restarted or not Ready"
+    return checked(name, not events, f"of {pod_count} other pods on {node}: {summary}")

@@ -1,75 +1,101 @@
-"""F-08: done on purpose and with all politeness, so nothing at all may be noticed: budgets are honoured, and pods end
-gracefully. Pods with emptyDir volumes move too and lose what is in them, as everywhere."""
+"""F-08: a voluntary disruption, in which budgets are respected and pods terminate gracefully.
+
+Pods with emptyDir volumes are evicted too, and lose the data in them.
+"""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import replacements
-from evenkeel.chaos.faults.fault import Evidence, Observation, Step, Victim
+from evenkeel.chaos.faults import node_failures, replacements
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable, uncordon
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.chaos.faults.workers import NodesHit
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal, budgets
-from evenkeel.safety.undo import Undo, rollback
+from evenkeel.safety.preflight import Permission, Refusal, read_budgets
+from evenkeel.safety.rollback import Rollback, rollback
 
-DRAINED_WITHIN_S = 180.0
+DRAIN_TIMEOUT_S = 180.0
 
 
-class NodeDrain(NodesHit):
+def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal for each budget that allows no eviction now, and for each pod without a controller."""
+    pods = evictable(context.rest, victim.node)
+    advice = "an eviction would delete it permanently: move it or delete it by hand"
+    unmanaged = [pod for pod in pods if pod.controller is None]
+    return [
+        *app_pods.exhausted_budgets(context, pods),
+        *(Refusal(f"Pod {pod.namespace}/{pod.name}", "belongs to no controller", advice) for pod in unmanaged),
+    ]
+
+
+def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return one footprint with the node's evictable pods and the budgets that limit their eviction."""
+    pods = evictable(context.rest, victim.node)
+    namespaces = sorted({pod.namespace for pod in pods})
+    budgets = [budget for namespace in namespaces for budget in read_budgets(context.rest, namespace)]
+    return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=budgets)]
+
+
+def node_emptied_steps(observation: Observation) -> list[Step]:
+    """Return the optional step in which the last pod of the application leaves the node."""
+    emptied = replacements.event_times(observation).get(replacements.ALL_GONE)
+    return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {observation.victim.node}")]
+
+
+class NodeDrain(Fault):
     """A worker is drained.
 
     The worker with most pods of the application is cordoned, and its pods are evicted as their disruption budgets
-    allow. Not one request may fail.
+    allow. No request may fail.
     """
 
     id = "F-08"
     title = "drain a worker"
-    healthy_within_s = 240
-    soaks = True
-    proof = ("no", "none")
-    replaced_in_time = False  # it is the budgets' business: one pod after the other, each Ready before the next may go
-    permissions = (
-        Permission("patch", "nodes"),
-        Permission("list", "pods"),
-        Permission("create", "pods/eviction"),
-        Permission("list", "poddisruptionbudgets", "policy"),
+    targets = node_failures.WORKER_TARGET
+    requirements = Requirements(
+        permissions=(
+            Permission("patch", "nodes"),
+            Permission("list", "pods"),
+            Permission("create", "pods/eviction"),
+            Permission("list", "poddisruptionbudgets", "policy"),
+        )
     )
+    disruption = Disruption(
+        safeguards=(node_failures.require_spare_nodes, require_drainable),
+        footprints=eviction_footprints,
+        soak_safe=True,
+    )
+    timing = Timing(healthy_within_s=240)
+    # The budgets set the pace of the evictions, so the replacement has no time limit.
+    observers = (Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
 
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        pods = evictable(context.rest, victim.node)
-        advice = "evicted it would be lost for good: move it or delete it by hand"
-        lost = [p for p in pods if p.controller is None]
-        refusals = super().blast(context, victim) + app_pods.spent(context, pods)
-        return refusals + [Refusal(f"Pod {p.namespace}/{p.name}", "belongs to no controller", advice) for p in lost]
-
-    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
-        pods = evictable(context.rest, victim.node)
-        namespaces = sorted({pod.namespace for pod in pods})
-        honoured = [budget for namespace in namespaces for budget in budgets(context.rest, namespace)]
-        return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=honoured)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        arguments = {"node": victim.node}
-        if provider_id := next((n.spec.provider_id for n in context.nodes() if n.name == victim.node), ""):
-            arguments["provider_id"] = provider_id
-        return rollback(uncordon, f"let pods onto {victim.node} again", context.cluster, arguments)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        node = next((n for n in context.nodes() if n.name == victim.node), None)
-        closed = node is None or node.spec.unschedulable  # an autoscaler may remove it as soon as it is empty
-        here = sorted(p.name for p in evictable(context.rest, victim.node))
-        return {
-            f"{victim.node} takes new pods": "no" if closed else "yes",
-            f"evictable pods on {victim.node}": ", ".join(here) or "none",
-        }
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return node_failures.busiest_worker(context)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Returns when the node is empty: an outage on the way is an outage of the drain."""
+        """Cordon and drain the node, and return when it is empty."""
         cordon(context.rest, victim.node, unschedulable=True)
-        evict_all(context.rest, victim.node, DRAINED_WITHIN_S)
+        evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        emptied = replacements.happened(seen).get(replacements.GONE)
-        what = f"the last pod of the application left {seen.victim.node}"
-        return [*super().steps(seen), Step("acted", emptied, "node-emptied", what)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        node = next((node for node in context.nodes() if node.name == victim.node), None)
+        cordoned = node is None or node.spec.unschedulable  # an autoscaler may remove it as soon as it is empty
+        pods = sorted(pod.name for pod in evictable(context.rest, victim.node))
+        return {
+            f"{victim.node} takes new pods": "no" if cordoned else "yes",
+            f"evictable pods on {victim.node}": ", ".join(pods) or "none",
+        }
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return all_changed(before, after, to=["no", "none"])
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        arguments = {"node": victim.node}
+        if provider_id := next((node.spec.provider_id for node in context.nodes() if node.name == victim.node), ""):
+            arguments["provider_id"] = provider_id
+        return rollback(uncordon, f"uncordon {victim.node}", context.cluster, arguments)

@@ -1,34 +1,48 @@
-"""F-03: processes and objects of the pods are gone at once, while their node is well."""
+"""F-03: all pods of the application on one healthy node are deleted at once, without a grace period."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import workers
-from evenkeel.chaos.faults.fault import Victim
-from evenkeel.chaos.faults.killed_pods import PodsKill
+from evenkeel.chaos.faults import node_failures, pod_deletion, replacements
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.safety.preflight import Refusal
 
 
-class NodePodsKill(PodsKill):
+def require_unexhausted_budgets(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal for each of the application's budgets that allows no disruption now.
+
+    The fault simulates an involuntary disruption, so it may exceed a budget, as a node failure would.
+    """
+    pods = context.app_pods()
+    return [] if app_pods.includes_all(victim, pods) else app_pods.exhausted_budgets(context, pods)
+
+
+class NodePodsKill(Fault):
     """All pods of the application on one node are killed.
 
-    Those on the worker that runs most of them, at once and without grace. The others serve meanwhile, and replacements
-    are Ready soon.
+    The pods on the worker that runs most of them are deleted at once, without a grace period. The other pods must keep
+    serving, and replacements must be Ready soon.
     """
 
     id = "F-03"
     title = "kill all pods of the application on one node"
-    targets = {"kill": "without grace, on the worker that runs most of them"}
-    soaks = True
+    targets = {"kill": "without a grace period, on the worker that runs most of them"}
+    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
+    disruption = Disruption(safeguards=(require_unexhausted_budgets,), soak_safe=True)
+    observers = (Steps(replacements.replacement_steps),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        worker = workers.busiest(context)
-        here = [pod for pod in app_pods.ready(context) if pod.spec.node_name == worker.name]
-        return Victim.of(*here, why=f"{worker.name} {worker.why}")
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        worker = node_failures.busiest_worker(context)
+        pods = [pod for pod in app_pods.ready_pods(context) if pod.spec.node_name == worker.name]
+        return Victim.from_pods(*pods, reason=f"{worker.name} {worker.reason}")
 
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        """A budget speaks of what is done on purpose, and this plays an accident: it may exceed one, as a node that
-        dies would, but not when one is spent already."""
-        pods = context.app_pods()
-        return [] if app_pods.takes_all(victim, pods) else app_pods.spent(context, pods)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod_deletion.delete_pods(context, victim)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return pod_deletion.pod_uids(context, victim)

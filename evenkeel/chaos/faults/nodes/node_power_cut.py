@@ -1,18 +1,40 @@
-"""F-04: every process of the node is gone at once, and nobody says goodbye."""
+"""F-04: a worker loses power. All its processes stop at once, and no connection is closed."""
 
 from __future__ import annotations
 
-from evenkeel.chaos.faults.workers import PowerCut
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.rollback import Rollback
 
 
-class NodePowerCut(PowerCut):
+class NodePowerCut(Fault):
     """A worker loses power.
 
-    The worker with most pods of the application. The access layer must do without it at once; its pods are replaced
-    elsewhere when the cluster knows that it is dead.
+    It is the worker with most pods of the application. Load balancers must stop using it at once, and its pods must be
+    replaced on other nodes once the cluster has detected the failure.
     """
 
     id = "F-04"
     title = "cut the power of a worker"
-    observe_s = (8, 460)
-    soaks = True
+    targets = node_failures.WORKER_TARGET
+    requirements = Requirements(capabilities={Capability.NODE_POWER})
+    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    timing = Timing(observe_s=(8, 460))
+    observers = (Steps(node_failures.failure_steps),)
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return node_failures.busiest_worker(context)
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        node_failures.power_off(context, victim)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return node_failures.boot_ids(context, victim)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

@@ -1,39 +1,54 @@
-"""F-05: the node is back within seconds: its pods run again there, or are replaced meanwhile."""
+"""F-05: a worker reboots. Its pods either restart on it or are replaced in the meantime."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Observation, Victim
-from evenkeel.chaos.faults.workers import PowerCut, noticed
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.rollback import Rollback
 
 
-class NodeReboot(PowerCut):
+def node_is_back(observation: Observation) -> bool:
+    """Return whether the node is Ready again, was never NotReady, or was deleted. A replacement is awaited later."""
+    not_ready, ready = node_failures.readiness_steps(observation)
+    deleted = observation.first_time(f"node/{observation.victim.node}", lambda state: state is None)
+    return not_ready.at is None or ready.at is not None or deleted is not None
+
+
+class NodeReboot(Fault):
     """A worker reboots.
 
-    As node-power-cut, but power returns at once, so the node comes back by itself.
+    This is like node-power-cut, but power returns at once, so the node comes back by itself.
     """
 
     id = "F-05"
     title = "reboot a worker"
-    observe_s = (8, 460)
-    soaks = True
+    targets = node_failures.WORKER_TARGET
+    requirements = Requirements(capabilities={Capability.NODE_POWER})
+    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    timing = Timing(observe_s=(8, 460))
+    observers = (Steps(node_failures.failure_steps), Until(node_is_back))
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return node_failures.busiest_worker(context)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.reboot(victim.node)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """An instance that its node group terminated while it was off never boots again."""
-        boots = super().evidence(context, victim)
-        if "off" in boots.values() and context.cluster.is_terminated(victim.node):
-            return dict.fromkeys(boots, "terminated")
-        return boots
+        """Return the boot id, or "terminated" if the node group terminated the instance while it was off."""
+        boot_ids = node_failures.boot_ids(context, victim)
+        if "off" in boot_ids.values() and context.cluster.is_terminated(victim.node):
+            return dict.fromkeys(boot_ids, "terminated")
+        return boot_ids
 
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """A new boot, not merely a node that is off."""
-        return super().proven(victim, before, after) and "off" not in after.values()
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return node_failures.have_rebooted(before, after)
 
-    def over(self, seen: Observation) -> bool:
-        """Also the node must be Ready, if it was ever seen not to be. A replacement is waited for later."""
-        missed, back = noticed(seen)
-        deleted = seen.first(f"node/{seen.victim.node}", lambda state: state is None)
-        return (missed.at is None or back.at is not None or deleted is not None) and super().over(seen)
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

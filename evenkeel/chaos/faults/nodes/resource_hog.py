@@ -1,178 +1,200 @@
-"""F-21: something on the worker that runs most of the application eats what all share; each kind is bounded by itself.
+"""F-21: a noisy neighbour consumes a resource of the worker that runs most pods of the application.
 
-CPU: a busy thread for each core, without request or limit: the scheduler's shares must protect who asked for some.
-Memory: twice its limit, so that the kernel kills it and nobody else. Disk: a log without end, over the pod's limit of
-ephemeral storage: the kubelet must evict it and nobody else. Inodes: see `inodes`; what runs must serve on, while
-nothing new can start there.
+- CPU: one busy thread for each core, without a request or limit. CPU shares must protect the pods that have requests.
+- Memory: twice the pod's limit. The kernel must kill this pod and no other.
+- Disk: a log that exceeds the pod's ephemeral-storage limit. The kubelet must evict this pod and no other.
+- Inodes: see the module `inodes`. Running pods must keep serving, while no new pod can start.
 """
 
 from __future__ import annotations
 
 import secrets
+from functools import partial
 from typing import Any
 
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods, workers
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
+from evenkeel.chaos.faults import helper_pods, node_failures
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.quantities import quantity
-from evenkeel.kube.rest import name
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.kube.rest import quote_name
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.safety.run_namespace import NAMESPACE
 
-CPU, MEMORY, DISK, INODES = "cpu", "memory", "disk", "inodes"
-HOG = "hog"
+CPU = "cpu"
+MEMORY = "memory"
+DISK = "disk"
+INODES = "inodes"
+HOG = "hog"  # the role of the helper pod
+METRICS_API = "/apis/metrics.k8s.io/v1beta1"
+HOG_DURATION_S = 120  # the pod exits by itself, even if Evenkeel is killed
+MIN_CORES_USED = 0.2  # enough to verify the hog even if other pods need all remaining CPU
+TERMINATED_STATES = ("OOMKilled", "Evicted")
+MAX_FREE_INODES = 8  # a few are always being freed and reused
 
-METRICS = "/apis/metrics.k8s.io/v1beta1"
-LASTS_S = 120  # every hog ends by itself, whatever becomes of us
-BURNT = 0.2  # cores by which a hog is known, if those beside it need all the rest
-ENDED = ("OOMKilled", "Evicted")
-NEARLY_NONE = 8  # inodes: some always come and go
+_MEMORY_LIMIT = "64Mi"
+_MEMORY_ALLOCATED = "128M"  # above the limit, and far below the node's memory
+_DISK_LIMIT = "1Mi"
+_LOG_LINES = 2_000 * HOG_DURATION_S  # exceeds the limit after about five seconds, and ends at about 20 MB
 
-# Twice its limit, so that it is not the node that runs out.
-_MEMORY_LIMIT, _MEMORY_EATEN = "64Mi", "128M"
-# 2,000 lines of some hundred bytes a second: over its limit after five, some twenty megabytes in the end.
-_DISK_LIMIT, _LINES = "1Mi", 2_000 * LASTS_S
+
+def provide_images(context: ExperimentContext, victim: Victim) -> None:
+    """Make the hog's images available to the nodes."""
+    context.cluster.load_images([helper_pods.RESOURCE_CONSUMER, helper_pods.AGNHOST])
+
+
+def hog_steps(observation: Observation) -> list[Step]:
+    """Return the hog's states and the disruptions of its neighbours. A memory or disk hog must be terminated."""
+    states = _hog_states(observation)
+    victim = observation.victim
+    terminated = next((at for at, state in states if state.startswith(TERMINATED_STATES)), None)
+    text = f"the {'kernel' if victim.target == MEMORY else 'kubelet'} terminated the hog"
+    poller = helper_pods.role_poller_name(HOG) if victim.target in (MEMORY, DISK) else ""
+    return [
+        *(
+            Step("detected", at, "hog-seen", f"{victim.tag}: {state}")
+            for at, state in states
+            if not state.startswith(TERMINATED_STATES)
+        ),
+        Step("acted", terminated, "hog-ended", text, poller=poller, timed=False),
+        *(Step("acted", at, "neighbour-harmed", event) for at, event in neighbours.disruptions(observation)),
+    ]
+
+
+def check_isolation(observation: Observation) -> list[Check]:
+    """Check that no other pod on the node was harmed and, for inodes, that the node really could not start a pod."""
+    node = observation.victim.node
+    pod_count = neighbours.count_on_node(observation.context, node)
+    unharmed = neighbours.check_unharmed(neighbours.disruptions(observation), pod_count, node, observation.injected)
+    return [unharmed, check_cannot_start(observation)] if observation.victim.target == INODES else [unharmed]
+
+
+def check_cannot_start(observation: Observation) -> Check:
+    """Check that the pod that was bound to the node without free inodes never ran."""
+    states = [state for _, state in _hog_states(observation)]
+    victim = observation.victim
+    if not states:
+        return checked("node-was-full", None, f"pod {victim.tag} was never seen, on {victim.node}")
+    started = "Running" in states
+    outcome = "started nevertheless" if started else "could not start"
+    return checked("node-was-full", not started, f"pod {victim.tag} {outcome}, on {victim.node}")
 
 
 class ResourceHog(Fault):
-    """Something eats the resources of a worker.
+    """A noisy neighbour exhausts a worker's resources.
 
-    A pod of our own takes CPU without limit, memory or disk past its limit, or all inodes of the worker are taken. Who
-    runs beside it must not pay for it, and nobody outside notice.
+    A helper pod uses CPU without a limit, or memory or disk beyond its limit, or the worker runs out of inodes. Other
+    pods on the worker must not be harmed, and clients must not be affected.
     """
 
     id = "F-21"
-    title = "let something eat a worker's resources"
+    title = "exhaust a worker's resources"
     targets = {
-        CPU: "as many busy threads as it has cores",
-        MEMORY: f"a pod that takes {_MEMORY_EATEN} with a limit of {_MEMORY_LIMIT}",
+        CPU: "one busy thread for each of the worker's cores",
+        MEMORY: f"a pod that allocates {_MEMORY_ALLOCATED} with a limit of {_MEMORY_LIMIT}",
         DISK: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
         INODES: "no inode is left for the container runtime's state",
     }
-    observe_s = (10, 90)
-    soaks = True
-    claims_by = (neighbours.WATCHED, own_pods.looks(HOG))
-    also_needs = {INODES: {Capability.NODE_EXEC}}
-    permissions = (*own_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE))
-    proof_within_s = 100.0
+    requirements = Requirements(
+        target_capabilities={INODES: {Capability.NODE_EXEC}},
+        permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),
+        setup=provide_images,
+    )
+    disruption = Disruption(soak_safe=True)
+    timing = Timing(observe_s=(10, 90), verify_timeout_s=100.0)
+    observers = (Poll(partial(helper_pods.role_poller, role=HOG)), Poll(neighbours.neighbour_poller), Steps(hog_steps))
+    checks = (During(check_isolation, pollers=(neighbours.POLLER_NAME, helper_pods.role_poller_name(HOG))),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == CPU:
             _require_metrics(context)
-        worker = workers.busiest(context)
-        why, mark = f"{self.targets[target]}; {worker.why}", f"{HOG}-{target}-{secrets.token_hex(4)}"
-        return msgspec.structs.replace(worker, why=why, target=target, mark=mark)
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [own_pods.watched(context, HOG), neighbours.watched(context)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        arguments: dict[str, Any] = {"pod": victim.mark, "node": "", "total_inodes": 0}
-        text = f"end pod {victim.mark}"
-        if victim.target == INODES:
-            arguments |= {"node": victim.node, "total_inodes": inodes.total(context.cluster, victim.node)}
-            text = f"give {victim.node} its inodes back, and {text}"
-        return rollback(end, text, context.cluster, arguments)
-
-    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
-        context.cluster.provide([own_pods.RESOURCE_CONSUMER, own_pods.AGNHOST])
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == CPU:
-            return {f"cores used by {victim.mark}": _cores(context, victim)}
-        if victim.target == INODES:
-            return {f"free inodes of {inodes.STATE} on {victim.node}": inodes.free(context.cluster, victim.node)}
-        return {f"pod {victim.mark}": own_pods.state(context.pod(NAMESPACE, victim.mark))}
-
-    def proven(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        [was], [now] = before.values(), after.values()
-        if victim.target == CPU:
-            return bool(now - was >= BURNT)
-        if victim.target == INODES:
-            return bool(was > NEARLY_NONE >= now)
-        return str(now).startswith(ENDED)
+        worker = node_failures.busiest_worker(context)
+        reason = f"{self.targets[target]}; {worker.reason}"
+        pod_name = f"{HOG}-{target}-{secrets.token_hex(4)}"
+        return msgspec.structs.replace(worker, reason=reason, target=target, tag=pod_name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.target == INODES:
-            inodes.fill(context.cluster, victim.node, victim.mark)
-        own_pods.make(context.rest, victim.mark, HOG, _hog(context, victim), victim.node)
+            inodes.exhaust(context.cluster, victim.node, victim.tag)
+        helper_pods.create_pod(context.rest, victim.tag, HOG, _hog_spec(context, victim), victim.node)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        """Only memory and disk have somebody who must act; how soon, nobody promised."""
-        states, target = _states(seen), seen.victim.target
-        ended = next((at for at, said in states if said.startswith(ENDED)), None)
-        what = f"the {'kernel' if target == MEMORY else 'kubelet'} ended the one at fault"
-        looks = own_pods.looks(HOG) if target in (MEMORY, DISK) else ""
-        return [
-            *(
-                Step("detected", at, "hog-seen", f"{seen.victim.mark}: {said}")
-                for at, said in states
-                if not said.startswith(ENDED)
-            ),
-            Step("acted", ended, "hog-ended", what, looks=looks, judged=False),
-            *(Step("acted", at, "neighbour-harmed", harm) for at, harm in neighbours.harms(seen)),
-        ]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        if victim.target == CPU:
+            return {f"cores used by {victim.tag}": _cores_used(context, victim)}
+        if victim.target == INODES:
+            free = inodes.free_inodes(context.cluster, victim.node)
+            return {f"free inodes of {inodes.RUNTIME_DIRECTORY} on {victim.node}": free}
+        return {f"pod {victim.tag}": helper_pods.pod_state(context.pod(NAMESPACE, victim.tag))}
 
-    def claims(self, seen: Observation) -> list[Check]:
-        node = seen.victim.node
-        beside = neighbours.count(seen.context, node)
-        found = [neighbours.unharmed(neighbours.harms(seen), beside, node, seen.injected)]
-        return [*found, held_back(seen)] if seen.victim.target == INODES else found
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        [old] = before.values()
+        [new] = after.values()
+        if victim.target == CPU:
+            return bool(new - old >= MIN_CORES_USED)
+        if victim.target == INODES:
+            return bool(old > MAX_FREE_INODES >= new)
+        return str(new).startswith(TERMINATED_STATES)
 
-
-def held_back(seen: Observation) -> Check:
-    """A pod that was put on the full node must wait, which shows that the node was full for whoever needs it."""
-    states, pod = [said for _, said in _states(seen)], f"pod {seen.victim.mark}"
-    started = "Running" in states
-    said = f"{pod} {'started all the same' if started else 'could not start'}" if states else f"{pod} was never seen"
-    return checked("node-was-full", not started if states else None, f"{said}, on {seen.victim.node}")
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        arguments: dict[str, Any] = {"pod": victim.tag, "node": "", "total_inodes": 0}
+        text = f"delete pod {victim.tag}"
+        if victim.target == INODES:
+            arguments |= {"node": victim.node, "total_inodes": inodes.total_inodes(context.cluster, victim.node)}
+            text = f"restore the inodes of {victim.node}, and {text}"
+        return rollback(stop_hog, text, context.cluster, arguments)
 
 
-@undoes
-def end(cluster: Cluster, pod: str, node: str, total_inodes: int) -> None:
-    """End the hog; where a node was filled, empty it first."""
+@rollback_action("stop-resource-hog")
+def stop_hog(cluster: Cluster, pod: str, node: str, total_inodes: int) -> None:
+    """Delete the hog's pod, after restoring the inodes of `node` if one is given."""
     if node:
-        inodes.clear(cluster, node, pod, total_inodes)
-    own_pods.remove(cluster, pod)
+        inodes.restore_inodes(cluster, node, pod, total_inodes)
+    helper_pods.delete_pod(cluster, pod)
 
 
-def _states(seen: Observation) -> list[tuple[float, str]]:
-    """What was seen of the hog's pod, one after the other."""
-    return [(change.at, str(change.new)) for change in seen.of(f"own/{seen.victim.mark}") if change.new]
+def _hog_states(observation: Observation) -> list[tuple[float, str]]:
+    changes = observation.changes_to(f"own/{observation.victim.tag}")
+    return [(change.at, str(change.new)) for change in changes if change.new]
 
 
-def _hog(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
-    lasting = ("--timeout", f"{LASTS_S}s")
+def _hog_spec(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
+    timeout = ("--timeout", f"{HOG_DURATION_S}s")
     if victim.target == CPU:
-        node = next(n for n in context.nodes() if n.name == victim.node)
+        node = next(node for node in context.nodes() if node.name == victim.node)
         threads = max(1, int((node.status.capacity or {}).get("cpu", "1")))
-        return own_pods.spec(own_pods.RESOURCE_CONSUMER, [own_pods.STRESS, "--cpu", str(threads), *lasting])
+        command = [helper_pods.STRESS, "--cpu", str(threads), *timeout]
+        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, command)
     if victim.target == MEMORY:
-        command = [own_pods.STRESS, "--vm", "1", "--vm-bytes", _MEMORY_EATEN, *lasting]
-        return own_pods.spec(own_pods.RESOURCE_CONSUMER, command, {"memory": _MEMORY_LIMIT})
+        command = [helper_pods.STRESS, "--vm", "1", "--vm-bytes", _MEMORY_ALLOCATED, *timeout]
+        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, command, {"memory": _MEMORY_LIMIT})
     if victim.target == DISK:
-        command = ["/agnhost", "logs-generator", f"--log-lines-total={_LINES}", f"--run-duration={LASTS_S}s"]
-        return own_pods.spec(own_pods.AGNHOST, command, {"ephemeral-storage": _DISK_LIMIT})
-    return own_pods.spec(own_pods.AGNHOST, ["/agnhost", "pause"])
+        command = ["/agnhost", "logs-generator", f"--log-lines-total={_LOG_LINES}", f"--run-duration={HOG_DURATION_S}s"]
+        return helper_pods.pod_spec(helper_pods.AGNHOST, command, {"ephemeral-storage": _DISK_LIMIT})
+    return helper_pods.pod_spec(helper_pods.AGNHOST, ["/agnhost", "pause"])
 
 
 def _require_metrics(context: ExperimentContext) -> None:
-    """Raises `NoVictimError` where nobody could see the hog at work, `RestError`."""
-    if context.rest.find(METRICS, dict) is None:
+    if context.rest.find(METRICS_API, dict) is None:
         raise NoVictimError(
-            f"{context.cluster.name} has no metrics API, which shows that the CPU is in use: install metrics-server, "
-            f"or use --target {MEMORY}"
+            f"{context.cluster.name} has no metrics API, which is needed to verify the CPU usage: install "
+            f"metrics-server, or use --target {MEMORY}"
         )
 
 
-def _cores(context: ExperimentContext, victim: Victim) -> float:
-    """As the metrics API has it: some ten or twenty seconds late, none until then. Raises `RestError`."""
-    found: Any = context.rest.find(f"{METRICS}/namespaces/{NAMESPACE}/pods/{name(victim.mark)}", dict)
-    return round(float(sum(quantity(c["usage"].get("cpu", "0")) for c in found["containers"])), 2) if found else 0.0
+def _cores_used(context: ExperimentContext, victim: Victim) -> float:
+    """Return the hog's CPU usage from the metrics API, which lags by 10 to 20 s and is 0 until then."""
+    metrics: Any = context.rest.find(f"{METRICS_API}/namespaces/{NAMESPACE}/pods/{quote_name(victim.tag)}", dict)
+    if not metrics:
+        return 0.0
+    return round(float(sum(quantity(container["usage"].get("cpu", "0")) for container in metrics["containers"])), 2)

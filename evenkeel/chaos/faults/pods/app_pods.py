@@ -1,4 +1,4 @@
-"""Pods of the watched application, as victims."""
+"""Selects pods of the application as victims, and checks their PodDisruptionBudgets."""
 
 from __future__ import annotations
 
@@ -6,43 +6,48 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import NoVictimError, Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.selectors import matches
-from evenkeel.safety.preflight import Refusal, budgets, room
+from evenkeel.safety.preflight import Refusal, budget_violations, read_budgets
 
 
-def ready(context: ExperimentContext, order: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
-    """Those that may be chosen from, in order. Raises `NoVictimError` when there is none."""
-    found = sorted((p for p in context.app_pods() if p.ready), key=order)
-    if not found:
+def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
+    """Return the application's Ready pods, by default in order of name.
+
+    Raises:
+        NoVictimError: No pod is Ready.
+    """
+    pods = sorted((pod for pod in context.app_pods() if pod.ready), key=sort_key)
+    if not pods:
         raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
-    return found
+    return pods
 
 
-def needed(context: ExperimentContext, chosen: Victim) -> list[Refusal]:
-    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the chosen pod."""
+def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim, which is one pod."""
     pods = context.app_pods()
-    if takes_all(chosen, pods):
+    if includes_all(victim, pods):
         return []
-    return room(budgets(context.rest, chosen.namespace), [p for p in pods if p.metadata.uid == chosen.uid])
+    budgets = read_budgets(context.rest, victim.namespace)
+    return budget_violations(budgets, [pod for pod in pods if pod.metadata.uid == victim.uid])
 
 
-def takes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
+def includes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
     """Return whether `victim` includes every Ready one of `pods`. That needs consent, which overrides a budget."""
-    return all(pod.metadata.uid in victim.uid.split(",") for pod in pods if pod.ready)
+    return all(pod.metadata.uid in victim.uids for pod in pods if pod.ready)
 
 
-def spent(context: ExperimentContext, pods: Sequence[Pod]) -> list[Refusal]:
-    """Disruption budgets of these pods that allow nothing now."""
+def exhausted_budgets(context: ExperimentContext, pods: Sequence[Pod]) -> list[Refusal]:
+    """Return a refusal for each PodDisruptionBudget that selects one of `pods` and allows no disruption now."""
     return [
         Refusal(
-            f"PodDisruptionBudget {one.namespace}/{one.name}",
+            f"PodDisruptionBudget {budget.namespace}/{budget.name}",
             "allows no disruption at the moment",
-            "wait until all its pods are Ready; one that never allows any blocks every maintenance",
+            "wait until all its pods are Ready; a budget that never allows any blocks all maintenance",
         )
-        for namespace in sorted({p.namespace for p in pods})
-        for one in budgets(context.rest, namespace)
-        if any(p.namespace == namespace and matches(one.spec.selector, p.labels) for p in pods)
-        and not (one.status and one.status.disruptions_allowed)
+        for namespace in sorted({pod.namespace for pod in pods})
+        for budget in read_budgets(context.rest, namespace)
+        if any(pod.namespace == namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
+        and not (budget.status and budget.status.disruptions_allowed)
     ]

@@ -1,117 +1,127 @@
-"""A small workload of our own under an autoscaler that has acted: it burns CPU, so more of it is wanted at once."""
+"""A small CPU-bound Deployment with a HorizontalPodAutoscaler, which scales it up as soon as metrics are available."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.fault import Observation
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import ANSWER_S, Rest, name, resource
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, quote_name, resource_path
 from evenkeel.safety.preflight import allow
+from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-FEWEST = 1
-ACTED_WITHIN_S = 180.0
-DEPLOYMENTS = resource("apps/v1/deployments", NAMESPACE)
-SCALERS = resource("autoscaling/v2/horizontalpodautoscalers", NAMESPACE)
+MIN_REPLICAS = 1
+SCALE_UP_TIMEOUT_S = 180.0
+DEPLOYMENTS_PATH = resource_path("apps/v1/deployments", NAMESPACE)
+AUTOSCALERS_PATH = resource_path("autoscaling/v2/horizontalpodautoscalers", NAMESPACE)
 ROLE = "scaled"
-WATCHED = "scaled"  # the name of the observer's looks
+POLLER_NAME = "scaled"
 PERMISSIONS = (
     *allow("create delete list", "deployments", "apps", NAMESPACE),
     *allow("create delete list", "horizontalpodautoscalers", "autoscaling", NAMESPACE),
 )
 
 
-class Scaled(msgspec.Struct, frozen=True):
-    """The autoscaler and what it scales, at one look."""
+class ScalingState(msgspec.Struct, frozen=True):
+    """The state of a Deployment and its autoscaler in one poll."""
 
-    size: int  # replicas wanted of the workload
-    active: str  # "True", or "False: why"
+    replicas: int  # the Deployment's spec.replicas
+    active: str  # the ScalingActive condition: "True", or "False: REASON"
 
 
-def make(rest: Rest, workload: str) -> None:
-    """The workload and its autoscaler. Every pod uses all of the little it may, twice what is aimed at.
+def create_workload(rest: Rest, workload: str) -> None:
+    """Create the Deployment and its autoscaler. Each pod uses its whole CPU limit, twice the target utilization.
 
-    Raises `RestError`.
+    Raises:
+        RestError: The API server rejected an object.
     """
     limits = {"cpu": "60m", "memory": "32Mi"}
-    pod = own_pods.spec(own_pods.RESOURCE_CONSUMER, [own_pods.STRESS, "--cpu", "1"], limits)
-    for one in own_pods.objects(Path(__file__).with_suffix(".yaml"), workload=workload, fewest=FEWEST, pod=pod):
-        own_pods.post(rest, one)
+    pod = helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, [helper_pods.STRESS, "--cpu", "1"], limits)
+    template = Path(__file__).with_suffix(".yaml")
+    for manifest in helper_pods.render_manifest(template, workload=workload, fewest=MIN_REPLICAS, pod=pod):
+        helper_pods.create_object(rest, manifest)
 
 
-def await_action(context: ExperimentContext, workload: str) -> None:
-    """Until the autoscaler has scaled by what it measured. Raises `ClusterError` with its own words."""
-    seen = None
-    for _ in attempts(ACTED_WITHIN_S, every_s=1.0):
-        seen = look(context).get(_subject(workload))
-        if seen is not None and seen.size != FEWEST and seen.active == "True":
+def wait_for_scale_up(context: ExperimentContext, workload: str) -> None:
+    """Wait until the autoscaler is active and has scaled the Deployment up.
+
+    Raises:
+        ClusterError: That did not happen within `SCALE_UP_TIMEOUT_S`.
+    """
+    state = None
+    for _ in attempts(SCALE_UP_TIMEOUT_S, every_s=1.0):
+        state = read_states(context).get(_subject(workload))
+        if state is not None and state.replicas != MIN_REPLICAS and state.active == "True":
             return
     raise ClusterError(
-        f"HorizontalPodAutoscaler {NAMESPACE}/{workload} did not act within {ACTED_WITHIN_S:.0f} s ({seen}): does the "
-        "metrics API answer?"
+        f"HorizontalPodAutoscaler {NAMESPACE}/{workload} did not scale within {SCALE_UP_TIMEOUT_S:.0f} s ({state}); "
+        "check the metrics API with `kubectl top pods`"
     )
 
 
-def look(context: ExperimentContext) -> dict[str, Any]:
-    """Every workload of this role with its autoscaler. Raises `RestError`."""
-    selector = {"labelSelector": f"{own_pods.LABEL}={ROLE}"}
-    workloads = context.rest.items(DEPLOYMENTS, Deployment, selector, timeout_s=ANSWER_S)
-    scalers = context.rest.items(SCALERS, HorizontalPodAutoscaler, selector, timeout_s=ANSWER_S)
-    active = {scaler.name: _active(scaler) for scaler in scalers}
-    return {_subject(w.name): Scaled(w.spec.replicas or 0, active[w.name]) for w in workloads if w.name in active}
+def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
+    """Return the state of each such Deployment that has an autoscaler, by the subject `scaled/NAME`.
+
+    Raises:
+        RestError: The objects could not be listed.
+    """
+    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={ROLE}"}
+    workloads = context.rest.items(DEPLOYMENTS_PATH, Deployment, selector, timeout_s=POLL_TIMEOUT_S)
+    scalers = context.rest.items(AUTOSCALERS_PATH, HorizontalPodAutoscaler, selector, timeout_s=POLL_TIMEOUT_S)
+    active = {scaler.name: _scaling_active(scaler) for scaler in scalers}
+    return {_subject(w.name): ScalingState(w.spec.replicas or 0, active[w.name]) for w in workloads if w.name in active}
 
 
-def watched(context: ExperimentContext) -> Watched:
-    """The subjects are `scaled/NAME`."""
-
-    def seen() -> Mapping[str, Any]:
-        return {"scaled": "", **look(context)}
-
-    return Watched(WATCHED, seen, 0.5)
+def scaling_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for `read_states`."""
+    return Poller(POLLER_NAME, lambda: {"scaled": "", **read_states(context)}, 0.5)
 
 
-def states(seen: Observation) -> list[tuple[float, Scaled]]:
-    """Of the victim's workload."""
-    return seen.around(_subject(seen.victim.mark))
+def scaling_states(observation: Observation) -> list[tuple[float, ScalingState]]:
+    """Return `(time, state)` for the victim's Deployment, starting with its state at the injection."""
+    return observation.states(_subject(observation.victim.tag))
 
 
-def kept(states: Sequence[tuple[float, Scaled]]) -> Check:
-    """Without metrics it must stay as large as it was. Pure."""
+def check_not_scaled_down(states: Sequence[tuple[float, ScalingState]]) -> Check:
+    """Check that the Deployment never had fewer replicas than in the first of `states`."""
     if not states:
         return checked("size-kept", None, "the autoscaled workload was never seen")
-    begin, least = states[0][1].size, min(state.size for _, state in states)
-    said = f"{begin} replicas when the metrics went, never fewer than {least} after that"
-    return checked("size-kept", least >= begin, said)
+    initial = states[0][1].replicas
+    lowest = min(state.replicas for _, state in states)
+    message = f"{initial} replicas when the metrics stopped, never fewer than {lowest} after that"
+    return checked("size-kept", lowest >= initial, message)
 
 
-def inactive(seen: Observation) -> tuple[float | None, str]:
-    """When the autoscaler first said that it can't act, and why."""
-    return next(((at, state.active) for at, state in states(seen) if state.active != "True"), (None, ""))
+def first_inactive(observation: Observation) -> tuple[float | None, str]:
+    """Return when the ScalingActive condition was first not true, and its value; `(None, "")` if it always was."""
+    return next(((at, state.active) for at, state in scaling_states(observation) if state.active != "True"), (None, ""))
 
 
-def remove(rest: Rest, workload: str) -> None:
-    """Both; gone already is fine. Raises `RestError`."""
-    rest.delete(f"{SCALERS}/{name(workload)}")
-    rest.delete(f"{DEPLOYMENTS}/{name(workload)}", body={"propagationPolicy": "Background"})
+def delete_workload(rest: Rest, workload: str) -> None:
+    """Delete the autoscaler and the Deployment, if they exist.
+
+    Raises:
+        RestError: A deletion failed.
+    """
+    rest.delete(f"{AUTOSCALERS_PATH}/{quote_name(workload)}")
+    rest.delete(f"{DEPLOYMENTS_PATH}/{quote_name(workload)}", body={"propagationPolicy": "Background"})
 
 
-def _active(scaler: HorizontalPodAutoscaler) -> str:
+def _scaling_active(scaler: HorizontalPodAutoscaler) -> str:
     for condition in scaler.status.conditions or ():
         if condition.type == "ScalingActive":
             return "True" if condition.status == "True" else f"{condition.status}: {condition.reason}"
-    return "not said"
+    return "not reported"
 
 
 def _subject(workload: str) -> str:

@@ -1,18 +1,21 @@
-"""F-02: SIGKILL to every process of one container. The pod stays, so nothing has to be scheduled or given an
-address."""
+"""F-02: every process of one container gets SIGKILL. The pod keeps its node and its IP address."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import restarts
-from evenkeel.chaos.faults.fault import NoVictimError, Observation, Step, Victim
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.safety.preflight import APP, Permission, Refusal
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.clusters.cluster import Capability, ClusterError
+from evenkeel.safety.preflight import APP, Permission
 
-# Whatever runs in the container has its id in the path of its control group, under every runtime and cgroup version.
-# A process can't kill the first one of its own pid namespace, so this must be done from outside the container.
-KILL = """\
+# Every runtime puts the container id into the cgroup path of its processes, with either cgroup version. The script runs
+# on the node, because a process cannot kill PID 1 of its own PID namespace.
+KILL_SCRIPT = """\
 for directory in /proc/[0-9]*; do
   if grep -qs "$1" "$directory/cgroup"; then
     pid="${directory#/proc/}"; kill -KILL "$pid" && echo "$pid"
@@ -21,38 +24,44 @@ done
 """
 
 
-class ContainerKill(restarts.ContainerRestart):
+class ContainerKill(Fault):
     """A container of the application is killed.
 
-    Its pod stays where it is, and the kubelet starts the container again. The other pods serve on.
+    Its pod stays on its node, and the kubelet restarts the container. The other pods must keep serving.
     """
 
     id = "F-02"
     title = "kill a container"
-    targets = {"any": "the container of a Ready pod of the application, the one restarted least"}
-    soaks = True
-    permissions = (Permission("get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP))
+    targets = {"any": "the first container of the application's Ready pod with the fewest restarts"}
+    requirements = Requirements(
+        capabilities={Capability.NODE_EXEC},
+        permissions=(Permission("get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP)),
+    )
+    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
+    timing = Timing(verify_timeout_s=60.0)
+    observers = (Steps(restarts.app_pod_steps),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        """The kubelet restarts a container at once the first time, and ever later after that."""
-        ready = app_pods.ready(context, order=lambda p: (p.restarts, p.name))
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one."""
+        ready = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))
         pod = ready[0]
         containers = pod.status.container_statuses
         if not containers or not containers[0].container_id:
-            raise NoVictimError(f"pod {pod.namespace}/{pod.name} reports no running container")
-        why = f"container {containers[0].name}, {pod.restarts} restart(s) before, one of {len(ready)} Ready"
-        return Victim.of(pod, why=why, container=containers[0].name)
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return app_pods.needed(context, victim)
+            raise NoVictimError(f"pod {pod.namespace}/{pod.name} reports no running container; wait for its kubelet")
+        reason = f"container {containers[0].name}, {pod.restarts} restart(s) before, one of {len(ready)} Ready"
+        return Victim.from_pods(pod, reason=reason, container=containers[0].name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        bare = restarts.container(context, victim).container_id.rpartition("/")[2]
-        done = context.cluster.exec(victim.node, ["sh", "-c", KILL, "sh", bare])
-        if not done.stdout.split():
+        container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
+        result = context.cluster.exec(victim.node, ["sh", "-c", KILL_SCRIPT, "sh", container_id])
+        if not result.stdout.split():
             raise ClusterError(
-                f"no process of container {bare[:12]} of {victim} was found on {victim.node}: {done.stderr.strip()}"
+                f"no process of container {container_id[:12]} of {victim} was found on {victim.node}: "
+                f"{result.stderr.strip()}"
             )
 
-    def steps(self, seen: Observation) -> list[Step]:
-        return restarts.of_app_pod(seen)
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return restarts.container_evidence(context, victim)
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return restarts.was_restarted(before, after)

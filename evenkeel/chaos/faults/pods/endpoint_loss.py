@@ -1,96 +1,133 @@
-"""F-44: the Service and its pods are ours, because ours can be told apart by their answers, and because a readiness
-gate closes without a word to the process: it would answer, so that traffic which still comes is seen."""
+"""F-44: a test Service loses one of its three endpoints.
+
+Evenkeel creates the Service, because its pods identify themselves in their responses and have a readiness gate. A pod
+whose gate is closed still responds, which exposes traffic that should no longer reach it.
+"""
 
 from __future__ import annotations
 
 import time
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import During
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import endpoints
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import name
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.kube.rest import quote_name
 from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.undo import Undo, rollback
+from evenkeel.safety.rollback import Rollback, rollback
+from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-DELETED, UNREADY = "deleted", "unready"
-HELD_S = 4.0  # how long it is not ready: traffic has time to come, if it still comes
-LEAVES_WITHIN_S = 30.0
+DELETED = "deleted"
+UNREADY = "unready"
+UNREADY_DURATION_S = 4.0  # long enough to see whether traffic still arrives
+REMOVAL_TIMEOUT_S = 30.0
+
+
+def require_no_leftovers(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if pods of the test Service exist from an earlier run."""
+    refusal = Refusal(str(victim), "already exists", "an interrupted run left it: run `evenkeel chaos heal`")
+    return [refusal] if endpoints.service_pods(context) else []
+
+
+def endpoint_steps(observation: Observation) -> list[Step]:
+    """Return the required steps in which the Service loses an endpoint, and has all of them again."""
+    counts = [(at, len(poll.listed)) for at, poll in endpoints.polls(observation) if at > observation.injected]
+    removed = next((at for at, count in counts if count < endpoints.REPLICAS), None)
+    restored = None
+    restorable_at = None
+    if removed is not None:
+        restored = next((at for at, count in counts if at > removed and count == endpoints.REPLICAS), None)
+        restorable_at = removed + (UNREADY_DURATION_S if observation.victim.target == UNREADY else 0.0)
+    return [
+        Step(
+            "detected",
+            removed,
+            "endpoint-removed",
+            f"the Service has {endpoints.REPLICAS - 1} endpoints",
+            poller=endpoints.SUBJECT,
+            objective="left",
+            transient=True,
+        ),
+        Step(
+            "recovered",
+            restored,
+            "endpoints-complete",
+            f"the Service has {endpoints.REPLICAS} endpoints again",
+            poller=endpoints.SUBJECT,
+            objective="complete",
+            since=restorable_at,
+            transient=True,
+        ),
+    ]
+
+
+def check_endpoints_and_traffic(observation: Observation) -> list[Check]:
+    """Check that exactly one endpoint was removed and restored, and that traffic followed the endpoint list."""
+    polls = endpoints.polls(observation)
+    return [endpoints.check_endpoint_count(polls), endpoints.check_only_ready_reached(polls)]
 
 
 class EndpointLoss(Fault):
     """A Service loses one of its endpoints.
 
-    Of the three pods of a Service made for it one is deleted (target deleted) or stops being ready (target unready).
-    The Service's list goes from three to two and back, and traffic follows it.
+    One of the three pods of a test Service is deleted (target deleted) or stops being ready (target unready). The
+    Service must go from three endpoints to two and back, and traffic must follow.
     """
 
     id = "F-44"
-    title = "take an endpoint from a Service"
+    title = "remove an endpoint from a Service"
     targets = {DELETED: "its pod is deleted", UNREADY: "its pod is not ready for a while"}
-    observe_s = (4, 45)
-    permissions = endpoints.PERMISSIONS
-    claims_by = (endpoints.SUBJECT,)
-    proof_within_s = 60.0
+    requirements = Requirements(
+        permissions=endpoints.PERMISSIONS, setup=lambda context, victim: endpoints.create_service(context)
+    )
+    disruption = Disruption(safeguards=(require_no_leftovers,))
+    timing = Timing(observe_s=(4, 45), verify_timeout_s=60.0)
+    observers = (Poll(endpoints.service_poller), Steps(endpoint_steps))
+    checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SUBJECT,)),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        why = f"made for it with {endpoints.REPLICAS} pods, one of which is {target}"
-        return Victim("Service", endpoints.SERVICE, NAMESPACE, why=why, target=target)
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        there = Refusal(str(victim), "is there already", "a run that died left it: `evenkeel chaos heal`")
-        return [there] if endpoints.pods(context) else []
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [endpoints.watched(context)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return rollback(endpoints.remove, f"remove Service {NAMESPACE}/{victim.name} and its pods", context.cluster)
-
-    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
-        endpoints.make(context)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Which pods there are, and since when each is Ready: a moment of not being ready shows for good."""
-        return {"pods of the Service": ", ".join(f"{p.name} {_since(p)}" for p in endpoints.pods(context))}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        reason = f"a test Service with {endpoints.REPLICAS} pods, one of which is {target}"
+        return Victim("Service", endpoints.SERVICE, NAMESPACE, reason=reason, target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        pod = endpoints.pods(context)[0].name
+        pod = endpoints.service_pods(context)[0].name
         if victim.target == DELETED:
-            context.rest.delete(f"{own_pods.PATH}/{name(pod)}", missing_ok=False)
+            context.rest.delete(f"{helper_pods.PODS_PATH}/{quote_name(pod)}", missing_ok=False)
             return
-        endpoints.gate(context.rest, pod, open=False)
-        if not any(
-            pod not in own_pods.endpoints(context.rest, victim.name) for _ in attempts(LEAVES_WITHIN_S, every_s=0.1)
-        ):
-            raise ClusterError(f"pod {NAMESPACE}/{pod} is not ready, and an endpoint after {LEAVES_WITHIN_S:.0f} s")
-        time.sleep(HELD_S)
-        endpoints.gate(context.rest, pod, open=True)
+        endpoints.set_readiness_gate(context.rest, pod, ready=False)
+        _wait_for_removal(context, victim.name, pod)
+        time.sleep(UNREADY_DURATION_S)
+        endpoints.set_readiness_gate(context.rest, pod, ready=True)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        """The list was first shorter, and then complete again."""
-        sizes = [(at, len(look.listed)) for at, look in endpoints.looks(seen) if at > seen.injected]
-        out = next((at for at, size in sizes if size < endpoints.REPLICAS), None)
-        back = next((at for at, size in sizes if out is not None and at > out and size == endpoints.REPLICAS), None)
-        could = None if out is None else out + (HELD_S if seen.victim.target == UNREADY else 0.0)
-        less, by = f"the Service offers {endpoints.REPLICAS - 1} pods", endpoints.SUBJECT
-        again = f"the Service offers {endpoints.REPLICAS} pods again"
-        return [
-            Step("detected", out, "endpoint-removed", less, looks=by, budget="left", passes=True),
-            Step("recovered", back, "endpoints-complete", again, looks=by, budget="complete", since=could, passes=True),
-        ]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the pods with the time of their last readiness change, which still shows a past unready period."""
+        pods = endpoints.service_pods(context)
+        return {"pods of the Service": ", ".join(f"{pod.name} {_ready_transition_time(pod)}" for pod in pods)}
 
-    def claims(self, seen: Observation) -> list[Check]:
-        looks = endpoints.looks(seen)
-        return [endpoints.counted(looks), endpoints.reached(looks)]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        text = f"remove Service {NAMESPACE}/{victim.name} and its pods"
+        return rollback(endpoints.delete_service, text, context.cluster)
 
 
-def _since(pod: Pod) -> str:
-    """When its readiness changed last."""
+def _wait_for_removal(context: ExperimentContext, service: str, pod: str) -> None:
+    for _ in attempts(REMOVAL_TIMEOUT_S, every_s=0.1):
+        if pod not in helper_pods.ready_endpoints(context.rest, service):
+            return
+    raise ClusterError(
+        f"pod {NAMESPACE}/{pod} is still an endpoint {REMOVAL_TIMEOUT_S:.0f} s after it became unready; check the "
+        "EndpointSlice controller"
+    )
+
+
+def _ready_transition_time(pod: Pod) -> str:
     return next((c.last_transition_time or "" for c in pod.status.conditions or () if c.type == "Ready"), "")

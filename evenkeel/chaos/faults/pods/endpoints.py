@@ -1,4 +1,4 @@
-"""A Service of ours with pods of ours behind it: who is in its list, who is Ready, and who is reached through it."""
+"""A test Service with helper pods, for comparing its ready endpoints with the pods that its traffic reaches."""
 
 from __future__ import annotations
 
@@ -11,28 +11,28 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.fault import Observation
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import ANSWER_S, Rest, RestError, name, resource
-from evenkeel.safety.ground import NAMESPACE
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, quote_name, resource_path
 from evenkeel.safety.preflight import Permission, allow
-from evenkeel.safety.undo import undoes
+from evenkeel.safety.rollback import rollback_action
+from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
 REPLICAS = 3
 PORT = 8080
-SERVES = "evenkeel.dev/serves"  # a readiness gate: the process goes on answering whatever it says
+READINESS_GATE = "evenkeel.dev/serves"  # the process keeps responding whatever this condition is
 SUBJECT = "own-service"
-SERVICE = "endpoints"  # one run at a time, so there is one
-MADE_WITHIN_S = 60.0
-FOLLOWS_WITHIN_S = 1.5  # kube-proxy writes its rules once a second at most, unless it was told otherwise
-TRIES = 6  # connections in one look: each pod of three is missed by all of them once in eleven looks
-SERVICES = resource("services", NAMESPACE)
-SETS = resource("apps/v1/replicasets", NAMESPACE)
+SERVICE = "endpoints"  # a fixed name is enough, because only one experiment runs at a time
+CREATE_TIMEOUT_S = 60.0
+PROXY_SYNC_LIMIT_S = 1.5  # kube-proxy's default minSyncPeriod is one second
+REQUESTS_PER_POLL = 6  # one of three pods gets none of them in one poll out of eleven
+SERVICES_PATH = resource_path("services", NAMESPACE)
+REPLICA_SETS_PATH = resource_path("apps/v1/replicasets", NAMESPACE)
 PERMISSIONS = (
     *allow("list get delete deletecollection", "pods", "", NAMESPACE),
     *allow("create delete", "services", "", NAMESPACE),
@@ -43,148 +43,171 @@ PERMISSIONS = (
 )
 
 
-class Serving(msgspec.Struct, frozen=True, kw_only=True):
-    """One look."""
+class ServicePoll(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of one poll of the test Service."""
 
-    began: float  # on the monotonic clock: asking through the Service takes a while on a busy cluster
-    listed: frozenset[str]  # pods that the Service's endpoints offer
-    reached: frozenset[str]  # pods that answered through the Service
+    began: float  # seconds on the monotonic clock; a poll takes a while on a busy cluster
+    listed: frozenset[str]  # the pods that are ready endpoints
+    reached: frozenset[str]  # the pods that responded through the Service
 
 
-class _Dialled(msgspec.Struct):
+class _DialResponse(msgspec.Struct):
     responses: list[str] = []
 
 
-def make(context: ExperimentContext) -> None:
-    """The Service and its pods; returns when all are in its list. Raises `RestError`, `ClusterError`."""
-    context.cluster.provide([own_pods.AGNHOST])
-    pod = own_pods.spec(
-        own_pods.AGNHOST,
+def create_service(context: ExperimentContext) -> None:
+    """Create the Service and its pods, and wait until all are ready endpoints.
+
+    Raises:
+        ClusterError: An object could not be created, or the pods were not ready within `CREATE_TIMEOUT_S`.
+    """
+    context.cluster.load_images([helper_pods.AGNHOST])
+    pod = helper_pods.pod_spec(
+        helper_pods.AGNHOST,
         ["/agnhost", "netexec", f"--http-port={PORT}"],
-        {"cpu": "200m", "memory": "96Mi"},  # a limit, too: with 10m it starts for 18 s
+        {"cpu": "200m", "memory": "96Mi"},  # with a CPU limit of 10m it takes 18 s to start
         readinessProbe={"httpGet": {"path": "/healthz", "port": PORT}, "periodSeconds": 1},
     )
-    pod["readinessGates"] = [{"conditionType": SERVES}]
-    for one in own_pods.objects(Path(__file__).with_suffix(".yaml"), replicas=REPLICAS, pod=pod):
-        own_pods.post(context.rest, one)
-    seen = "no pod"
-    for _ in attempts(MADE_WITHIN_S, every_s=0.3):
+    pod["readinessGates"] = [{"conditionType": READINESS_GATE}]
+    for manifest in helper_pods.render_manifest(Path(__file__).with_suffix(".yaml"), replicas=REPLICAS, pod=pod):
+        helper_pods.create_object(context.rest, manifest)
+    status = "no pod"
+    for _ in attempts(CREATE_TIMEOUT_S, every_s=0.3):
         try:
-            if len(own_pods.endpoints(context.rest, SERVICE)) >= REPLICAS:
+            if len(helper_pods.ready_endpoints(context.rest, SERVICE)) >= REPLICAS:
                 return
-            admit(context)
-            seen = ", ".join(f"{p.name} {own_pods.state(p)}" for p in pods(context)) or seen
-        except RestError as error:  # late once, it is asked again
-            seen = str(error)
-    raise ClusterError(f"Service {NAMESPACE}/{SERVICE} has no {REPLICAS} endpoints in time: {seen}")
+            open_new_gates(context)
+            status = ", ".join(f"{p.name} {helper_pods.pod_state(p)}" for p in service_pods(context)) or status
+        except RestError as error:  # one slow response is retried
+            status = str(error)
+    raise ClusterError(
+        f"Service {NAMESPACE}/{SERVICE} does not have {REPLICAS} endpoints after {CREATE_TIMEOUT_S:.0f} s: {status}"
+    )
 
 
-def pods(context: ExperimentContext) -> list[Pod]:
-    """Those that are there to stay, in order of name. Raises `RestError`."""
-    found = context.rest.items(own_pods.PATH, Pod, {"labelSelector": f"{own_pods.LABEL}={SERVICE}"}, timeout_s=ANSWER_S)
-    return sorted((p for p in found if not p.metadata.deletion_timestamp), key=lambda p: p.name)
+def service_pods(context: ExperimentContext) -> list[Pod]:
+    """Return the Service's pods that are not terminating, in order of name.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE}"}
+    pods = context.rest.items(helper_pods.PODS_PATH, Pod, selector, timeout_s=POLL_TIMEOUT_S)
+    return sorted((pod for pod in pods if not pod.metadata.deletion_timestamp), key=lambda pod: pod.name)
 
 
-def admit(context: ExperimentContext) -> None:
-    """Open the readiness gate of every pod that has none open. Raises `RestError`."""
-    for pod in pods(context):
-        if not any(c.type == SERVES for c in pod.status.conditions or ()):
-            gate(context.rest, pod.name, open=True)
+def open_new_gates(context: ExperimentContext) -> None:
+    """Set the readiness gate to true on each of the Service's pods that does not have the condition yet."""
+    for pod in service_pods(context):
+        if not any(condition.type == READINESS_GATE for condition in pod.status.conditions or ()):
+            set_readiness_gate(context.rest, pod.name, ready=True)
 
 
-def gate(rest: Rest, pod: str, *, open: bool) -> None:  # noqa: A002 - a gate is open
-    """Whether a pod of ours counts as ready; its process is not asked. Raises `RestError`."""
-    condition = {"type": SERVES, "status": "True" if open else "False"}
-    path = f"{own_pods.PATH}/{name(pod)}/status"
+def set_readiness_gate(rest: Rest, pod: str, *, ready: bool) -> None:
+    """Set the condition of a pod's readiness gate.
+
+    Raises:
+        RestError: The pod's status could not be patched.
+
+    Source: Kubernetes documentation, "Pod Lifecycle", on pod readiness.
+    """
+    condition = {"type": READINESS_GATE, "status": "True" if ready else "False"}
+    path = f"{helper_pods.PODS_PATH}/{quote_name(pod)}/status"
     body = {"status": {"conditions": [condition]}}
     rest.request("PATCH", path, body=body, content_type="application/strategic-merge-patch+json")
 
 
-def watched(context: ExperimentContext) -> Watched:
-    """Every look is a change of `own-service`: its list, and who answered through it just then. Pods that replace
-    others are let in."""
+def service_poller(context: ExperimentContext) -> Poller:
+    """Return a poller that records a `ServicePoll` each time, and opens the readiness gates of replacement pods."""
 
-    def look() -> Mapping[str, Any]:
-        began, here = time.monotonic(), pods(context)
-        if not here:
+    def poll() -> Mapping[str, Any]:
+        began = time.monotonic()
+        pods = service_pods(context)
+        if not pods:
             return {SUBJECT: None}
-        admit(context)
-        return {
-            SUBJECT: Serving(
-                began=began, listed=own_pods.endpoints(context.rest, SERVICE), reached=_dial(context, here)
-            )
-        }
+        open_new_gates(context)
+        listed = helper_pods.ready_endpoints(context.rest, SERVICE)
+        return {SUBJECT: ServicePoll(began=began, listed=listed, reached=_dial(context, pods))}
 
-    return Watched(SUBJECT, look, 0.2)
+    return Poller(SUBJECT, poll, 0.2)
 
 
-def _dial(context: ExperimentContext, here: Sequence[Pod]) -> frozenset[str]:
-    """Who answers through the Service, asked from one of the pods behind it: the last one, which is left alone."""
-    asking = max((p.name for p in here if p.ready), default="")
-    if not asking:
+def _dial(context: ExperimentContext, pods: Sequence[Pod]) -> frozenset[str]:
+    """Return the pods that respond through the Service. The client is the last pod, which the fault does not hit."""
+    client = max((pod.name for pod in pods if pod.ready), default="")
+    if not client:
         return frozenset()
-    path = f"{own_pods.PATH}/{name(asking)}:{PORT}/proxy/dial"
-    host = f"{SERVICE}.{NAMESPACE}.svc.cluster.local"
-    query: dict[str, str | int] = {"host": host, "port": 80, "protocol": "http", "request": "hostname", "tries": TRIES}
+    path = f"{helper_pods.PODS_PATH}/{quote_name(client)}:{PORT}/proxy/dial"
+    query: dict[str, str | int] = {
+        "host": f"{SERVICE}.{NAMESPACE}.svc.cluster.local",
+        "port": 80,
+        "protocol": "http",
+        "request": "hostname",
+        "tries": REQUESTS_PER_POLL,
+    }
     try:
-        answer = context.rest.request("GET", path, query, timeout_s=ANSWER_S)
+        response = context.rest.request("GET", path, query, timeout_s=POLL_TIMEOUT_S)
     except RestError:
         return frozenset()
-    return frozenset(msgspec.json.decode(answer, type=_Dialled).responses)
+    return frozenset(msgspec.json.decode(response, type=_DialResponse).responses)
 
 
-def looks(seen: Observation) -> list[tuple[float, Serving]]:
-    """In order of time, from the last one before the injection. One that was going on then says how it was before, and
-    may have begun when the list was not yet complete."""
-    return [(at, look) for at, look in seen.around(SUBJECT) if at <= seen.injected or look.began > seen.injected]
+def polls(observation: Observation) -> list[tuple[float, ServicePoll]]:
+    """Return `(time, poll)` for the last poll before the injection and for all that began after it.
 
-
-def counted(looks: Sequence[tuple[float, Serving]]) -> Check:
-    """The list goes n, n-1, n, and nothing else. Pure.
-
-    It was complete when `make` returned, and what follows the last look that saw it complete is its removal.
+    A poll that spans the injection is left out, because it may have begun before all endpoints were ready.
     """
-    if not looks[1:]:
-        return checked("endpoints", None, "the Service's list was not seen after the injection")
-    sizes = [len(look.listed) for _, look in looks[1:]]
-    last = max((number for number, size in enumerate(sizes) if size == REPLICAS), default=len(sizes) - 1)
-    steps = [size for size, _ in groupby([REPLICAS, *sizes[: last + 1]])]
-    said = f"the Service's list went {' → '.join(map(str, steps))}"
-    return checked("endpoints", steps == [REPLICAS, REPLICAS - 1, REPLICAS], said)
+    injected = observation.injected
+    return [(at, poll) for at, poll in observation.states(SUBJECT) if at <= injected or poll.began > injected]
 
 
-def reached(looks: Sequence[tuple[float, Serving]], budget_s: float = FOLLOWS_WITHIN_S) -> Check:
-    """Nobody is reached who has left the list more than `budget_s` seconds ago: so long proxies may take. Pure.
+def check_endpoint_count(polls: Sequence[tuple[float, ServicePoll]]) -> Check:
+    """Check that the number of endpoints went from `REPLICAS` to one fewer and back, and changed in no other way.
 
-    A look reads the list first and asks then. Who came back in between is reached and not yet listed: the next look's
-    list has it.
+    Polls after the last one with all endpoints are ignored, because they show the deletion of the Service.
     """
-    check = "only-ready-reached"
-    if not any(look.reached for _, look in looks):
-        return checked(check, None, "nothing answered through the Service: nobody was asked")
-    left: dict[str, float] = {}
-    known: set[str] = set()
-    late, worst = set(), 0.0
-    following = [look.listed for _, look in looks[1:]] + [frozenset()]
-    for (at, look), afterwards in zip(looks, following, strict=True):
-        left = {pod: left.get(pod, at) for pod in known - look.listed}
-        known |= look.listed
-        for pod in (look.reached & left.keys()) - afterwards:
-            worst = max(worst, at - left[pod])
-            if at - left[pod] > budget_s:
-                late.add(pod)
-    if late:
-        said = f"{', '.join(sorted(late))} was still reached {worst:.1f} s after it had left the Service's list"
+    if not polls[1:]:
+        return checked("endpoints", None, "the Service's endpoints were not seen after the injection")
+    counts = [len(poll.listed) for _, poll in polls[1:]]
+    last = max((index for index, count in enumerate(counts) if count == REPLICAS), default=len(counts) - 1)
+    sequence = [count for count, _ in groupby([REPLICAS, *counts[: last + 1]])]
+    message = f"the Service's endpoints went {' → '.join(map(str, sequence))}"
+    return checked("endpoints", sequence == [REPLICAS, REPLICAS - 1, REPLICAS], message)
+
+
+def check_only_ready_reached(polls: Sequence[tuple[float, ServicePoll]], limit_s: float = PROXY_SYNC_LIMIT_S) -> Check:
+    """Check that no pod got traffic more than `limit_s` seconds after its removal from the endpoints.
+
+    A poll reads the endpoints before it sends requests. A pod that returned in between is listed in the next poll, and
+    does not count.
+    """
+    name = "only-ready-reached"
+    if not any(poll.reached for _, poll in polls):
+        return checked(name, None, "no pod responded through the Service")
+    removed_at: dict[str, float] = {}
+    ever_listed: set[str] = set()
+    late_pods = set()
+    longest_s = 0.0
+    next_lists = [poll.listed for _, poll in polls[1:]] + [frozenset()]
+    for (at, poll), listed_next in zip(polls, next_lists, strict=True):
+        removed_at = {pod: removed_at.get(pod, at) for pod in ever_listed - poll.listed}
+        ever_listed |= poll.listed
+        for pod in (poll.reached & removed_at.keys()) - listed_next:
+            longest_s = max(longest_s, at - removed_at[pod])
+            if at - removed_at[pod] > limit_s:
+                late_pods.add(pod)
+    if late_pods:
+        message = f"{', '.join(sorted(late_pods))} was still reached {longest_s:.1f} s after its endpoint was removed"
     else:
-        said = f"who had left the Service's list was reached for {worst:.1f} s more at most, budget {budget_s:g} s"
-    return checked(check, not late, said)
+        message = f"a removed endpoint was reached for at most {longest_s:.1f} s more, limit {limit_s:g} s"
+    return checked(name, not late_pods, message)
 
 
-@undoes
-def remove(cluster: Cluster) -> None:
-    """Take the Service and its pods away; gone already is fine."""
-    rest = Rest.of(cluster)
-    rest.delete(f"{SERVICES}/{name(SERVICE)}")
-    rest.delete(f"{SETS}/{name(SERVICE)}", body={"propagationPolicy": "Background"})
-    query = {"labelSelector": f"{own_pods.LABEL}={SERVICE}"}
-    rest.delete(own_pods.PATH, query, {"gracePeriodSeconds": 0})
+@rollback_action("delete-test-service")
+def delete_service(cluster: Cluster) -> None:
+    """Delete the Service, its ReplicaSet and its pods, if they exist."""
+    rest = Rest.for_cluster(cluster)
+    rest.delete(f"{SERVICES_PATH}/{quote_name(SERVICE)}")
+    rest.delete(f"{REPLICA_SETS_PATH}/{quote_name(SERVICE)}", body={"propagationPolicy": "Background"})
+    query = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE}"}
+    rest.delete(helper_pods.PODS_PATH, query, {"gracePeriodSeconds": 0})

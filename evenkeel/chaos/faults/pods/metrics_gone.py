@@ -1,7 +1,7 @@
-"""F-25: what measures is never what serves: an autoscaler that sees nothing must leave everything as large as it is,
-and say so; and nothing at all may depend on Prometheus.
+"""F-25: the metrics API or Prometheus stops. Serving must depend on neither.
 
-The autoscaler and what it scales are our own, made before and removed after.
+An autoscaler without metrics must keep its replica count and report that it is inactive. The fault creates its own
+autoscaler and workload for this, and the rollback deletes them.
 """
 
 from __future__ import annotations
@@ -12,104 +12,121 @@ from urllib.error import URLError
 from urllib.request import urlopen
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import own_pods
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
+from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import During
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import autoscaled
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.confidentiality import redact
-from evenkeel.kube.objects.access import Service
 from evenkeel.kube.objects.extension import APIService
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, resource
+from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import Permission
-from evenkeel.safety.undo import Undo, UndoError, rollback, undoes
+from evenkeel.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 from evenkeel.timing.waiting import attempts
 
-SERVER, PROMETHEUS = "metrics-server", "prometheus"
-GONE, SILENT = "none", "no answer"
-API = "v1beta1.metrics.k8s.io"
-SYSTEM = "kube-system"
-BACK_WITHIN_S = 150.0
-ANSWER_S = 2.0
+METRICS_SERVER = "metrics-server"
+PROMETHEUS = "prometheus"
+NO_PODS = "none"
+NO_RESPONSE = "no response"
+METRICS_API = "v1beta1.metrics.k8s.io"
+SYSTEM_NAMESPACE = "kube-system"
+AVAILABLE_TIMEOUT_S = 150.0
+PROMETHEUS_TIMEOUT_S = 2.0
+
+_API_SERVICE_PATH = f"/apis/apiregistration.k8s.io/v1/apiservices/{METRICS_API}"
+
+
+def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> None:
+    """Create a workload and wait until its autoscaler has scaled it up, if the target is the metrics API."""
+    if victim.target == METRICS_SERVER:
+        context.cluster.load_images([helper_pods.RESOURCE_CONSUMER])
+        autoscaled.create_workload(context.rest, victim.tag)
+        autoscaled.wait_for_scale_up(context, victim.tag)
+
+
+def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return the pods that serve the metrics API as one footprint; none for Prometheus, which runs outside."""
+    if victim.target == PROMETHEUS:
+        return []
+    return [Footprint(uids=_metrics_pod_uids(context, victim.namespace), namespace=victim.namespace)]
+
+
+def autoscaler_steps(observation: Observation) -> list[Step]:
+    """Return the required step in which the autoscaler reports that it is inactive; none for Prometheus."""
+    if observation.victim.target == PROMETHEUS:
+        return []
+    at, condition = autoscaled.first_inactive(observation)
+    text = f"the autoscaler reports that it can't scale{f' ({condition})' if condition else ''}"
+    return [Step("detected", at, "autoscaler-inactive", text, poller=autoscaled.POLLER_NAME, timed=False)]
+
+
+def check_no_side_effects(observation: Observation) -> list[Check]:
+    """Check that the workload kept its replicas without the metrics API, or nothing changed without Prometheus."""
+    if observation.victim.target == METRICS_SERVER:
+        return [autoscaled.check_not_scaled_down(autoscaled.scaling_states(observation))]
+    return [check_nothing_changed(observation)]
+
+
+def check_nothing_changed(observation: Observation) -> Check:
+    """Check that no polled node, leader, endpoint or pod changed after the injection."""
+    changed = ", ".join(sorted({change.subject for change in observation.after_injection if "/" in change.subject}))
+    message = f"changed meanwhile: {changed}" if changed else "no node, leader, endpoint or pod changed"
+    return checked("unnoticed", not changed, message)
 
 
 class MetricsGone(Fault):
-    """Nobody measures any more.
+    """Metrics become unavailable.
 
-    Target metrics-server takes the metrics API away while an autoscaler acts by it; everything must stay as large as it
-    is, and the autoscaler say that it cannot act. Target prometheus ends the Prometheus beside the cluster, and nothing
-    may notice.
+    Target metrics-server stops the metrics API while an autoscaler depends on it. The workload must keep its replicas,
+    and the autoscaler must report that it cannot scale. Target prometheus stops the Prometheus beside the cluster,
+    which must affect nothing.
     """
 
     id = "F-25"
-    title = "stop what measures"
+    title = "stop a source of metrics"
     targets = {
-        SERVER: "whatever serves the metrics API, scaled to nothing while an autoscaler of our own acts",
-        PROMETHEUS: "the Prometheus that watches from beside the cluster",
+        METRICS_SERVER: "the Deployment behind the metrics API, scaled to zero while a test autoscaler depends on it",
+        PROMETHEUS: "the Prometheus that monitors the cluster from outside",
     }
-    observe_s = (20, 90)
-    soaks = True
-    also_needs = {PROMETHEUS: {Capability.MONITORING}}
-    permissions = (
-        *autoscaled.PERMISSIONS,
-        Permission("get", "apiservices", "apiregistration.k8s.io", "", API),
-        Permission("get", "services", "", SYSTEM),
-        Permission("list", "deployments", "apps", SYSTEM),
-        Permission("patch", "deployments/scale", "apps", SYSTEM),
+    requirements = Requirements(
+        target_capabilities={PROMETHEUS: {Capability.MONITORING}},
+        permissions=(
+            *autoscaled.PERMISSIONS,
+            Permission("get", "apiservices", "apiregistration.k8s.io", "", METRICS_API),
+            Permission("get", "services", "", SYSTEM_NAMESPACE),
+            Permission("list", "deployments", "apps", SYSTEM_NAMESPACE),
+            Permission("patch", "deployments/scale", "apps", SYSTEM_NAMESPACE),
+        ),
+        setup=create_autoscaled_workload,
     )
-    proof = (GONE, SILENT)  # not merely replaced
-    proof_within_s = 60.0
+    disruption = Disruption(footprints=metrics_server_footprints, soak_safe=True)
+    timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)
+    observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
+    checks = (During(check_no_side_effects),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == PROMETHEUS:
-            url = context.cluster.entrances().prometheus
-            if url is None or _started(url) == SILENT:
-                raise NoVictimError(f"no Prometheus answers beside {context.cluster.name}")
+            url = context.cluster.external_urls().prometheus
+            if url is None or _prometheus_state(url) == NO_RESPONSE:
+                raise NoVictimError(
+                    f"no Prometheus responds beside {context.cluster.name}; use --target {METRICS_SERVER}"
+                )
             return Victim("Prometheus", url, target=target)
-        served = _serves(context)
-        why, mark = f"serves {API} with {served.spec.replicas} replica(s)", f"scaled-{secrets.token_hex(4)}"
-        return Victim("Deployment", served.name, served.namespace, why=why, target=target, mark=mark)
-
-    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
-        if victim.target == PROMETHEUS:
-            return []
-        selector = _serves(context).spec.selector
-        pods = context.rest.items(resource("pods", victim.namespace), Pod)
-        uids = {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
-        return [Footprint(uids=uids, namespace=victim.namespace)]
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [autoscaled.watched(context)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        if victim.target == PROMETHEUS:
-            return rollback(start, "start Prometheus again", context.cluster)
-        arguments = {
-            "namespace": victim.namespace,
-            "deployment": victim.name,
-            "replicas": _serves(context).spec.replicas,
-            "workload": victim.mark,
-        }
-        return rollback(scale_back, f"scale {victim.namespace}/{victim.name} back", context.cluster, arguments)
-
-    def set_up(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.target == SERVER:
-            context.cluster.provide([own_pods.RESOURCE_CONSUMER])
-            autoscaled.make(context.rest, victim.mark)
-            autoscaled.await_action(context, victim.mark)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == PROMETHEUS:
-            return {f"Prometheus at {victim.name}": _started(victim.name)}
-        wanted = _serves(context).spec.selector
-        pods = context.rest.items(resource("pods", victim.namespace), Pod)
-        uids = sorted(p.metadata.uid for p in pods if matches(wanted, p.labels))
-        return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or GONE}
+        server = _metrics_deployment(context)
+        reason = f"serves {METRICS_API} with {server.spec.replicas} replica(s)"
+        workload = f"scaled-{secrets.token_hex(4)}"
+        return Victim("Deployment", server.name, server.namespace, reason=reason, target=target, tag=workload)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.target == PROMETHEUS:
@@ -117,74 +134,90 @@ class MetricsGone(Fault):
         else:
             _scale(context.rest, victim.namespace, victim.name, 0)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        if seen.victim.target == PROMETHEUS:
-            return []
-        at, why = autoscaled.inactive(seen)
-        what = f"the autoscaler says that it can't act{f' ({why})' if why else ''}"
-        return [Step("detected", at, "autoscaler-inactive", what, looks=autoscaled.WATCHED, judged=False)]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        if victim.target == PROMETHEUS:
+            return {f"Prometheus at {victim.name}": _prometheus_state(victim.name)}
+        uids = sorted(_metrics_pod_uids(context, victim.namespace))
+        return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or NO_PODS}
 
-    def claims(self, seen: Observation) -> list[Check]:
-        return [autoscaled.kept(autoscaled.states(seen)) if seen.victim.target == SERVER else unnoticed(seen)]
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the source of metrics is gone, and was not merely restarted."""
+        return all_changed(before, after, to=[NO_PODS, NO_RESPONSE])
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        if victim.target == PROMETHEUS:
+            return rollback(start_prometheus, "start Prometheus again", context.cluster)
+        arguments = {
+            "namespace": victim.namespace,
+            "deployment": victim.name,
+            "replicas": _metrics_deployment(context).spec.replicas,
+            "workload": victim.tag,
+        }
+        return rollback(scale_back, f"scale {victim.namespace}/{victim.name} back", context.cluster, arguments)
 
 
-def unnoticed(seen: Observation) -> Check:
-    """Nothing that was looked at became anything else."""
-    touched = ", ".join(sorted({change.subject for change in seen.later if "/" in change.subject}))
-    said = f"changed meanwhile: {touched}" if touched else "no node, leader, endpoint or pod changed"
-    return checked("unnoticed", not touched, said)
-
-
-@undoes
-def start(cluster: Cluster) -> None:
-    """Start Prometheus; running already is fine."""
+@rollback_action("start-prometheus")
+def start_prometheus(cluster: Cluster) -> None:
+    """Start the cluster's Prometheus, unless it is running."""
     cluster.start_monitoring()
 
 
-@undoes
+@rollback_action("restore-metrics-api")
 def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int, workload: str) -> None:
-    """As many replicas as there were, and ours gone. Returns when the metrics API is served again: until then the API
-    can't say what kinds it has, and no namespace can be deleted. Raises `RestError`, `UndoError`."""
-    rest = Rest.of(cluster)
-    autoscaled.remove(rest, workload)
+    """Delete the test workload, scale the metrics server back to `replicas`, and wait until its API is available.
+
+    Until then API discovery is incomplete, which blocks the deletion of namespaces.
+
+    Raises:
+        RestError: A request to the API server failed.
+        RollbackError: The APIService is not available after `AVAILABLE_TIMEOUT_S`.
+    """
+    rest = Rest.for_cluster(cluster)
+    autoscaled.delete_workload(rest, workload)
     _scale(rest, namespace, deployment, replicas)
-    why = ""
-    for _ in attempts(BACK_WITHIN_S, every_s=0.5):
-        available = rest.get(_APISERVICE, APIService).available
+    problem = ""
+    for _ in attempts(AVAILABLE_TIMEOUT_S, every_s=0.5):
+        available = rest.get(_API_SERVICE_PATH, APIService).available
         if available is not None and available.status == "True":
             return
-        why = redact.message(available.message) if available else "nothing is said about it"
-    raise UndoError(f"APIService {API} is not available after {BACK_WITHIN_S:.0f} s: {why}")
+        problem = redact.message(available.message) if available else "it has no Available condition"
+    raise RollbackError(f"APIService {METRICS_API} is not available after {AVAILABLE_TIMEOUT_S:.0f} s: {problem}")
 
 
-_APISERVICE = f"/apis/apiregistration.k8s.io/v1/apiservices/{API}"
+def _metrics_deployment(context: ExperimentContext) -> Deployment:
+    """Return the Deployment behind the metrics API. Raises `NoVictimError` if there is none."""
+    api_service = context.rest.find(_API_SERVICE_PATH, APIService)
+    if api_service is None:
+        raise NoVictimError(f"{context.cluster.name} has no APIService {METRICS_API}; install metrics-server")
+    backend = api_service.spec.service
+    if backend is None:
+        raise NoVictimError(f"APIService {METRICS_API} is served by the API server itself; skip this fault")
+    service = context.rest.get(resource_path("services", backend.namespace, backend.name), Service)
+    selector = (service.spec.selector or {}).items()
+    for deployment in context.rest.items(resource_path("apps/v1/deployments", backend.namespace), Deployment):
+        if selector and selector <= (deployment.spec.template.metadata.labels or {}).items():
+            return deployment
+    raise NoVictimError(
+        f"no Deployment is behind Service {backend.namespace}/{backend.name}, which serves {METRICS_API}; skip "
+        "this fault"
+    )
 
 
-def _serves(context: ExperimentContext) -> Deployment:
-    """The Deployment behind the metrics API. Raises `NoVictimError`, `RestError`."""
-    served = context.rest.find(_APISERVICE, APIService)
-    if served is None:
-        raise NoVictimError(f"{context.cluster.name} has no APIService {API}; install metrics-server")
-    behind = served.spec.service
-    if behind is None:
-        raise NoVictimError(f"APIService {API} is served by the API server itself")
-    service = context.rest.get(resource("services", behind.namespace, behind.name), Service)
-    wanted = (service.spec.selector or {}).items()
-    for one in context.rest.items(resource("apps/v1/deployments", behind.namespace), Deployment):
-        if wanted and wanted <= (one.spec.template.metadata.labels or {}).items():
-            return one
-    raise NoVictimError(f"no Deployment stands behind Service {behind.namespace}/{behind.name}, which serves {API}")
+def _metrics_pod_uids(context: ExperimentContext, namespace: str) -> set[str]:
+    selector = _metrics_deployment(context).spec.selector
+    pods = context.rest.items(resource_path("pods", namespace), Pod)
+    return {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
 
 
 def _scale(rest: Rest, namespace: str, deployment: str, replicas: int) -> None:
-    path = resource("apps/v1/deployments", namespace, deployment, "scale")
+    path = resource_path("apps/v1/deployments", namespace, deployment, "scale")
     rest.merge(path, {"spec": {"replicas": replicas}})
 
 
-def _started(url: str) -> str:
-    """When that Prometheus was started, or that it does not answer."""
+def _prometheus_state(url: str) -> str:
+    """Return the start time of the Prometheus at `url`, or `NO_RESPONSE`."""
     try:
-        with urlopen(f"{url}/api/v1/status/runtimeinfo", timeout=ANSWER_S) as answer:
-            return f"started {json.load(answer)['data']['startTime']}"
+        with urlopen(f"{url}/api/v1/status/runtimeinfo", timeout=PROMETHEUS_TIMEOUT_S) as response:
+            return f"started {json.load(response)['data']['startTime']}"
     except (URLError, OSError, ValueError, LookupError):
-        return SILENT
+        return NO_RESPONSE

@@ -1,32 +1,43 @@
-"""F-01: with grace 0 a pod's processes end at once, and its object is gone at once."""
+"""F-01: one pod of the application is deleted, by default with a grace period of zero."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Victim
-from evenkeel.chaos.faults.killed_pods import DELETE, PodsKill
+from evenkeel.chaos.faults import pod_deletion, replacements
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
-from evenkeel.safety.preflight import Refusal
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
 
 KILL = "kill"
 
 
-class PodKill(PodsKill):
+class PodKill(Fault):
     """A pod of the application is killed.
 
-    The application must not be missed: the others serve on, and a replacement is Ready soon. Target kill ends the pod
-    without grace, target delete as a rolling update would.
+    The other pods must keep serving, and a replacement must be Ready soon. Target kill deletes the pod without a grace
+    period, and target delete deletes it as a rolling update would.
     """
 
     id = "F-01"
     title = "kill a pod"
-    targets = {KILL: "without grace, as when its process crashes for good", DELETE: "with its own grace period"}
-    soaks = True
+    targets = {
+        KILL: "without a grace period, as in a crash",
+        pod_deletion.GRACEFUL_TARGET: "with its own grace period",
+    }
+    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
+    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
+    observers = (Steps(replacements.replacement_steps),)
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        ready = app_pods.ready(context)
-        how = "without grace" if target == KILL else "gracefully"
-        return Victim.of(ready[0], why=f"one of {len(ready)} Ready, {how}", target=target)
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        ready = app_pods.ready_pods(context)
+        manner = "without grace" if target == KILL else "gracefully"
+        return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready, {manner}", target=target)
 
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        return app_pods.needed(context, victim)
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        pod_deletion.delete_pods(context, victim)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return pod_deletion.pod_uids(context, victim)

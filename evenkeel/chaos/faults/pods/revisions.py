@@ -1,6 +1,6 @@
-"""A Deployment's revisions: one of our own is rolled out beside the one that was there, and taken back without a trace.
+"""Rolls out a test revision of a Deployment, observes the rollout, and removes the revision without a trace.
 
-Our pods and ReplicaSets are known by an annotation of the pod template, which alone makes a template another one.
+An annotation in the pod template creates the new revision and identifies its pods and its ReplicaSet.
 """
 
 from __future__ import annotations
@@ -11,183 +11,221 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.audit.application.rollout import REVISION, Rollout, of_deployment, standing
-from evenkeel.chaos.context import ExperimentContext, replicas
-from evenkeel.chaos.faults.fault import Observation
-from evenkeel.chaos.observing.observer import Watched
+from evenkeel.audit.application.rollout import REVISION_LABEL, RolloutBounds, deployment_bounds, pods_counted_for_surge
+from evenkeel.chaos.context import ExperimentContext, desired_replicas
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
-from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource
-from evenkeel.safety.undo import UndoError, undoes
+from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
+from evenkeel.safety.rollback import RollbackError, rollback_action
 from evenkeel.timing.waiting import attempts
 
-MARK = "evenkeel.dev/revision"
-WATCHED = "revisions"  # the name of the observer's looks
-_ANNOTATIONS = "/spec/template/metadata/annotations"
-_MARK_PATH = f"{_ANNOTATIONS}/{MARK.replace('/', '~1')}"
-# Nobody listens there: asked for, it makes a revision whose pods run and are never Ready.
-DEAF_PORT = 1
+TAG_ANNOTATION = "evenkeel.dev/revision"
+POLLER_NAME = "revisions"
+CLOSED_PORT = 1  # with a readiness probe on this port, pods run and never become Ready
 JSON_PATCH = "application/json-patch+json"
-GONE_WITHIN_S = 120.0
+SCALE_DOWN_TIMEOUT_S = 120.0
+
+_ANNOTATIONS_PATH = "/spec/template/metadata/annotations"
+_TAG_PATH = f"{_ANNOTATIONS_PATH}/{TAG_ANNOTATION.replace('/', '~1')}"
 
 Patch = list[dict[str, Any]]
 
 
-class Rolling(msgspec.Struct, frozen=True, kw_only=True):
-    """A Deployment's living pods at one look: those of its own revision, and those of ours."""
+class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
+    """A Deployment's non-terminating pods in one poll. The new revision is the test revision."""
 
-    ours_wanted: bool  # which of both its template says
-    theirs: int
-    theirs_ready: int
-    ours: frozenset[str]
-    ours_ready: int
-    total: int  # as the bounds of an update count them
+    new_desired: bool  # whether the Deployment's template is that of the new revision
+    old_pods: int
+    old_ready: int
+    new_pods: frozenset[str]
+    new_ready: int
+    total: int  # the pods that count against maxSurge
 
     @property
     def ready(self) -> int:
-        return self.theirs_ready + self.ours_ready
+        """The number of Ready pods of both revisions."""
+        return self.old_ready + self.new_ready
 
 
-def patches(template: Mapping[str, Any], mark: str, *, deaf: bool) -> tuple[Patch, Patch]:
-    """How our revision is made out of a template as the API gave it, and how it is unmade: JSON patches.
+def patches(template: Mapping[str, Any], tag: str, *, never_ready: bool) -> tuple[Patch, Patch]:
+    """Return the JSON patches that turn a pod template into the test revision, and that revert it.
 
-    They hold what differs and nothing else, for what else is in a template may be secret. Pure.
+    They contain only the differences, because the rest of a template may hold secrets and the second is journaled.
     """
-    kept = (template.get("metadata") or {}).get("annotations")
-    forth: Patch = [{"op": "add", "path": _ANNOTATIONS, "value": {MARK: mark}}]
-    if kept:
-        forth = [{"op": "test", "path": _ANNOTATIONS, "value": kept}, {"op": "add", "path": _MARK_PATH, "value": mark}]
-    back: Patch = [{"op": "test", "path": _MARK_PATH, "value": mark}]
-    for number, container in enumerate(template["spec"]["containers"] if deaf else ()):
-        path = f"/spec/template/spec/containers/{number}/readinessProbe"
-        probe = {"tcpSocket": {"port": DEAF_PORT}, "periodSeconds": 1, "failureThreshold": 1}
-        forth.append({"op": "add", "path": path, "value": probe})
-        had = container.get("readinessProbe")
-        back.append({"op": "replace", "path": path, "value": had} if had else {"op": "remove", "path": path})
-    back.append({"op": "remove", "path": _MARK_PATH if kept else _ANNOTATIONS})
-    return forth, back
+    annotations = (template.get("metadata") or {}).get("annotations")
+    forward: Patch = [{"op": "add", "path": _ANNOTATIONS_PATH, "value": {TAG_ANNOTATION: tag}}]
+    if annotations:
+        forward = [
+            {"op": "test", "path": _ANNOTATIONS_PATH, "value": annotations},
+            {"op": "add", "path": _TAG_PATH, "value": tag},
+        ]
+    revert: Patch = [{"op": "test", "path": _TAG_PATH, "value": tag}]
+    for index, container in enumerate(template["spec"]["containers"] if never_ready else ()):
+        path = f"/spec/template/spec/containers/{index}/readinessProbe"
+        probe = {"tcpSocket": {"port": CLOSED_PORT}, "periodSeconds": 1, "failureThreshold": 1}
+        forward.append({"op": "add", "path": path, "value": probe})
+        if original := container.get("readinessProbe"):
+            revert.append({"op": "replace", "path": path, "value": original})
+        else:
+            revert.append({"op": "remove", "path": path})
+    revert.append({"op": "remove", "path": _TAG_PATH if annotations else _ANNOTATIONS_PATH})
+    return forward, revert
 
 
-def bounds(deployment: Deployment) -> Rollout:
-    """How many pods an update may take away and add. Raises `Malformed`."""
-    return of_deployment(deployment, replicas(deployment))
+def rollout_bounds(deployment: Deployment) -> RolloutBounds:
+    """Return how many pods a rollout of the Deployment may make unavailable and may add.
+
+    Raises:
+        InvalidValueError: maxUnavailable or maxSurge is malformed.
+    """
+    return deployment_bounds(deployment, desired_replicas(deployment))
 
 
-def template(rest: Rest, namespace: str, deployment: str) -> dict[str, Any]:
-    """As the API has it, with nothing left out. Raises `RestError`."""
-    return dict(rest.get(_path(namespace, deployment), dict)["spec"]["template"])
+def read_template(rest: Rest, namespace: str, deployment: str) -> dict[str, Any]:
+    """Return a Deployment's pod template with all its fields.
+
+    Raises:
+        RestError: The Deployment could not be read.
+    """
+    return dict(rest.get(_deployment_path(namespace, deployment), dict)["spec"]["template"])
 
 
-def patch(rest: Rest, namespace: str, deployment: str, changes: Patch) -> None:
-    """All of it or nothing. Raises `RestError`, with 422 when what is tested for is not so."""
-    rest.request("PATCH", _path(namespace, deployment), body=changes, content_type=JSON_PATCH)
+def apply_patch(rest: Rest, namespace: str, deployment: str, patch: Patch) -> None:
+    """Apply a JSON patch to a Deployment atomically.
+
+    Raises:
+        RestError: The patch failed. The status is 422 if one of its `test` operations failed.
+    """
+    rest.request("PATCH", _deployment_path(namespace, deployment), body=patch, content_type=JSON_PATCH)
 
 
-def replica_sets(rest: Rest, namespace: str, mark: str) -> list[ReplicaSet]:
-    """Those of our revision. Raises `RestError`."""
-    found = _replica_sets(rest, namespace)
-    return [r for r in found if (r.spec.template.metadata.annotations or {}).get(MARK) == mark]
+def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet]:
+    """Return the ReplicaSets of the test revision with this tag.
+
+    Raises:
+        RestError: The ReplicaSets could not be listed.
+    """
+    replica_sets = _replica_sets(rest, namespace)
+    return [r for r in replica_sets if (r.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
 
 
-def sizes(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
-    """How many pods each ReplicaSet is asked for, by its pods' label `REVISION`. Raises `RestError`."""
-    found = _replica_sets(rest, namespace, timeout_s)
-    return {one.labels.get(REVISION, ""): 1 if one.spec.replicas is None else one.spec.replicas for one in found}
+def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
+    """Return the desired replicas of each ReplicaSet in a namespace, by its pod-template-hash label.
+
+    Raises:
+        RestError: The ReplicaSets could not be listed.
+    """
+    replica_sets = _replica_sets(rest, namespace, timeout_s)
+    return {r.labels.get(REVISION_LABEL, ""): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
 
 
 def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> list[ReplicaSet]:
-    path = resource("apps/v1/replicasets", namespace)
-    return rest.items(path, ReplicaSet, timeout_s=timeout_s)
+    return rest.items(resource_path("apps/v1/replicasets", namespace), ReplicaSet, timeout_s=timeout_s)
 
 
-def watched(context: ExperimentContext) -> Watched:
-    """The application's pods by revision; the subject is `revisions/NAME`."""
+def rollout_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the application's `RolloutState`, with the subject `revisions/NAME`."""
 
-    def look() -> Mapping[str, Any]:
+    def poll() -> Mapping[str, Any]:
         deployment = context.deployment()
-        pods = [p for p in context.app_pods(deployment.spec.selector) if not p.metadata.deletion_timestamp]
-        ours = [p for p in pods if MARK in p.annotations]
-        asked = sizes(context.rest, context.app_namespace)  # after the pods: room for one is made before it is
+        pods = [pod for pod in context.app_pods(deployment.spec.selector) if not pod.metadata.deletion_timestamp]
+        new = [pod for pod in pods if TAG_ANNOTATION in pod.annotations]
+        # This is read after the pods, because a ReplicaSet is scaled before its pods are created.
+        desired = replicas_by_revision(context.rest, context.app_namespace)
         return {
-            f"revisions/{context.app_name}": Rolling(
-                ours_wanted=MARK in (deployment.spec.template.metadata.annotations or {}),
-                theirs=len(pods) - len(ours),
-                theirs_ready=sum(p.ready for p in pods if MARK not in p.annotations),
-                ours=frozenset(p.name for p in ours),
-                ours_ready=sum(p.ready for p in ours),
-                total=standing(Counter(p.labels.get(REVISION, "") for p in pods), asked),
+            f"revisions/{context.app_name}": RolloutState(
+                new_desired=TAG_ANNOTATION in (deployment.spec.template.metadata.annotations or {}),
+                old_pods=len(pods) - len(new),
+                old_ready=sum(pod.ready for pod in pods if TAG_ANNOTATION not in pod.annotations),
+                new_pods=frozenset(pod.name for pod in new),
+                new_ready=sum(pod.ready for pod in new),
+                total=pods_counted_for_surge(Counter(pod.labels.get(REVISION_LABEL, "") for pod in pods), desired),
             )
         }
 
-    return Watched(WATCHED, look, 0.1)
+    return Poller(POLLER_NAME, poll, 0.1)
 
 
-def looks(seen: Observation) -> list[tuple[float, Rolling]]:
-    """What was seen since the injection, whenever it was something new."""
-    return [(c.at, c.new) for c in seen.of(f"revisions/{seen.context.app_name}") if c.new is not None]
+def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]:
+    """Return `(time, state)` for each change of the rollout since the injection."""
+    changes = observation.changes_to(f"revisions/{observation.context.app_name}")
+    return [(change.at, change.new) for change in changes if change.new is not None]
 
 
-def within_bounds(looks: Sequence[tuple[float, Rolling]], allowed: Rollout) -> Check:
-    """Never fewer Ready, and never more in all, than the strategy allows. Pure."""
-    least, most = allowed.replicas - allowed.unavailable, allowed.replicas + allowed.surge
-    what = f"at least {least} pods Ready and at most {most} in all"
-    if not looks:
-        return checked("rollout-bounds", None, f"no look showed whether {what} were kept")
-    fewest, highest = min(r.ready for _, r in looks), max(r.total for _, r in looks)
-    said = f"{what} are allowed; seen were {fewest} and {highest}, in {len(looks)} states"
-    return checked("rollout-bounds", fewest >= least and highest <= most, said)
+def check_within_bounds(states: Sequence[tuple[float, RolloutState]], bounds: RolloutBounds) -> Check:
+    """Check that the rollout respected maxUnavailable and maxSurge in every state.
 
-
-def stopped(looks: Sequence[tuple[float, Rolling]], allowed: Rollout) -> Check:
-    """No more pods of ours than may be missing or too many: there the controller has to wait. Pure."""
-    most = allowed.unavailable + allowed.surge
-    highest = max((len(r.ours) for _, r in looks), default=0)
-    said = f"{highest} pod(s) of the bad revision were made, {most} allowed before one of them is Ready"
-    return checked("bad-revision-stops", highest <= most if highest else None, said)
-
-
-def no_traffic(seen: Observation) -> Check:
-    """No pod of ours in any list of endpoints that are Ready."""
-    ours = frozenset[str]().union(*(r.ours for _, r in looks(seen)))
-    listed = [frozenset(c.new or ()) for c in seen.later if c.subject.startswith("endpoints/")]
-    served = sorted(ours.intersection(frozenset[str]().union(*listed)))
-    said = f"of {len(ours)} pod(s) of the bad revision {len(served)} got traffic{': ' if served else ''}"
-    return checked("bad-revision-unserved", not served if ours else None, said + ", ".join(served))
-
-
-@undoes
-def restore(cluster: Cluster, namespace: str, deployment: str, mark: str, back: Patch) -> None:
-    """The template as it was, and our ReplicaSet gone, so that no later rollback leads to it.
-
-    A template that is not ours any more stays: somebody has rolled out something newer. Waits until our pods are
-    gone, for the ReplicaSet must not be taken from under those that serve. Raises `UndoError` when they stay.
+    Source: Kubernetes documentation, "Deployments", on the rolling update strategy.
     """
-    rest = Rest.of(cluster)
-    roll_back(rest, namespace, deployment, back)
-    left: Sequence[ReplicaSet] = ()
-    for _ in attempts(GONE_WITHIN_S, every_s=0.25):
-        left = replica_sets(rest, namespace, mark)
-        if not left:
+    min_ready = bounds.replicas - bounds.unavailable
+    max_total = bounds.replicas + bounds.surge
+    limits = f"at least {min_ready} pods Ready and at most {max_total} in all"
+    if not states:
+        return checked("rollout-bounds", None, f"no poll showed whether there were {limits}")
+    fewest_ready = min(state.ready for _, state in states)
+    highest_total = max(state.total for _, state in states)
+    message = f"{limits} are allowed; observed {fewest_ready} and {highest_total}, in {len(states)} states"
+    return checked("rollout-bounds", fewest_ready >= min_ready and highest_total <= max_total, message)
+
+
+def check_rollout_stalls(states: Sequence[tuple[float, RolloutState]], bounds: RolloutBounds) -> Check:
+    """Check that a revision that is never Ready got no more pods than maxUnavailable plus maxSurge."""
+    allowed = bounds.unavailable + bounds.surge
+    created = max((len(state.new_pods) for _, state in states), default=0)
+    message = f"{created} pod(s) of the bad revision were created, {allowed} allowed before one of them is Ready"
+    return checked("bad-revision-stops", created <= allowed if created else None, message)
+
+
+def check_no_traffic(observation: Observation) -> Check:
+    """Check that no pod of the test revision was ever a ready endpoint of a Service."""
+    new_pods = frozenset[str]().union(*(state.new_pods for _, state in rollout_states(observation)))
+    listed = [frozenset(c.new or ()) for c in observation.after_injection if c.subject.startswith("endpoints/")]
+    served = sorted(new_pods.intersection(frozenset[str]().union(*listed)))
+    message = f"of {len(new_pods)} pod(s) of the bad revision {len(served)} got traffic{': ' if served else ''}"
+    return checked("bad-revision-unserved", not served if new_pods else None, message + ", ".join(served))
+
+
+@rollback_action("restore-deployment")
+def restore_deployment(cluster: Cluster, namespace: str, deployment: str, tag: str, revert: Patch) -> None:
+    """Revert the pod template, and delete the test ReplicaSet so that `kubectl rollout undo` never returns to it.
+
+    A template that someone else has replaced meanwhile is kept. The ReplicaSet is deleted only once it has no pods.
+
+    Raises:
+        RollbackError: The ReplicaSet still has pods after `SCALE_DOWN_TIMEOUT_S`.
+    """
+    rest = Rest.for_cluster(cluster)
+    revert_template(rest, namespace, deployment, revert)
+    remaining: Sequence[ReplicaSet] = ()
+    for _ in attempts(SCALE_DOWN_TIMEOUT_S, every_s=0.25):
+        remaining = tagged_replica_sets(rest, namespace, tag)
+        if not remaining:
             return
-        for one in left:
-            if not one.spec.replicas and not one.status.replicas:
-                path = resource("apps/v1/replicasets", namespace, one.name)
-                rest.delete_this(path, one.metadata.uid)
-    raise UndoError(
-        f"ReplicaSet {namespace}/{left[0].name} still has {left[0].status.replicas} pod(s) after "
-        f"{GONE_WITHIN_S:.0f} s: see `kubectl rollout status` of Deployment {deployment}"
+        for replica_set in remaining:
+            if not replica_set.spec.replicas and not replica_set.status.replicas:
+                path = resource_path("apps/v1/replicasets", namespace, replica_set.name)
+                rest.delete_by_uid(path, replica_set.metadata.uid)
+    raise RollbackError(
+        f"ReplicaSet {namespace}/{remaining[0].name} still has {remaining[0].status.replicas} pod(s) after "
+        f"{SCALE_DOWN_TIMEOUT_S:.0f} s: see `kubectl rollout status` of Deployment {deployment}"
     )
 
 
-def roll_back(rest: Rest, namespace: str, deployment: str, back: Patch) -> None:
-    """The template as it was; where it is not ours (any more), nothing is changed. Raises `RestError`."""
+def revert_template(rest: Rest, namespace: str, deployment: str, revert: Patch) -> None:
+    """Apply the `revert` patch, unless the Deployment is gone or no longer has the test revision.
+
+    Raises:
+        RestError: The patch failed for another reason.
+    """
     try:
-        patch(rest, namespace, deployment, back)
+        apply_patch(rest, namespace, deployment, revert)
     except RestError as error:
-        if error.status not in (404, 422):  # gone, or the mark that is tested for is not there
+        if error.status not in (404, 422):
             raise
 
 
-def _path(namespace: str, deployment: str) -> str:
-    return resource("apps/v1/deployments", namespace, deployment)
+def _deployment_path(namespace: str, deployment: str) -> str:
+    return resource_path("apps/v1/deployments", namespace, deployment)

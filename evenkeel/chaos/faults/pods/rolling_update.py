@@ -1,7 +1,7 @@
-"""F-26: releases are the most frequent disturbance there is, and the only one that is always somebody's own doing.
+"""F-26: a new revision of the application is rolled out while it is probed.
 
-The good revision differs from the one that runs by an annotation; the bad one also by readiness probes of a port that
-nobody listens at. Healing is a rollback under the same fire, after which nothing tells of ours.
+The good revision differs from the running one by an annotation. The bad one also has readiness probes on a closed port.
+The rollback, which is probed too, leaves no trace of either.
 """
 
 from __future__ import annotations
@@ -12,163 +12,180 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault, Observation, Step, Victim
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import During
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import revisions
-from evenkeel.chaos.faults.pods.revisions import Rolling
-from evenkeel.chaos.observing.observer import ENDPOINTS, Watched
+from evenkeel.chaos.faults.pods.revisions import RolloutState
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.observing.observer import ENDPOINTS
 from evenkeel.chaos.result import Check
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.kube.quantities import Malformed
+from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.safety.blast_radius import Footprint
 from evenkeel.safety.preflight import APP, Permission, Refusal, allow
-from evenkeel.safety.undo import Undo, rollback
+from evenkeel.safety.rollback import Rollback, rollback
 from evenkeel.timing.waiting import attempts
 
-GOOD, BAD, ROLLBACK = "good", "bad", "rollback"
-SEEN_WITHIN_S = 60.0
-BEFORE_ROLLBACK_S = 3.0  # somebody has to notice first
+GOOD = "good"
+BAD = "bad"
+ROLLBACK = "rollback"
+FIRST_POD_TIMEOUT_S = 60.0
+ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
-
-class RollingUpdate(Fault):
-    """The application is updated while it serves.
-
-    Another revision is rolled out under fire. A good one takes over without one failed request; one that is never Ready
-    stops within the bounds of the strategy and gets no traffic, and rolling it back is not noticed either.
-    """
-
-    id = "F-26"
-    title = "roll out another revision of the application"
-    targets = {
-        GOOD: "one like the revision that runs",
-        BAD: "one that is never Ready, left to itself",
-        ROLLBACK: "one that is never Ready, rolled back soon after",
-    }
-    observe_s = (10, 120)
-    healthy_within_s = 240
-    soaks = True
-    claims_by = (revisions.WATCHED, ENDPOINTS)
-    permissions = (
-        Permission("patch", "deployments", "apps", APP),
-        *allow("list delete", "replicasets", "apps", APP),
-    )
-    proof_within_s = 60.0
-
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        deployment = context.deployment()
-        revision = deployment.annotations.get("deployment.kubernetes.io/revision", "?")
-        return Victim(
-            "Deployment",
-            deployment.name,
-            context.app_namespace,
-            why=f"{self.targets[target]}, after revision {revision}",
-            target=target,
-            mark=f"{target}-{secrets.token_hex(4)}",
-        )
-
-    def blast(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        deployment = context.deployment()
-        if deployment.spec.paused:
-            wait = "nothing would be rolled out: `kubectl rollout resume` it first"
-            return [Refusal(context.app, "is paused", wait)]
-        try:
-            bounds = revisions.bounds(deployment)
-        except Malformed as error:
-            return [Refusal(context.app, str(error), "correct its update strategy")]
-        if bounds.wrong and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
-            return [Refusal(context.app, bounds.wrong, "correct its update strategy: the rollout would never end")]
-        return []
-
-    def footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
-        try:
-            unavailable = revisions.bounds(context.deployment()).unavailable
-        except Malformed as error:
-            raise ClusterError(f"{context.app}: {error}") from error
-        uids = {pod.metadata.uid for pod in context.app_pods()}
-        return [Footprint(uids=uids, namespace=victim.namespace, max_pods=unavailable)]
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        return [revisions.watched(context)]
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        _, back = self._patches(context, victim)
-        text = f"roll {victim.namespace}/{victim.name} back to the template it had"
-        which = {"namespace": victim.namespace, "deployment": victim.name}
-        return rollback(revisions.restore, text, context.cluster, {**which, "mark": victim.mark, "back": back})
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """The ReplicaSet that only our template can have made."""
-        found = revisions.replica_sets(context.rest, victim.namespace, victim.mark)
-        said = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in found]
-        return {"ReplicaSet of the new revision": "; ".join(said) or "none"}
-
-    def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        forth, back = self._patches(context, victim)
-        revisions.patch(context.rest, victim.namespace, victim.name, forth)
-        if victim.target == ROLLBACK:
-            _wait_for_ours(context)
-            time.sleep(BEFORE_ROLLBACK_S)
-            revisions.roll_back(context.rest, victim.namespace, victim.name, back)
-
-    def steps(self, seen: Observation) -> list[Step]:
-        """How long it takes is the application's business: how soon its pods are Ready, and how many may go at once."""
-        looks, target = revisions.looks(seen), seen.victim.target
-        begun = next((at for at, r in looks if r.ours), None)
-        ready = next((at for at, r in looks if r.ours_ready), None) if target == GOOD else None
-        wanted, done = _done(target, looks)
-        event, by = f"{target}-revision", revisions.WATCHED
-        return [
-            Step("acted", begun, "revision-pod-created", "the first pod of the new revision was created"),
-            Step("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
-            Step(
-                "acted" if target == BAD else "recovered",
-                done,
-                event,
-                _DONE[target],
-                looks=by,
-                since=wanted,
-                judged=False,
-            ),
-        ]
-
-    def claims(self, seen: Observation) -> list[Check]:
-        looks, allowed = revisions.looks(seen), revisions.bounds(seen.context.deployment())
-        found = [revisions.within_bounds(looks, allowed)]
-        if seen.victim.target != GOOD:
-            found += [revisions.stopped(looks, allowed), revisions.no_traffic(seen)]
-        return found
-
-    @staticmethod
-    def _patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
-        template = revisions.template(context.rest, victim.namespace, victim.name)
-        return revisions.patches(template, victim.mark, deaf=victim.target != GOOD)
-
-
-_DONE = {
+_COMPLETION_TEXTS = {
     GOOD: "every replica is of the new revision and Ready",
     BAD: "the bad revision has pods",
     ROLLBACK: "every replica is of the old revision again, none of the bad one is left",
 }
 
 
-def _done(target: str, looks: Sequence[tuple[float, Rolling]]) -> tuple[float | None, float | None]:
-    """When a rollback was asked for, where one is the target; and when what was wanted was so."""
-    asked = None
-    if target == ROLLBACK:
-        pairs = pairwise(looks)
-        asked = next((at for (_, old), (at, new) in pairs if old.ours_wanted and not new.ours_wanted), None)
-        if asked is None:
-            return None, None
-    holds: Mapping[str, Callable[[Rolling], bool]] = {
-        GOOD: lambda r: r.ours_wanted and 0 < len(r.ours) == r.ours_ready and not r.theirs,
-        BAD: lambda r: bool(r.ours),
-        ROLLBACK: lambda r: not r.ours and r.theirs_ready == r.theirs,
+def require_working_strategy(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if the Deployment is paused, or if its strategy would never let a rollout finish."""
+    deployment = context.deployment()
+    if deployment.spec.paused:
+        return [Refusal(context.app, "is paused", "nothing would be rolled out: `kubectl rollout resume` it first")]
+    try:
+        bounds = revisions.rollout_bounds(deployment)
+    except InvalidValueError as error:
+        return [Refusal(context.app, str(error), "correct its update strategy")]
+    if bounds.problem and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
+        return [Refusal(context.app, bounds.problem, "correct its update strategy: the rollout would never end")]
+    return []
+
+
+def rollout_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return one footprint with the application's pods, of which maxUnavailable are down at a time.
+
+    Raises:
+        ClusterError: The Deployment's strategy is malformed.
+    """
+    try:
+        unavailable = revisions.rollout_bounds(context.deployment()).unavailable
+    except InvalidValueError as error:
+        raise ClusterError(f"{context.app}: {error}") from error
+    uids = {pod.metadata.uid for pod in context.app_pods()}
+    return [Footprint(uids=uids, namespace=victim.namespace, max_pods=unavailable)]
+
+
+def rollout_steps(observation: Observation) -> list[Step]:
+    """Return the steps of the rollout. Its completion is required, but its duration depends on the application."""
+    states = revisions.rollout_states(observation)
+    target = observation.victim.target
+    created = next((at for at, state in states if state.new_pods), None)
+    ready = next((at for at, state in states if state.new_ready), None) if target == GOOD else None
+    reverted, completed = _completion_times(target, states)
+    return [
+        Step("acted", created, "revision-pod-created", "the first pod of the new revision was created"),
+        Step("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
+        Step(
+            "acted" if target == BAD else "recovered",
+            completed,
+            f"{target}-revision",
+            _COMPLETION_TEXTS[target],
+            poller=revisions.POLLER_NAME,
+            since=reverted,
+            timed=False,
+        ),
+    ]
+
+
+def check_rollout(observation: Observation) -> list[Check]:
+    """Check that the rollout stayed within its strategy, and that a bad revision stalled and got no traffic."""
+    states = revisions.rollout_states(observation)
+    bounds = revisions.rollout_bounds(observation.context.deployment())
+    results = [revisions.check_within_bounds(states, bounds)]
+    if observation.victim.target != GOOD:
+        results += [revisions.check_rollout_stalls(states, bounds), revisions.check_no_traffic(observation)]
+    return results
+
+
+class RollingUpdate(Fault):
+    """The application is updated while it serves.
+
+    A good revision must take over without a failed request. One that is never Ready must stall within the bounds of the
+    strategy and get no traffic, and rolling it back must not affect clients either.
+    """
+
+    id = "F-26"
+    title = "roll out another revision of the application"
+    targets = {
+        GOOD: "a revision like the running one",
+        BAD: "a revision that is never Ready, left in place",
+        ROLLBACK: "a revision that is never Ready, rolled back soon after",
     }
-    return asked, next((at for at, r in looks if (asked is None or at >= asked) and holds[target](r)), None)
+    requirements = Requirements(
+        permissions=(Permission("patch", "deployments", "apps", APP), *allow("list delete", "replicasets", "apps", APP))
+    )
+    disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints, soak_safe=True)
+    timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
+    observers = (Poll(revisions.rollout_poller), Steps(rollout_steps))
+    checks = (During(check_rollout, pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        deployment = context.deployment()
+        revision = deployment.annotations.get("deployment.kubernetes.io/revision", "?")
+        return Victim(
+            "Deployment",
+            deployment.name,
+            context.app_namespace,
+            reason=f"{self.targets[target]}, after revision {revision}",
+            target=target,
+            tag=f"{target}-{secrets.token_hex(4)}",
+        )
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        forward, revert = _patches(context, victim)
+        revisions.apply_patch(context.rest, victim.namespace, victim.name, forward)
+        if victim.target == ROLLBACK:
+            _wait_for_first_pod(context)
+            time.sleep(ROLLBACK_DELAY_S)
+            revisions.revert_template(context.rest, victim.namespace, victim.name, revert)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the state of the ReplicaSet whose template has this run's tag."""
+        replica_sets = revisions.tagged_replica_sets(context.rest, victim.namespace, victim.tag)
+        summaries = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in replica_sets]
+        return {"ReplicaSet of the new revision": "; ".join(summaries) or "none"}
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        _, revert = _patches(context, victim)
+        text = f"roll {victim.namespace}/{victim.name} back to the template it had"
+        arguments = {"namespace": victim.namespace, "deployment": victim.name, "tag": victim.tag, "revert": revert}
+        return rollback(revisions.restore_deployment, text, context.cluster, arguments)
 
 
-def _wait_for_ours(context: ExperimentContext) -> None:
-    """Raises `ClusterError` when no pod of ours is made in time, `RestError`."""
-    for _ in attempts(SEEN_WITHIN_S, every_s=0.2):
-        if any(revisions.MARK in p.annotations for p in context.app_pods()):
+def _patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
+    template = revisions.read_template(context.rest, victim.namespace, victim.name)
+    return revisions.patches(template, victim.tag, never_ready=victim.target != GOOD)
+
+
+def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:
+    """Return when the template was reverted, if that is the target, and when the rollout reached its final state."""
+    reverted = None
+    if target == ROLLBACK:
+        reverted = next(
+            (at for (_, old), (at, new) in pairwise(states) if old.new_desired and not new.new_desired), None
+        )
+        if reverted is None:
+            return None, None
+    is_final: Mapping[str, Callable[[RolloutState], bool]] = {
+        GOOD: lambda state: state.new_desired and 0 < len(state.new_pods) == state.new_ready and not state.old_pods,
+        BAD: lambda state: bool(state.new_pods),
+        ROLLBACK: lambda state: not state.new_pods and state.old_ready == state.old_pods,
+    }
+    relevant = [(at, state) for at, state in states if reverted is None or at >= reverted]
+    return reverted, next((at for at, state in relevant if is_final[target](state)), None)
+
+
+def _wait_for_first_pod(context: ExperimentContext) -> None:
+    for _ in attempts(FIRST_POD_TIMEOUT_S, every_s=0.2):
+        if any(revisions.TAG_ANNOTATION in pod.annotations for pod in context.app_pods()):
             return
-    raise ClusterError(f"{context.app}: no pod of the new revision within {SEEN_WITHIN_S:.0f} s")
+    raise ClusterError(
+        f"{context.app}: no pod of the new revision within {FIRST_POD_TIMEOUT_S:.0f} s; check the events "
+        "of its ReplicaSet"
+    )

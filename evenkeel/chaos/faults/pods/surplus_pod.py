@@ -1,7 +1,6 @@
-"""F-43: adds a pod with the labels of the application's ReplicaSet, which must adopt it, and delete it and no other
-pod.
+"""F-43: a pod with the labels of the application's ReplicaSet is added. The ReplicaSet must adopt and delete it.
 
-Afterwards the application's last applied manifest is applied again, as a dry run: it must change nothing.
+Afterwards the application's last applied manifest is applied again in a dry run, which must change nothing.
 """
 
 from __future__ import annotations
@@ -12,47 +11,94 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.aftermath import Aftermath
 from evenkeel.chaos.application import STATEFUL_SET
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault, NoVictimError, Observation, Step, Victim
-from evenkeel.chaos.observing.observer import PODS, Watched
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault_checks import AfterRollback, During
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.observing.observer import PODS, Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.kube.applied import LAST_APPLIED
+from evenkeel.kube.last_applied import LAST_APPLIED
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import ANSWER_S, Rest, RestError, name, resource
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
 from evenkeel.safety.preflight import APP, Permission, allow
-from evenkeel.safety.undo import Undo, rollback, undoes
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 SUBJECT = "surplus"
-ABSENT, ALONE, ADOPTED, ENDED = "not there", "there", "adopted", "adopted and ended"
-FINALIZER = "evenkeel.dev/seen"  # keeps the pod's object until it was seen to have been ended
-MARK = "evenkeel.dev/made-by"
-APPLY = "application/apply-patch+yaml"
+ABSENT = "not there"
+UNOWNED = "there"
+ADOPTED = "adopted"
+TERMINATING = "adopted and ended"
+FINALIZER = "evenkeel.dev/seen"  # keeps the pod's object until the rollback, so that its deletion cannot be missed
+CREATOR_ANNOTATION = "evenkeel.dev/made-by"
+APPLY_PATCH = "application/apply-patch+yaml"
+
+
+def surplus_poller(context: ExperimentContext) -> Poller:
+    """Return a poller for the state of the surplus pod."""
+
+    def poll() -> Mapping[str, Any]:
+        pods = context.rest.items(resource_path("pods", context.app_namespace), Pod, timeout_s=POLL_TIMEOUT_S)
+        return {SUBJECT: _adoption_state(next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None))}
+
+    return Poller(SUBJECT, poll, 0.1)
+
+
+def adoption_steps(observation: Observation) -> list[Step]:
+    """Return the steps in which the ReplicaSet adopts the surplus pod and, as is required, deletes it."""
+    adopted = observation.first_time(SUBJECT, lambda state: state == ADOPTED)
+    deleted = observation.first_time(SUBJECT, lambda state: state == TERMINATING)
+    return [
+        Step("detected", adopted, "surplus-adopted", "the surplus pod was adopted"),
+        Step("recovered", deleted, "surplus-gone", "the surplus pod was deleted", poller=SUBJECT),
+    ]
+
+
+def check_others_untouched(observation: Observation) -> list[Check]:
+    """Check that every pod of the application that was Ready at the injection stayed Ready."""
+    changes = observation.changes_to(f"pods/{observation.context.app_name}")
+    ready_before = {pod.uid for pod in changes[0].old or () if pod.ready} if changes else set()
+    lost = {uid for change in changes for uid in ready_before - {pod.uid for pod in change.new or () if pod.ready}}
+    if lost:
+        message = f"{len(lost)} of the {len(ready_before)} pods that were Ready did not stay Ready"
+    else:
+        message = "every pod that was Ready stayed Ready"
+    return [checked("others-untouched", not lost, message)]
+
+
+def check_apply_is_idempotent(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that applying the application's Deployment again would not change it."""
+    return [check_reapply(context.rest, context.app_namespace, context.app_name)]
 
 
 class SurplusPod(Fault):
-    """There is a pod too many.
+    """There is one pod too many.
 
-    A pod with the labels of the application's own, that nobody asked for, is adopted and ended, and none of the others.
-    Applying the application again changes nothing.
+    An extra pod with the application's labels must be adopted and deleted, and no other pod with it. Applying the
+    application again must change nothing.
     """
 
     id = "F-43"
-    title = "add a pod that nobody asked for"
-    targets = {"adopted": "one with the labels of the application's ReplicaSet"}
-    observe_s = (3, 30)
-    claims_by = (PODS,)
-    proof = (ADOPTED, ENDED)
-    permissions = (
-        *allow("create delete get patch", "pods", "", APP),
-        Permission("get", "replicasets", "apps", APP),
-        Permission("patch", "deployments", "apps", APP),
+    title = "add a surplus pod"
+    targets = {"adopted": "a pod with the labels of the application's ReplicaSet"}
+    requirements = Requirements(
+        permissions=(
+            *allow("create delete get patch", "pods", "", APP),
+            Permission("get", "replicasets", "apps", APP),
+            Permission("patch", "deployments", "apps", APP),
+        )
     )
+    timing = Timing(observe_s=(3, 30))
+    observers = (Poll(surplus_poller), Steps(adoption_steps))
+    checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
-    def choose(self, context: ExperimentContext, target: str) -> Victim:
-        controllers = [p.controller for p in context.app_pods() if p.ready and p.controller is not None]
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        controllers = [pod.controller for pod in context.app_pods() if pod.ready and pod.controller is not None]
         if any(controller.kind == STATEFUL_SET for controller in controllers):
             raise NoVictimError(f"{context.app} adopts no pod of another name: name a Deployment with --app")
         owners = {controller.name for controller in controllers}
@@ -61,95 +107,78 @@ class SurplusPod(Fault):
                 f"the Ready pods of {context.app} belong to {len(owners)} ReplicaSets; wait for its rollout"
             )
         [owner] = owners
-        made = f"{owner}-surplus-{secrets.token_hex(3)}"
-        return Victim("Pod", made, context.app_namespace, why=f"to be adopted by {owner}", mark=owner)
-
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        arguments = {"namespace": victim.namespace, "pod": victim.name}
-        return rollback(remove_surplus, f"remove {victim.namespace}/{victim.name}", context.cluster, arguments)
-
-    def watches(self, context: ExperimentContext) -> list[Watched]:
-        def look() -> Mapping[str, Any]:
-            pods = context.rest.items(_pods(context.app_namespace), Pod, timeout_s=ANSWER_S)
-            return {SUBJECT: _state(next((p for p in pods if MARK in p.annotations), None))}
-
-        return [Watched(SUBJECT, look, 0.1)]
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        return {f"pod {victim.name}": _state(context.pod(victim.namespace, victim.name))}
+        name = f"{owner}-surplus-{secrets.token_hex(3)}"
+        return Victim("Pod", name, context.app_namespace, reason=f"to be adopted by {owner}", owner=owner)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        path = resource("apps/v1/replicasets", victim.namespace, victim.mark)
+        path = resource_path("apps/v1/replicasets", victim.namespace, victim.owner)
         template = context.rest.get(path, dict)["spec"]["template"]
         metadata = {
             "name": victim.name,
             "labels": template["metadata"]["labels"],
-            "annotations": {MARK: "surplus"},
+            "annotations": {CREATOR_ANNOTATION: "surplus"},
             "finalizers": [FINALIZER],
         }
         body = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": template["spec"]}
-        context.rest.post(_pods(victim.namespace), body)
+        context.rest.post(resource_path("pods", victim.namespace), body)
 
-    def steps(self, seen: Observation) -> list[Step]:
-        adopted = seen.first(SUBJECT, lambda state: state == ADOPTED)
-        ended = seen.first(SUBJECT, lambda state: state == ENDED)
-        return [
-            Step("detected", adopted, "surplus-adopted", "the pod too many was adopted"),
-            Step("recovered", ended, "surplus-gone", "the pod too many was ended", looks=SUBJECT),
-        ]
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {f"pod {victim.name}": _adoption_state(context.pod(victim.namespace, victim.name))}
 
-    def claims(self, seen: Observation) -> list[Check]:
-        """The pods that were there before are there at the end, and never fewer were Ready."""
-        looks = seen.of(f"pods/{seen.context.app_name}")
-        before = {p.uid for p in looks[0].old or () if p.ready} if looks else set()
-        lost = {uid for look in looks for uid in before - {p.uid for p in look.new or () if p.ready}}
-        said = f"of {len(before)} pods that were Ready before {len(lost)} were not Ready all the time"
-        return [checked("others-untouched", not lost, said if lost else "every pod that was Ready stayed Ready")]
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return all_changed(before, after, to=[ADOPTED, TERMINATING])
 
-    def examine(self, context: ExperimentContext, victim: Victim, aftermath: Aftermath) -> list[Check]:
-        return [applied_again(context.rest, context.app_namespace, context.app_name)]
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        arguments = {"namespace": victim.namespace, "pod": victim.name}
+        return rollback(remove_surplus, f"remove {victim.namespace}/{victim.name}", context.cluster, arguments)
 
 
-def applied_again(rest: Rest, namespace: str, deployment: str) -> Check:
-    """Whether the Deployment as it was applied last (else as it stands), applied again, is what it is already. The
-    server answers as if it had been done, and does not do it. Raises `RestError`."""
-    path = resource("apps/v1/deployments", namespace, deployment)
-    now: dict[str, Any] = rest.get(path, dict)
+def check_reapply(rest: Rest, namespace: str, deployment: str) -> Check:
+    """Check in a server-side dry run that applying a Deployment again changes neither its spec nor its generation.
+
+    The manifest is the last applied configuration, or the current spec if there is none.
+
+    Raises:
+        RestError: A request to the API server failed.
+    """
+    path = resource_path("apps/v1/deployments", namespace, deployment)
+    current: dict[str, Any] = rest.get(path, dict)
     query = {"fieldManager": "evenkeel", "force": "true", "dryRun": "All"}
-    would = msgspec.json.decode(rest.request("PATCH", path, query, _manifest(now), content_type=APPLY))
-    generation = now["metadata"]["generation"]
-    if would["metadata"]["generation"] == generation and would["spec"] == now["spec"]:
+    applied = msgspec.json.decode(rest.request("PATCH", path, query, _manifest(current), content_type=APPLY_PATCH))
+    generation = current["metadata"]["generation"]
+    if applied["metadata"]["generation"] == generation and applied["spec"] == current["spec"]:
         return checked("applied-again", True, f"applied again, it would stay at generation {generation}")
-    changed = sorted(k for k in {**would["spec"], **now["spec"]} if would["spec"].get(k) != now["spec"].get(k))
-    said = f"applying Deployment {namespace}/{deployment} again would change spec.{', spec.'.join(changed)}"
-    return checked("applied-again", False, said)
+    keys = {*applied["spec"], *current["spec"]}
+    changed = sorted(key for key in keys if applied["spec"].get(key) != current["spec"].get(key))
+    message = f"applying Deployment {namespace}/{deployment} again would change spec.{', spec.'.join(changed)}"
+    return checked("applied-again", False, message)
 
 
-def _manifest(now: Mapping[str, Any]) -> dict[str, Any]:
-    metadata = now["metadata"]
-    last = (metadata.get("annotations") or {}).get(LAST_APPLIED)
-    if last:
-        return dict(msgspec.json.decode(last))
-    named = {"name": metadata["name"], "namespace": metadata["namespace"]}
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": named, "spec": now["spec"]}
+def _manifest(deployment: Mapping[str, Any]) -> dict[str, Any]:
+    metadata = deployment["metadata"]
+    if last_applied := (metadata.get("annotations") or {}).get(LAST_APPLIED):
+        return dict(msgspec.json.decode(last_applied))
+    identity = {"name": metadata["name"], "namespace": metadata["namespace"]}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": identity, "spec": deployment["spec"]}
 
 
-def _pods(namespace: str) -> str:
-    return resource("pods", namespace)
-
-
-def _state(pod: Pod | None) -> str:
+def _adoption_state(pod: Pod | None) -> str:
     if pod is None:
         return ABSENT
     if pod.controller is None:
-        return ALONE
-    return ENDED if pod.metadata.deletion_timestamp else ADOPTED
+        return UNOWNED
+    return TERMINATING if pod.metadata.deletion_timestamp else ADOPTED
 
 
-@undoes
+@rollback_action("delete-surplus-pod")
 def remove_surplus(cluster: Cluster, namespace: str, pod: str) -> None:
-    """End the pod without grace and let its object go; gone already is fine."""
-    rest, path = Rest.of(cluster), f"{_pods(namespace)}/{name(pod)}"
+    """Delete the surplus pod without a grace period and remove its finalizer, if it exists.
+
+    Raises:
+        ClusterError: The pod could not be deleted, or its finalizer could not be removed.
+    """
+    rest = Rest.for_cluster(cluster)
+    path = resource_path("pods", namespace, pod)
     rest.delete(path, body={"gracePeriodSeconds": 0})
     try:
         rest.merge(path, {"metadata": {"finalizers": None}})

@@ -1,33 +1,53 @@
-"""F-47: the old leader lives on, and may still believe that it leads. What it acknowledges after the cut, and the
-others never see, would be lost when it joins them again. Clients are on the others' side here, so their writes must
-reach its successor."""
+"""F-47: the network link of the leader's node goes down. The old leader keeps running, unaware of a successor.
+
+Writes that only the old leader acknowledged would be lost when it rejoins. Clients are on the side of the other members
+here, so their writes must reach the new leader.
+"""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Victim
-from evenkeel.chaos.faults.network.partition import cable, plugged_in
-from evenkeel.chaos.faults.systems.leader_node_lost import LeaderNodeLost
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.network.partition import link_evidence, link_up_rollback
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.systems import leader_node_failure, stateful
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.undo import Undo
+from evenkeel.safety.rollback import Rollback
 
 
-class LeaderCutOff(LeaderNodeLost):
+class LeaderCutOff(Fault):
     """A stateful system's leader is cut off from the network.
 
-    The cable of its node is pulled. Another member must take over, and the old leader must follow it when the cable is
-    plugged in again.
+    The link of its node goes down. Another member must take over, and the old leader must follow it when the link is up
+    again.
     """
 
     id = "F-47"
     title = "cut a stateful system's leader off"
-    needs = {Capability.NODE_LINK}
+    targets = stateful.TARGETS
+    requirements = Requirements(
+        capabilities={Capability.NODE_LINK},
+        permissions=stateful.PERMISSIONS,
+        why_not_applicable=stateful.why_not_applicable,
+    )
+    disruption = leader_node_failure.DISRUPTION
+    timing = stateful.TIMING
+    observers = leader_node_failure.OBSERVERS
+    checks = (AfterRollback(leader_node_failure.check_members_rejoin),)
 
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return plugged_in(context, victim)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        return {**self.led_by(context), **cable(context, victim)}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return stateful.select_leader(context, target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.link_down(victim.node)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {**stateful.leader_evidence(context), **link_evidence(context, victim)}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return leader_node_failure.leader_node_changed(victim, before, after)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return link_up_rollback(context, victim)

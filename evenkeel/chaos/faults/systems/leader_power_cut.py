@@ -1,32 +1,49 @@
-"""F-46: the others hear nothing more of the leader. What it had acknowledged and not yet written to its disk is gone,
-unless another member has it."""
+"""F-46: the leader's node loses power. A write that is not yet on its disk survives only on another member."""
 
 from __future__ import annotations
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import workers
-from evenkeel.chaos.faults.fault import Evidence, Victim
-from evenkeel.chaos.faults.systems.leader_node_lost import LeaderNodeLost
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.systems import leader_node_failure, stateful
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.undo import Undo
+from evenkeel.safety.rollback import Rollback
 
 
-class LeaderPowerCut(LeaderNodeLost):
+class LeaderPowerCut(Fault):
     """The node of a stateful system's leader loses power.
 
-    Another member must take over, with everything that was acknowledged. The node comes back afterwards, and the member
-    on it must join the others again.
+    Another member must take over, with every acknowledged write. The node comes back afterwards, and its member must
+    rejoin.
     """
 
     id = "F-46"
     title = "cut the power of a stateful system's leader"
-    needs = {Capability.NODE_POWER}
+    targets = stateful.TARGETS
+    requirements = Requirements(
+        capabilities={Capability.NODE_POWER},
+        permissions=stateful.PERMISSIONS,
+        why_not_applicable=stateful.why_not_applicable,
+    )
+    disruption = leader_node_failure.DISRUPTION
+    timing = stateful.TIMING
+    observers = leader_node_failure.OBSERVERS
+    checks = (AfterRollback(leader_node_failure.check_members_rejoin),)
 
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Undo:
-        return workers.switched_on(context, victim)
-
-    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        return {**self.led_by(context), **workers.boots(context, victim)}
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        return stateful.select_leader(context, target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.power_off(victim.node)
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {**stateful.leader_evidence(context), **node_failures.boot_ids(context, victim)}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return leader_node_failure.leader_node_changed(victim, before, after)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        return node_failures.power_on_rollback(context, victim)

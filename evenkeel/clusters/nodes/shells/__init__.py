@@ -1,1 +1,1 @@
-"""One module for each way to run a script on a node."""
+"""The shells that run scripts on nodes, one in each module."""

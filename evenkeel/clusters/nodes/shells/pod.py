@@ -1,7 +1,7 @@
-"""A privileged pod on the node, which borrows the node's own programs: it works on any cluster that lets it in.
+"""Runs scripts on a node through a privileged pod, on any cluster that admits one.
 
-Nothing has to be pulled, because its image is one that the node has. The pod brings no program of its own: the node's
-directories with programs are mounted where they belong, and `nsenter` leads from there into the node.
+Nothing is pulled, because the pod uses an image that the node already has. It runs no program from that image: the
+node's program directories are mounted at their usual paths, and `nsenter` enters the node's namespaces.
 """
 
 from __future__ import annotations
@@ -14,84 +14,91 @@ from typing import Any
 
 import yaml
 
-from evenkeel.clusters.cluster import ClusterError, Completed, Node
+from evenkeel.clusters.cluster import ClusterError, CommandResult, Node
 from evenkeel.clusters.nodes.images import NodeWithImages
-from evenkeel.clusters.nodes.shells.shell import Shell, complete
-from evenkeel.kube import own_namespace, pod_stream
+from evenkeel.clusters.nodes.shells.shell import Shell, wrap_for_stdin
+from evenkeel.kube import managed_namespace, pod_stream
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import StreamError
-from evenkeel.kube.rest import Rest, RestError, name
+from evenkeel.kube.rest import Rest, RestError, quote_name
 from evenkeel.timing.waiting import attempts
 
 NAMESPACE = "evenkeel-nodes"
 PATH = f"/api/v1/namespaces/{NAMESPACE}"
 PODS = f"{PATH}/pods"
 MANIFEST = Path(__file__).with_name("pod.yaml")
-STARTS_WITHIN_S = 60.0
-ENTER = ("nsenter", "--target", "1", "--mount", "--uts", "--ipc", "--net", "--pid", "--", "sh", "-s")
-PROGRAMS = ("bin", "usr", "lib")
+START_TIMEOUT_S = 60.0
+NSENTER_COMMAND = ("nsenter", "--target", "1", "--mount", "--uts", "--ipc", "--net", "--pid", "--", "sh", "-s")
+HOST_DIRECTORIES = ("bin", "usr", "lib")
 LOADER_IN_LIB64 = ("amd64", "ppc64le")  # elsewhere it is in /lib
 
 
 class PodShell(Shell):
-    """One pod on each node that is entered, in a namespace of their own, until `leave`."""
+    """A shell that keeps one privileged pod on each accessed node, in a dedicated namespace, until `disconnect`."""
 
-    by = "a privileged pod"
-    by_api = True
-    by_network = True
+    description = "a privileged pod"
+    needs_api = True
+    needs_network = True
 
     def __init__(self, rest: Rest) -> None:
         self._rest = rest
         self._open: set[str] = set()
-        self._opening = threading.Lock()
+        self._open_lock = threading.Lock()
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> Completed:
+    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
         self.open(node)
-        client, pod = self._rest.client, _pod(node)
+        client = self._rest.client
+        pod = _pod_name(node)
         try:
-            code, out, said = pod_stream.run(client, NAMESPACE, pod, "shell", ENTER, timeout_s, complete(script))
-            if code is None:
+            returncode, stdout, stderr = pod_stream.run(
+                client, NAMESPACE, pod, "shell", NSENTER_COMMAND, timeout_s, wrap_for_stdin(script)
+            )
+            if returncode is None:
                 raise StreamError(f"timed out after {timeout_s:g} s waiting for a command in pod {NAMESPACE}/{pod}")
         except StreamError as error:
             self._open.discard(node.name)
             raise ClusterError(f"node {node.name} can't be reached through its pod: {error}") from error
-        return Completed(returncode=code, stdout=out, stderr=said)
+        return CommandResult(returncode=returncode, stdout=stdout, stderr=stderr)
 
     def open(self, node: Node) -> None:
-        with self._opening:
+        with self._open_lock:
             if node.name not in self._open:
-                self._make_namespace()
+                self._create_namespace()
                 try:
                     self._start(node)
                 except RestError as error:
-                    raise ClusterError(f"node {node.name}: {_refused(error)}") from error
+                    raise ClusterError(f"node {node.name}: {_explain_rejection(error)}") from error
                 self._open.add(node.name)
 
-    def prepare(self, node: Node) -> None:
-        """See whether a pod would be let in, without starting one. Raises ClusterError."""
-        self._make_namespace()
+    def check_access(self, node: Node) -> None:
+        """Check with a server-side dry run that the pod would be admitted.
+
+        Raises:
+            ClusterError: The namespace cannot be created, or the pod is rejected.
+        """
+        self._create_namespace()
         try:
             self._rest.request("POST", PODS, {"dryRun": "All"}, self._manifest(node))
         except RestError as error:
             if error.status != 409:
-                raise ClusterError(_refused(error)) from error
+                raise ClusterError(_explain_rejection(error)) from error
 
-    def entered(self, nodes: Sequence[Node]) -> list[Node]:
-        there = {pod.spec.node_name for pod in self._rest.items(PODS, Pod)}
-        return [node for node in nodes if node.name in there]
+    def accessed_nodes(self, nodes: Sequence[Node]) -> list[Node]:
+        node_names = {pod.spec.node_name for pod in self._rest.items(PODS, Pod)}
+        return [node for node in nodes if node.name in node_names]
 
-    def leave(self) -> None:
-        found = own_namespace.find(self._rest, NAMESPACE)
-        if own_namespace.made_by_a_run(found):
+    def disconnect(self) -> None:
+        namespace = managed_namespace.find(self._rest, NAMESPACE)
+        if managed_namespace.created_by_run(namespace):
             self._rest.delete(PATH)
-        elif found is not None:
+        elif namespace is not None:
             for pod in self._rest.items(PODS, Pod):
                 self._delete(pod.name)
         self._open.clear()
 
-    def _make_namespace(self) -> None:
+    def _create_namespace(self) -> None:
         try:
-            own_namespace.make(self._rest, NAMESPACE, "privileged", STARTS_WITHIN_S)
+            managed_namespace.ensure_exists(self._rest, NAMESPACE, "privileged", START_TIMEOUT_S)
         except RestError as error:
             raise ClusterError(
                 f"the namespace {NAMESPACE} for pods that reach nodes can't be made: {error}. Apply what `evenkeel "
@@ -99,47 +106,51 @@ class PodShell(Shell):
             ) from error
 
     def _start(self, node: Node) -> None:
-        """Returns when the node's pod runs. Raises `RestError`."""
-        seen = "it was not scheduled"
-        for _ in attempts(STARTS_WITHIN_S, every_s=0.1):
-            pod = self._rest.find(f"{PODS}/{_pod(node)}", Pod)
+        """Create the node's pod if necessary and wait until it runs, or raise `RestError`."""
+        state = "it was not scheduled"
+        for _ in attempts(START_TIMEOUT_S, every_s=0.1):
+            pod = self._rest.find(f"{PODS}/{_pod_name(node)}", Pod)
             if pod is None:
                 try:
                     self._rest.post(PODS, self._manifest(node))
                 except RestError as error:
-                    # A namespace just made has no service account yet.
+                    # A new namespace has no service account yet.
                     if error.status != 409 and "serviceaccount" not in str(error):
                         raise
-                    seen = str(error)
+                    state = str(error)
             elif pod.metadata.deletion_timestamp:
-                seen = "an earlier one is still being deleted"
-            elif pod.finished:  # the node was rebooted, or it had lasted long enough
+                state = "an earlier one is still being deleted"
+            elif pod.finished:  # the node rebooted, or the pod reached the end of its lifetime
                 self._delete(pod.name)
             elif pod.status.phase == "Running":
                 return
             else:
                 waiting = next((c.state.waiting for c in pod.status.container_statuses or () if c.state.waiting), None)
-                seen = (waiting and waiting.reason) or pod.status.phase
-        raise RestError(f"the pod {NAMESPACE}/{_pod(node)} does not run after {STARTS_WITHIN_S:.0f} s: {seen}")
+                state = (waiting and waiting.reason) or pod.status.phase
+        raise RestError(f"the pod {NAMESPACE}/{_pod_name(node)} does not run after {START_TIMEOUT_S:.0f} s: {state}")
 
     def _delete(self, pod: str) -> None:
-        self._rest.delete(f"{PODS}/{name(pod)}", body={"gracePeriodSeconds": 0})
+        self._rest.delete(f"{PODS}/{quote_name(pod)}", body={"gracePeriodSeconds": 0})
 
     def _manifest(self, node: Node) -> dict[str, Any]:
-        about = self._rest.get(f"/api/v1/nodes/{name(node.name)}", NodeWithImages)
-        lib64 = about.status.node_info.architecture in LOADER_IN_LIB64
-        directories = [*PROGRAMS, "lib64"] if lib64 else PROGRAMS
+        node_object = self._rest.get(f"/api/v1/nodes/{quote_name(node.name)}", NodeWithImages)
+        lib64 = node_object.status.node_info.architecture in LOADER_IN_LIB64
+        directories = [*HOST_DIRECTORIES, "lib64"] if lib64 else HOST_DIRECTORIES
         pod: dict[str, Any] = yaml.safe_load(MANIFEST.read_text())
-        pod["metadata"]["name"] = _pod(node)
+        pod["metadata"]["name"] = _pod_name(node)
         pod["spec"]["nodeName"] = node.name
-        pod["spec"]["volumes"] = [{"name": one, "hostPath": {"path": f"/{one}"}} for one in directories]
+        pod["spec"]["volumes"] = [
+            {"name": directory, "hostPath": {"path": f"/{directory}"}} for directory in directories
+        ]
         (container,) = pod["spec"]["containers"]
-        container["image"] = about.image or self._image_of_a_pod(node)
-        container["volumeMounts"] = [{"name": one, "mountPath": f"/{one}", "readOnly": True} for one in directories]
+        container["image"] = node_object.image or self._image_of_any_pod(node)
+        container["volumeMounts"] = [
+            {"name": directory, "mountPath": f"/{directory}", "readOnly": True} for directory in directories
+        ]
         return pod
 
-    def _image_of_a_pod(self, node: Node) -> str:
-        """Any that runs on the node. Raises `RestError`."""
+    def _image_of_any_pod(self, node: Node) -> str:
+        """Return the image of any pod on the node, or raise `RestError`."""
         query: dict[str, str | int] = {"fieldSelector": f"spec.nodeName={node.name}", "limit": 50}
         for pod in self._rest.items("/api/v1/pods", Pod, query):
             if pod.spec.containers:
@@ -147,18 +158,18 @@ class PodShell(Shell):
         raise RestError(f"node {node.name} reports no image that a pod could be started from")
 
 
-def _pod(node: Node) -> str:
-    """The name of a node's pod: names of nodes may be too long for it."""
+def _pod_name(node: Node) -> str:
+    """Return the name of a node's pod, which is shortened if the node's name is too long."""
     if len(node.name) <= 200:
         return node.name
     return f"{node.name[:200].rstrip('.-')}-{hashlib.sha256(node.name.encode()).hexdigest()[:8]}"
 
 
-def _refused(error: RestError) -> str:
+def _explain_rejection(error: RestError) -> str:
     if error.status not in (400, 403, 422):
         return str(error)
     return (
         f"the cluster refuses a privileged pod in namespace {NAMESPACE}: {error}. Exempt that namespace from the "
-        "policy that is named, or label it pod-security.kubernetes.io/enforce=privileged, or name another way into the "
-        "nodes in the profile (nodes.ssh)"
+        "policy that is named, or label it pod-security.kubernetes.io/enforce=privileged, or configure SSH access "
+        "to the nodes in the profile (nodes.ssh)"
     )

@@ -1,4 +1,4 @@
-# The pod that leads into a node. Its name, node, image and directories are filled in.
+# The privileged pod that runs commands on a node. Its name, node, image and volumes are filled in.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -8,7 +8,7 @@ spec:
   hostPID: true
   hostNetwork: true
   restartPolicy: Never
-  activeDeadlineSeconds: 7200  # it ends by itself, should nobody be left to remove it
+  activeDeadlineSeconds: 7200  # ends the pod even if no run deletes it
   terminationGracePeriodSeconds: 0
   automountServiceAccountToken: false
   enableServiceLinks: false

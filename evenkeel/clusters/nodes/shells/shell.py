@@ -1,4 +1,4 @@
-"""What every way into a node is: it runs a script there, as root and with the node's own programs."""
+"""The interface of node shells, which run a script on a node as root with the node's own programs."""
 
 from __future__ import annotations
 
@@ -6,35 +6,54 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import ClassVar
 
-from evenkeel.clusters.cluster import Completed, Node
+from evenkeel.clusters.cluster import CommandResult, Node
 
 
 class Shell(ABC):
-    """A way into the nodes of one cluster."""
+    """A method of running scripts on the nodes of one cluster."""
 
-    by: ClassVar[str]  # in a few words, for people
-    by_api: ClassVar[bool] = False  # it needs the API and the node's kubelet and runtime
-    by_network: ClassVar[bool] = False  # it needs the node's network
+    description: ClassVar[str]  # a few words for messages and reports
+    needs_api: ClassVar[bool] = False  # it needs the API and the node's kubelet and runtime
+    needs_network: ClassVar[bool] = False  # it needs the node's network
 
     @abstractmethod
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> Completed:
-        """Run a script by the node's `sh`. Raises ClusterError when it was not run, or did not end in time."""
+    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+        """Run a script with the node's `sh`, and return its result whatever its exit code.
 
-    def open(self, node: Node) -> None:  # noqa: B027 most are always open
-        """Get ready for `run`, which otherwise does it when it is first called. Raises ClusterError."""
+        Raises:
+            ClusterError: The script could not be started, or timed out.
+        """
 
-    def prepare(self, node: Node) -> None:  # noqa: B027 most have nobody to ask
-        """See whether it would be let in, without entering. Raises ClusterError with what would help."""
+    def open(self, node: Node) -> None:  # noqa: B027 optional hook
+        """Connect to the node in advance. Otherwise the first `run` connects.
 
-    def entered(self, nodes: Sequence[Node]) -> list[Node]:
-        """Those that anything may have been done on, by this process or another. Raises ClusterError."""
+        Raises:
+            ClusterError: The connection failed.
+        """
+
+    def check_access(self, node: Node) -> None:  # noqa: B027 optional hook
+        """Check that access to the node would be granted, without connecting.
+
+        Raises:
+            ClusterError: Access would be denied. The message says how to grant it.
+        """
+
+    def accessed_nodes(self, nodes: Sequence[Node]) -> list[Node]:
+        """Return those of `nodes` on which any process may have run a script.
+
+        Raises:
+            ClusterError: They cannot be determined.
+        """
         return list(nodes)
 
-    def leave(self) -> None:  # noqa: B027 most leave nothing behind
-        """Take away what it needed in the cluster. Raises ClusterError."""
+    def disconnect(self) -> None:  # noqa: B027 optional hook
+        """Delete the objects that this shell created in the cluster.
+
+        Raises:
+            ClusterError: They cannot be deleted.
+        """
 
 
-def complete(script: str) -> str:
-    """The script as `sh -s` is given it: read to its end before it begins, so that none of its commands takes the rest
-    of it for its input."""
+def wrap_for_stdin(script: str) -> str:
+    """Wrap a script for `sh -s` so that it is read completely before it runs, and no command consumes it as input."""
     return f"{{\n{script}\n}} < /dev/null\nexit $?\n"

@@ -1,7 +1,7 @@
-"""SSH, by the machine's own client and its settings: keys, jump hosts and known hosts are where they always are.
+"""Runs scripts on nodes with the local SSH client, using its usual keys, jump hosts and known hosts.
 
-Commands to one node share a connection, so that only the first one has to log in. The connection ends when it was not
-used for 20 s, or when the node was silent for 6 s: then the next command makes a new one.
+Commands to one node share a connection, so only the first one logs in. The connection closes after 20 seconds without
+use or 6 seconds without a response, and the next command opens a new one.
 """
 
 from __future__ import annotations
@@ -14,48 +14,54 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.clusters.cluster import ClusterError, Completed, Node
+from evenkeel.clusters.cluster import ClusterError, CommandResult, Node
 from evenkeel.clusters.nodes import program
-from evenkeel.clusters.nodes.shells.shell import Shell, complete
+from evenkeel.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 
-FAILED = 255  # ssh itself: no connection, no login
+SSH_ERROR = 255  # the exit code of ssh when it cannot connect or log in
 OPTIONS = ("-T", "-oBatchMode=yes", "-oConnectTimeout=5")
 MAX_CONTROL_PATH = 103 - 17  # bytes of a socket's path on macOS, whose $TMPDIR is long, less the suffix that ssh adds
-SHARED = ("-oControlMaster=auto", "-oControlPersist=20", "-oServerAliveInterval=2", "-oServerAliveCountMax=3")
+MULTIPLEXING_OPTIONS = (
+    "-oControlMaster=auto",
+    "-oControlPersist=20",
+    "-oServerAliveInterval=2",
+    "-oServerAliveCountMax=3",
+)
 
 
 class Ssh(Shell):
-    """`command` is what the profile says, such as `ssh admin@{address} sudo`: it must end where a command of root's can
-    follow."""
+    """A shell over SSH.
 
-    by = "SSH"
-    by_network = True
+    `command` comes from the profile, such as `ssh admin@{address} sudo`. A command appended to it must run as root.
+    """
+
+    description = "SSH"
+    needs_network = True
 
     def __init__(self, command: str) -> None:
-        self._words = shlex.split(command)
+        self._argv = shlex.split(command)
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> Completed:
-        words = [word.format(name=node.name, address=node.address) for word in self._words]
-        for number, word in enumerate(words, 1):
-            if word.rpartition("/")[2] == "ssh":  # perhaps behind `sudo` or `ip netns exec`
-                words[number:number] = [*OPTIONS, *_shared(words)]
+    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+        argv = [argument.format(name=node.name, address=node.address) for argument in self._argv]
+        for position, argument in enumerate(argv, 1):
+            if argument.rpartition("/")[2] == "ssh":  # perhaps behind `sudo` or `ip netns exec`
+                argv[position:position] = [*OPTIONS, *_multiplexing_options(argv)]
                 break
-        done = program.run([*words, "sh", "-s"], timeout_s, complete(script))
-        if done.returncode == FAILED:
-            raise ClusterError(f"node {node.name} can't be reached by SSH: {program.last_line(done.stderr)}")
-        return done
+        result = program.run([*argv, "sh", "-s"], timeout_s, wrap_for_stdin(script))
+        if result.returncode == SSH_ERROR:
+            raise ClusterError(f"node {node.name} can't be reached by SSH: {program.last_line(result.stderr)}")
+        return result
 
 
-def _shared(words: Sequence[str]) -> Sequence[str]:
-    """Options that let equal commands share a connection. None where the folder for it can't be made, or where other
-    users could reach it."""
+def _multiplexing_options(argv: Sequence[str]) -> Sequence[str]:
+    """Return the options for connection sharing, or none if there is no private directory for the control socket."""
     folder = Path(tempfile.gettempdir()) / f"evenkeel-ssh-{os.getuid()}"
     try:
         folder.mkdir(mode=0o700, exist_ok=True)
-        about = folder.lstat()
+        status = folder.lstat()
     except OSError:
         return ()
-    if about.st_uid != os.getuid() or about.st_mode != stat.S_IFDIR | 0o700:
+    if status.st_uid != os.getuid() or status.st_mode != stat.S_IFDIR | 0o700:
         return ()
-    path = folder / hashlib.sha256(shlex.join(words).encode()).hexdigest()[:16]
-    return [*SHARED, f"-oControlPath={path}"] if len(bytes(path)) <= MAX_CONTROL_PATH else ()
+    path = folder / hashlib.sha256(shlex.join(argv).encode()).hexdigest()[:16]
+    return [*MULTIPLEXING_OPTIONS, f"-oControlPath={path}"] if len(bytes(path)) <= MAX_CONTROL_PATH else ()

@@ -1,1 +1,1 @@
-"""One module for each way to switch a node off and on."""
+"""The power switches that turn nodes off and on, one in each module."""

@@ -1,6 +1,6 @@
-"""Commands from the profile: a cloud's, a hypervisor's or a management controller's own command line.
+"""Controls node power with the profile's commands, which call the CLI of a cloud, hypervisor or management controller.
 
-Its credentials are where that program always finds them; nothing of them is read or written here.
+That program finds its credentials as usual. This module neither reads nor writes them.
 """
 
 from __future__ import annotations
@@ -21,40 +21,42 @@ from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.nodes")
 
-COMMAND_S = 120.0
-OFF_WITHIN_S = 180.0
+COMMAND_TIMEOUT_S = 120.0
+POWER_OFF_TIMEOUT_S = 180.0
 TRANSITION_TIMEOUT_S = 300.0
 START_TIMEOUT_S = 30.0  # from an accepted start until the state is no longer "stopped"
 CONFIRM_S = 5.0
 MAX_OTHER_NODES = 10
-LOOK_S = 1.0
+POLL_INTERVAL_S = 1.0
 BOOTING = "booting"
 
 
 class CommandSwitch(Switch):
     """Switches nodes with the profile's commands.
 
-    `booted` returns the boot id of a running node, which the commands don't report. `nodes` are all nodes of the
+    `read_boot_id` returns the boot id of a running node, which the commands don't report. `nodes` are all nodes of the
     cluster: they show whether the commands reach the right account when an instance is not found.
     """
 
-    by = "the commands of the profile"
+    description = "the commands of the profile"
 
-    def __init__(self, power: Power, booted: Callable[[Node], str], nodes: Sequence[Node] = ()) -> None:
-        self._power, self._booted, self._nodes = power, booted, nodes
-        self._cut: set[str] = set()  # by this process
+    def __init__(self, power: Power, read_boot_id: Callable[[Node], str], nodes: Sequence[Node] = ()) -> None:
+        self._power = power
+        self._read_boot_id = read_boot_id
+        self._nodes = nodes
+        self._powered_off: set[str] = set()  # by this process
 
     def off(self, node: Node) -> None:
         """Stop the instance. Returns once it is stopping, so that the fault can be rolled back from then on."""
         if self._wait_while(node, InstanceState.STARTING) is not InstanceState.RUNNING:
             return
-        self._cut.add(node.name)
-        self._say(self._power.switch_off, node)
-        for _ in attempts(OFF_WITHIN_S, LOOK_S):
+        self._powered_off.add(node.name)
+        self._run(self._power.switch_off, node)
+        for _ in attempts(POWER_OFF_TIMEOUT_S, POLL_INTERVAL_S):
             if not self.is_on(node):
                 return
         raise ClusterError(
-            f"node {node.name} is still on {OFF_WITHIN_S:.0f} s after the profile's switch_off "
+            f"node {node.name} is still on {POWER_OFF_TIMEOUT_S:.0f} s after the profile's switch_off "
             f"({self._power.switch_off.split()[0]}) was run: check that command, and the one under state"
         )
 
@@ -68,7 +70,7 @@ class CommandSwitch(Switch):
         if state is InstanceState.STOPPED:
             state = self._start(node)
         if state is InstanceState.TERMINATED:
-            logger.warning("%s was terminated: there is nothing to start", _instance(node))
+            logger.warning("%s was terminated: there is nothing to start", _describe_instance(node))
 
     def is_terminated(self, node: Node) -> bool:
         return self._state(node) is InstanceState.TERMINATED
@@ -77,9 +79,9 @@ class CommandSwitch(Switch):
         if not self.is_on(node):
             return ""
         try:
-            return self._booted(node)
+            return self._read_boot_id(node)
         except ClusterError:
-            if node.name in self._cut:
+            if node.name in self._powered_off:
                 return BOOTING
             raise
 
@@ -88,18 +90,18 @@ class CommandSwitch(Switch):
 
     def _start(self, node: Node) -> InstanceState:
         try:
-            self._say(self._power.switch_on, node)
+            self._run(self._power.switch_on, node)
         except ClusterError:
             # The node group may have terminated or started it since its state was read.
             if self._stable_state(node) is InstanceState.STOPPED:
                 raise
-        for _ in attempts(START_TIMEOUT_S, LOOK_S):
+        for _ in attempts(START_TIMEOUT_S, POLL_INTERVAL_S):
             state = self._stable_state(node)
             if state is not InstanceState.STOPPED:
                 return state
         raise ClusterError(
-            f"{_instance(node)} is not running after the profile's switch_on: check that command, and whether the "
-            "provider has capacity"
+            f"{_describe_instance(node)} is not running after the profile's switch_on: check that command, "
+            "and whether the provider has capacity"
         )
 
     def _stable_state(self, node: Node) -> InstanceState:
@@ -107,12 +109,13 @@ class CommandSwitch(Switch):
         return self._wait_while(node, InstanceState.STOPPING, InstanceState.STARTING)
 
     def _wait_while(self, node: Node, *transitions: InstanceState) -> InstanceState:
-        for _ in attempts(TRANSITION_TIMEOUT_S, LOOK_S):
+        for _ in attempts(TRANSITION_TIMEOUT_S, POLL_INTERVAL_S):
             state = self._state(node)
             if state not in transitions:
                 return state
         raise ClusterError(
-            f"{_instance(node)} is still {state} after {TRANSITION_TIMEOUT_S:.0f} s: check it with its provider"
+            f"{_describe_instance(node)} is still {state} after {TRANSITION_TIMEOUT_S:.0f} s: "
+            "check it with its provider"
         )
 
     def _state(self, node: Node) -> InstanceState:
@@ -121,15 +124,15 @@ class CommandSwitch(Switch):
         if state is not InstanceState.NOT_FOUND:
             return state
         # A stopped instance is not found either when `chaos heal` runs with another account or region.
-        if node.name not in self._cut and not self._finds_another(node):
+        if node.name not in self._powered_off and not self._finds_other_instance(node):
             raise ClusterError(
-                f"{_instance(node)} was not found, and neither was another running node of the cluster: check the "
-                "account and the region that the power commands use"
+                f"{_describe_instance(node)} was not found, and neither was another running node of the cluster: "
+                "check the account and the region that the power commands use"
             )
         state = self._query(node)  # one response of an eventually consistent API is not enough to give it up
         return InstanceState.TERMINATED if state is InstanceState.NOT_FOUND else state
 
-    def _finds_another(self, node: Node) -> bool:
+    def _finds_other_instance(self, node: Node) -> bool:
         others = [other for other in self._nodes if other.name != node.name]
         for other in others[:MAX_OTHER_NODES]:
             with suppress(ClusterError):  # a cluster can have nodes that these commands don't manage
@@ -138,25 +141,27 @@ class CommandSwitch(Switch):
         return False
 
     def _query(self, node: Node) -> InstanceState:
-        words = filled(self._power.state, node)
-        result = program.run(words, COMMAND_S)
+        argv = expand_command(self._power.state, node)
+        result = program.run(argv, COMMAND_TIMEOUT_S)
         state = parse(result, node.provider_id)
         if state is None:
-            raise ClusterError(f"{words[0]} ({node.name}): {program.last_line(result.stderr or result.stdout)}")
+            raise ClusterError(f"{argv[0]} ({node.name}): {program.last_line(result.stderr or result.stdout)}")
         return state
 
-    def _say(self, command: str, node: Node) -> str:
-        words = filled(command, node)
-        return program.output(program.run(words, COMMAND_S), f"{words[0]} ({node.name})")
+    def _run(self, command: str, node: Node) -> str:
+        argv = expand_command(command, node)
+        return program.checked_output(program.run(argv, COMMAND_TIMEOUT_S), f"{argv[0]} ({node.name})")
 
 
-def _instance(node: Node) -> str:
+def _describe_instance(node: Node) -> str:
     return f"instance {node.provider_id} of node {node.name}" if node.provider_id else f"node {node.name}"
 
 
-def filled(command: str, node: Node) -> list[str]:
-    """The command's words for one node: {name}, {address}, {zone}, and of its provider id the whole without its scheme
-    as {path}, and the last part as {id}. No shell sees them.
+def expand_command(command: str, node: Node) -> list[str]:
+    """Return the arguments of a power command for one node. No shell interprets them.
+
+    The placeholders are {name}, {address}, {zone}, {path} (the provider id without its scheme) and {id} (the last part
+    of the provider id).
 
     Raises:
         ClusterError: The command would address no machine, or the wrong one.
@@ -166,12 +171,12 @@ def filled(command: str, node: Node) -> list[str]:
     if command.split()[:2] == ["az", "vm"] and "/virtualmachinescalesets/" in node.provider_id.lower():
         raise ClusterError(
             f"node {node.name} is in a scale set, and `az vm` would address another resource: use the power commands "
-            "for AKS in docs/guide/nodes.md"
+            "for AKS in docs/how-to/nodes.md"
         )
     path = node.provider_id.partition("://")[2]
     return [
-        word.format(
+        argument.format(
             name=node.name, address=node.address, zone=node.zone, path=path, id=re.split(r"[/.]", node.provider_id)[-1]
         )
-        for word in shlex.split(command)
+        for argument in shlex.split(command)
     ]

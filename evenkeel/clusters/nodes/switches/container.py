@@ -1,7 +1,7 @@
-"""`docker kill` and `docker start`, where nodes are containers.
+"""Controls the power of container nodes with `docker kill` and `docker start` or their equivalents.
 
-A container that starts takes the lowest address that is free, whichever it had before, and a cluster whose nodes have
-exchanged their addresses does not recover. So whoever is switched on comes after all that are off and had a lower one.
+A starting container takes the lowest free address, and a cluster whose nodes have swapped addresses does not recover. A
+node is therefore started only after all stopped nodes that had a lower address.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from evenkeel.clusters.cluster import ClusterError, Node
 from evenkeel.clusters.nodes.engine import Engine
 from evenkeel.clusters.nodes.switches.switch import Switch
 
-START_S = 60.0
-_turn = threading.Lock()
+START_TIMEOUT_S = 60.0
+_start_lock = threading.Lock()
 
 
 class ContainerSwitch(Switch):
-    """`nodes` are all of the cluster, with the addresses that they had when it was healthy."""
+    """A power switch for container nodes. `nodes` are all nodes, with the addresses they had in the healthy cluster."""
 
-    by = "the container engine of this machine"
+    description = "the container engine of this machine"
 
     def __init__(self, engine: Engine, nodes: Sequence[Node]) -> None:
         self._engine = engine
@@ -29,24 +29,24 @@ class ContainerSwitch(Switch):
 
     def off(self, node: Node) -> None:
         try:
-            self._engine.say("kill", node.name)
+            self._engine.run("kill", node.name)
         except ClusterError:
             if self.is_on(node):
                 raise
 
     def on(self, node: Node) -> None:
-        """All that are off and had a lower address are switched on before it."""
-        with _turn:
-            before = [one.name for one in self._nodes]
-            before = before[: before.index(node.name) + 1]
-            found = self._engine.containers(before)
-            for name in before:
-                if not found[name].state.running:
-                    self._engine.say("start", name, timeout_s=START_S)
-            moved = self._engine.containers([node.name])[node.name]
-        if node.address not in moved.addresses:
+        """Start the node's container, after all stopped nodes that had a lower address."""
+        with _start_lock:
+            start_order = [member.name for member in self._nodes]
+            start_order = start_order[: start_order.index(node.name) + 1]
+            containers = self._engine.containers(start_order)
+            for name in start_order:
+                if not containers[name].state.running:
+                    self._engine.run("start", name, timeout_s=START_TIMEOUT_S)
+            started = self._engine.containers([node.name])[node.name]
+        if node.address not in started.addresses:
             raise ClusterError(
-                f"node {node.name} came back as {', '.join(sorted(moved.addresses))} instead of {node.address}: "
+                f"node {node.name} came back as {', '.join(sorted(started.addresses))} instead of {node.address}: "
                 "another container has its address. Stop that one, then this node, and start this one first"
             )
 
@@ -57,7 +57,7 @@ class ContainerSwitch(Switch):
     def is_on(self, node: Node) -> bool:
         return bool(self.boot_id(node))
 
-    def dark(self, nodes: Sequence[Node], suspects: Collection[str]) -> set[str]:
-        """All are asked at once: the API takes a while to miss a node."""
-        found = self._engine.containers([node.name for node in nodes])
-        return {name for name, container in found.items() if not container.state.running}
+    def powered_off(self, nodes: Sequence[Node], not_ready: Collection[str]) -> set[str]:
+        """Return the names of the stopped containers. All are inspected, because the API notices a stop late."""
+        containers = self._engine.containers([node.name for node in nodes])
+        return {name for name, container in containers.items() if not container.state.running}

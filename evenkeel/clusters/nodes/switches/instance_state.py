@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from enum import StrEnum
 
-from evenkeel.clusters.cluster import Completed
+from evenkeel.clusters.cluster import CommandResult
 
 
 class InstanceState(StrEnum):
@@ -34,7 +34,7 @@ _NOT_FOUND_ERROR = re.compile(
 )
 
 
-def parse(result: Completed, provider_id: str = "") -> InstanceState | None:
+def parse(result: CommandResult, provider_id: str = "") -> InstanceState | None:
     """Return the state that a `state` command reported, or None if the command failed for another reason.
 
     Output that is not recognised means STOPPED, so that a rollback tries to start the instance.

@@ -1,4 +1,4 @@
-"""What every power switch is: it takes a node's power without warning, and gives it back."""
+"""The interface of power switches, which cut a node's power without warning and restore it."""
 
 from __future__ import annotations
 
@@ -10,31 +10,31 @@ from evenkeel.clusters.cluster import Node
 
 
 class Switch(ABC):
-    """Of one cluster. Switching off what is off, or on what is on, is no error."""
+    """Controls the power of one cluster's nodes. Operations are idempotent, and raise `ClusterError` if they fail."""
 
-    by: ClassVar[str]  # in a few words, for people
-    keeps_off: ClassVar[bool] = True  # until it is told to switch on
+    description: ClassVar[str]  # a few words for messages and reports
+    can_keep_off: ClassVar[bool] = True  # False if a node comes back by itself
 
     @abstractmethod
     def off(self, node: Node) -> None:
-        """Returns when the node is off. Raises ClusterError."""
+        """Power the node off, and return when it is off."""
 
     @abstractmethod
     def on(self, node: Node) -> None:
-        """Returns when the node has power, not when it is Ready. Raises ClusterError."""
+        """Power the node on, and return when it has power, before it is Ready."""
 
     @abstractmethod
     def boot_id(self, node: Node) -> str:
-        """Differs after every boot; empty while the node is off. Raises ClusterError when it can't be read."""
+        """Return an id that changes with every boot, or an empty string while the node is off."""
 
     @abstractmethod
     def is_on(self, node: Node) -> bool:
-        """Raises ClusterError."""
+        """Return whether the node is powered on."""
 
     def is_terminated(self, node: Node) -> bool:
         """Return whether the machine is known to be destroyed. Raises ClusterError when its state can't be read."""
         return False
 
-    def dark(self, nodes: Sequence[Node], suspects: Collection[str]) -> set[str]:
-        """The names of those that are off. Only `suspects` need be asked: the others are known to answer."""
-        return {node.name for node in nodes if node.name in suspects and not self.is_on(node)}
+    def powered_off(self, nodes: Sequence[Node], not_ready: Collection[str]) -> set[str]:
+        """Return the names of the nodes that are off. Only those in `not_ready` need to be checked."""
+        return {node.name for node in nodes if node.name in not_ready and not self.is_on(node)}

@@ -1,4 +1,4 @@
-"""Evenkeel as deploy/image/Containerfile makes it, but without a registry: what deploy/helm runs in the lab."""
+"""The Evenkeel image for running deploy/helm in the lab. It mirrors deploy/image/Containerfile without a registry."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates"
 _NOT_COPIED = shutil.ignore_patterns("__pycache__", "files")
 
 
-def _sources() -> Sequence[bytes]:
+def _source_digest() -> Sequence[bytes]:
     digest = hashlib.sha256()
     for folder in (PACKAGE, *map(content.folder, FOLDERS)):
         for file in sorted(file for file in folder.rglob("*") if file.is_file() and "__pycache__" not in file.parts):
@@ -29,20 +29,21 @@ def _sources() -> Sequence[bytes]:
     return [digest.digest()]
 
 
-def installed(packages: Path) -> None:
-    """Puts Evenkeel into a directory of packages as its wheel does: the folders that people read lie inside it."""
+def install_into(packages: Path) -> None:
+    """Copy Evenkeel into a site-packages directory as its wheel would, with the content folders inside the package."""
     shutil.copytree(PACKAGE, packages / "evenkeel", ignore=_NOT_COPIED, dirs_exist_ok=True)
     for name in FOLDERS:
-        inside = packages / "evenkeel" / "files" / name
-        shutil.copytree(content.folder(name), inside, ignore=_NOT_COPIED, dirs_exist_ok=True)
+        destination = packages / "evenkeel" / "files" / name
+        shutil.copytree(content.folder(name), destination, ignore=_NOT_COPIED, dirs_exist_ok=True)
     with suppress(metadata.PackageNotFoundError):
-        about = metadata.distribution(DISTRIBUTION)
-        folder = packages / f"{DISTRIBUTION.replace('-', '_')}-{about.version}.dist-info"
+        distribution = metadata.distribution(DISTRIBUTION)
+        folder = packages / f"{DISTRIBUTION.replace('-', '_')}-{distribution.version}.dist-info"
         folder.mkdir(exist_ok=True)
-        (folder / "METADATA").write_text(about.read_text("METADATA") or "")
+        for name in ("METADATA", "entry_points.txt"):  # the entry points register the lab
+            (folder / name).write_text(distribution.read_text(name) or "")
 
 
 _PROGRAM = ("evenkeel", "from evenkeel.cli.main import main\n\nmain()\n")
-IMAGE = python.image(REFERENCE, DISTRIBUTION, _PROGRAM, workdir="/work", own=installed).changed(
-    _sources, lambda recipe, supply, progress: msgspec.structs.replace(recipe, user="65532:65532")
+IMAGE = python.image(REFERENCE, DISTRIBUTION, _PROGRAM, workdir="/work", install_own=install_into).modified(
+    _source_digest, lambda recipe, artifacts, progress: msgspec.structs.replace(recipe, user="65532:65532")
 )

@@ -1,4 +1,4 @@
-"""An image beside those of every lab, and its archive in the cache."""
+"""Describes an image that not every lab needs, and caches its archive."""
 
 from __future__ import annotations
 
@@ -10,36 +10,48 @@ import msgspec
 
 from evenkeel.lab.artifacts import dockersave
 from evenkeel.lab.artifacts.artifacts import Artifacts, Progress, architecture
-from evenkeel.lab.artifacts.cache import cache_root, filled, key
+from evenkeel.lab.artifacts.cache import cache_root, ensure_entry_with_lock, key
 from evenkeel.lab.artifacts.dockersave import Recipe
 
 
-class Extra(msgspec.Struct, frozen=True, kw_only=True):
-    """`made_of` says what the image depends on, cheaply; `recipe` may build, fetch and write into its directory."""
+class ExtraImage(msgspec.Struct, frozen=True, kw_only=True):
+    """An image that is built on first use.
+
+    `cache_inputs` cheaply returns the inputs of its cache key. `recipe` may build, download, and write into its scratch
+    directory.
+    """
 
     reference: str
-    made_of: Callable[[Artifacts], Sequence[str | bytes]]
+    cache_inputs: Callable[[Artifacts], Sequence[str | bytes]]
     recipe: Callable[[Artifacts, Path, Progress], Recipe]
 
-    def changed(
-        self, more: Callable[[], Sequence[str | bytes]], change: Callable[[Recipe, Artifacts, Progress], Recipe]
-    ) -> Extra:
-        """The image with a change of its recipe, which depends on `more`, too."""
-        return Extra(
+    def modified(
+        self, extra_inputs: Callable[[], Sequence[str | bytes]], change: Callable[[Recipe, Artifacts, Progress], Recipe]
+    ) -> ExtraImage:
+        """Return this image with `change` applied to its recipe and `extra_inputs` added to its cache key."""
+        return ExtraImage(
             reference=self.reference,
-            made_of=lambda supply: (*more(), *self.made_of(supply)),
-            recipe=lambda supply, scratch, progress: change(self.recipe(supply, scratch, progress), supply, progress),
+            cache_inputs=lambda artifacts: (*extra_inputs(), *self.cache_inputs(artifacts)),
+            recipe=lambda artifacts, scratch, progress: change(
+                self.recipe(artifacts, scratch, progress), artifacts, progress
+            ),
         )
 
 
-def archive(extra: Extra, supply: Artifacts, progress: Progress) -> Path:
-    """The image as a docker-save archive; assembled when it isn't there yet. Raises SupplyError."""
-    short = extra.reference.rpartition("/")[2].replace(":", "-")
-    final = cache_root() / "extras" / short / key([architecture(), extra.reference, *extra.made_of(supply)])
+def archive(extra: ExtraImage, artifacts: Artifacts, progress: Progress) -> Path:
+    """Return the path of the image's docker-save archive, after assembling it if necessary.
 
-    def fill(building: Path) -> None:
+    Raises:
+        ArtifactError: A part of the image is unavailable.
+    """
+    short_name = extra.reference.rpartition("/")[2].replace(":", "-")
+    destination = (
+        cache_root() / "extras" / short_name / key([architecture(), extra.reference, *extra.cache_inputs(artifacts)])
+    )
+
+    def fill(staging: Path) -> None:
         progress(f"assembling {extra.reference}")
-        with tempfile.TemporaryDirectory(dir=building) as scratch:
-            dockersave.save(extra.recipe(supply, Path(scratch), progress), building / "image.tar")
+        with tempfile.TemporaryDirectory(dir=staging) as scratch:
+            dockersave.save(extra.recipe(artifacts, Path(scratch), progress), staging / "image.tar")
 
-    return filled(final, cache_root(), progress, fill) / "image.tar"
+    return ensure_entry_with_lock(destination, cache_root(), progress, fill) / "image.tar"

@@ -1,14 +1,15 @@
-"""HAProxy as a pod runs it: the program of the unpacked package."""
+"""The HAProxy image, built from the binary in the unpacked Debian package."""
 
 from __future__ import annotations
 
+from evenkeel.clusters import versions
 from evenkeel.lab.artifacts.extras import program
 
-REFERENCE = "docker.io/library/haproxy:lts"  # each distribution has a version of its own, all of them maintained
-IMAGE = program.of_host(
+REFERENCE = versions.HAPROXY_IMAGE
+IMAGE = program.from_host(
     REFERENCE,
-    made_of=lambda supply: (str(supply.programs["haproxy"]), supply.root.name),
-    program=lambda supply, scratch, progress: supply.programs["haproxy"],
-    at="/usr/local/sbin/haproxy",
+    cache_inputs=lambda artifacts: (str(artifacts.programs["haproxy"]), artifacts.root.name),
+    program=lambda artifacts, scratch, progress: artifacts.programs["haproxy"],
+    image_path="/usr/local/sbin/haproxy",
     cmd=("-f", "/usr/local/etc/haproxy/haproxy.cfg"),
 )

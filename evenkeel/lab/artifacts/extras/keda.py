@@ -1,7 +1,6 @@
-"""KEDA, operator and metrics server: built as pinned Go tools like the cluster's own programs, when first wanted.
+"""The images of KEDA's operator and metrics server, built from a pinned Go module.
 
-Its manifests are rendered from the module's own source, so that definitions and rights are exactly those of the
-version built.
+The manifests are rendered from the same module, so that the CRDs and RBAC rules match the version that is built.
 """
 
 from __future__ import annotations
@@ -12,7 +11,7 @@ from typing import Any
 import yaml
 
 from evenkeel.lab.artifacts import gotools
-from evenkeel.lab.artifacts.artifacts import Artifacts, Progress, told
+from evenkeel.lab.artifacts.artifacts import Artifacts, Progress, run_tool
 from evenkeel.lab.artifacts.dockersave import Recipe
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.artifacts.products import Binary, Product
@@ -21,7 +20,8 @@ VERSION = "2.21.0"
 NAMESPACE = "keda"
 _MODULE = "github.com/kedacore/keda/v2"
 _LDFLAGS = f"-X {_MODULE}/version.Version={VERSION}"
-OPERATOR, ADAPTER = f"ghcr.io/kedacore/keda:{VERSION}", f"ghcr.io/kedacore/keda-metrics-apiserver:{VERSION}"
+OPERATOR = f"ghcr.io/kedacore/keda:{VERSION}"
+ADAPTER = f"ghcr.io/kedacore/keda-metrics-apiserver:{VERSION}"
 PRODUCT = Product(
     "keda",
     (
@@ -31,37 +31,39 @@ PRODUCT = Product(
 )
 
 
-def _manifests() -> Path:
-    """They are kept with the programs."""
+def _manifests_path() -> Path:
+    """Return the path of the rendered manifests, which are cached next to the binaries."""
     return PRODUCT.home / "manifests.yaml"
 
 
-def _rendered(recipe: Recipe, supply: Artifacts, progress: Progress) -> Recipe:
+def _render_manifests(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
     source = gotools.toolchain(progress).source(PRODUCT, _MODULE) / "config" / "minimal"
-    render = [str(supply.binaries / "kubectl"), "kustomize", str(source)]
-    _manifests().write_text(told("KEDA's manifests can't be rendered", render))
+    render = [str(artifacts.binaries / "kubectl"), "kustomize", str(source)]
+    _manifests_path().write_text(run_tool("KEDA's manifests can't be rendered", render))
     return recipe
 
 
-def built() -> bool:
-    """Whether programs and manifests are in the cache."""
-    return all(file.exists() for file in (_manifests(), *(PRODUCT.home / b.name for b in PRODUCT.binaries)))
+def is_built() -> bool:
+    """Return whether the binaries and the manifests are in the cache."""
+    return all(file.exists() for file in (_manifests_path(), *(PRODUCT.home / b.name for b in PRODUCT.binaries)))
 
 
 def manifests() -> list[dict[str, Any]]:
-    """KEDA's objects with the lab's images; after they were provided."""
-    found = [dict(one) for one in yaml.load_all(_manifests().read_text(), yaml.CSafeLoader) if one]
-    for one in found:
-        if one["kind"] == "Deployment":
-            (container,) = one["spec"]["template"]["spec"]["containers"]
+    """Return KEDA's objects, adapted to the lab's images. The images must have been built."""
+    objects = [dict(item) for item in yaml.load_all(_manifests_path().read_text(), yaml.CSafeLoader) if item]
+    for item in objects:
+        if item["kind"] == "Deployment":
+            (container,) = item["spec"]["template"]["spec"]["containers"]
             container["image"] = f"{container['image'].rpartition(':')[0]}:{VERSION}"
             container["imagePullPolicy"] = "IfNotPresent"
             container["readinessProbe"] |= {"initialDelaySeconds": 1, "periodSeconds": 1}
             container["resources"] = {"requests": {"cpu": "20m", "memory": "64Mi"}, "limits": {"memory": "512Mi"}}
-    return found
+    return objects
 
 
 IMAGES = (
-    program.of_go(OPERATOR, PRODUCT, "keda-operator", at="/keda", user="1000:1000").changed(lambda: (), _rendered),
-    program.of_go(ADAPTER, PRODUCT, "keda-adapter", at="/keda-adapter", user="1000:1000"),
+    program.from_go(OPERATOR, PRODUCT, "keda-operator", image_path="/keda", user="1000:1000").modified(
+        lambda: (), _render_manifests
+    ),
+    program.from_go(ADAPTER, PRODUCT, "keda-adapter", image_path="/keda-adapter", user="1000:1000"),
 )

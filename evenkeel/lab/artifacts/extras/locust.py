@@ -1,12 +1,10 @@
-"""Locust as pods run it."""
+"""The Locust image, built from the Locust that is installed on this machine."""
 
 from __future__ import annotations
 
-from importlib import metadata
-
+from evenkeel.clusters import versions
 from evenkeel.lab.artifacts.extras import python
 
-VERSION = metadata.version("locust")
-REFERENCE = f"docker.io/locustio/locust:{VERSION}"
+REFERENCE = versions.locust_image()
 HOME = "/home/locust"
 IMAGE = python.image(REFERENCE, "locust", ("locust", "from locust.main import main\n\nmain()\n"), workdir=HOME)

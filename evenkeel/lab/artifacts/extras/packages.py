@@ -1,6 +1,6 @@
-"""An image of Debian packages with everything that they need, and nothing of this machine.
+"""Builds an image from Debian packages and all their dependencies, without any file of this machine.
 
-No maintainer script runs. What a program needs of such a script, the image's own file says.
+No maintainer script runs. An image's `prepare` function does whatever its programs need from those scripts.
 """
 
 from __future__ import annotations
@@ -11,28 +11,32 @@ from inspect import getsource
 from pathlib import Path
 
 from evenkeel.lab.artifacts import debian
-from evenkeel.lab.artifacts.artifacts import Artifacts, Progress, told
+from evenkeel.lab.artifacts.artifacts import Artifacts, Progress, run_tool
 from evenkeel.lab.artifacts.dockersave import ETC, PATH, File, Recipe
-from evenkeel.lab.artifacts.extras.extra import Extra
+from evenkeel.lab.artifacts.extras.extra import ExtraImage
 
-_RECIPE = "1"  # to be raised when what is done with the packages changes
+_RECIPE_VERSION = "1"  # increment when the processing of the packages changes
 _RELEASE = Path("/etc/os-release")
-_SHELL = ("dash", "coreutils", "sed", "grep", "hostname", "libc-bin")  # what scripts of any image expect
-# What no program of a server reads.
+_SHELL_PACKAGES = ("dash", "coreutils", "sed", "grep", "hostname", "libc-bin")  # the tools that shell scripts expect
+# Paths that no server reads.
 _NOT_COPIED = re.compile(
     r"^/(etc/(init\.d|cron\..*|logrotate\.d)|var|usr/(include|games|lib/(systemd|udev)|share/(doc|man|info|locale|lintian)))/"
 )
 
 
-def _as_they_are(root: Path) -> None:
-    """Nothing has to be prepared."""
+def _no_preparation(root: Path) -> None:
+    """Leave the unpacked packages unchanged."""
 
 
 def compile_python(root: Path) -> None:
-    """The packages' Python modules, or each start of a pod would do it again. Raises `SupplyError`."""
+    """Precompile the Python modules under `root`, so that pods need not compile them at every start.
+
+    Raises:
+        ArtifactError: The compilation fails.
+    """
     python = ("/usr/bin/python3", "-m", "compileall", "-q", "--invalidation-mode", "unchecked-hash", "/usr/lib/python3")
     versions = sorted(f"/{path.relative_to(root)}" for path in root.glob("usr/lib/python3.*"))
-    told("Python's modules could not be compiled", ["chroot", root, *python, *versions])
+    run_tool("Python's modules could not be compiled", ["chroot", root, *python, *versions])
 
 
 def image(
@@ -40,43 +44,48 @@ def image(
     packages: Sequence[str],
     *,
     user: tuple[str, int],
-    left_out: str = "",
+    excluded: str = "",
     links: Mapping[str, str] = {},
-    prepare: Callable[[Path], None] = _as_they_are,
+    prepare: Callable[[Path], None] = _no_preparation,
     locks: Sequence[Path] = (),
-) -> Extra:
-    """An image that runs as `user` (name, id), without the packages that the expression `left_out` matches. `links` are
-    made beside the packages' own; `prepare` gets the unpacked packages before they are copied. `locks` list what it
-    fetches: when one of these files changes, the image is assembled again."""
+) -> ExtraImage:
+    """Return an image of Debian packages that runs as `user`, a (name, id) pair.
 
-    def made_of(supply: Artifacts) -> Sequence[str | bytes]:
-        # Not the packages' versions: a running lab must not wait for a new image with each of Debian's updates.
-        chosen = (*packages, left_out, repr(links), str(user), getsource(prepare))
-        return (_RECIPE, *chosen, _RELEASE.read_text(), *(file.read_bytes() for file in locks))
+    Packages that match the regular expression `excluded` are omitted. `links` are additional symbolic links. `prepare`
+    may change the unpacked packages before they are copied. A change to one of the files in `locks` rebuilds the image.
+    """
 
-    def recipe(supply: Artifacts, root: Path, progress: Progress) -> Recipe:
-        debian.unpack_whole([*packages, *_SHELL], left_out, root, progress)
+    def cache_inputs(artifacts: Artifacts) -> Sequence[str | bytes]:
+        # Package versions are not part of the key, so that a Debian update does not force a rebuild.
+        options = (*packages, excluded, repr(links), str(user), getsource(prepare))
+        return (_RECIPE_VERSION, *options, _RELEASE.read_text(), *(file.read_bytes() for file in locks))
+
+    def recipe(artifacts: Artifacts, root: Path, progress: Progress) -> Recipe:
+        debian.unpack_rootfs([*packages, *_SHELL_PACKAGES], excluded, root, progress)
         prepare(root)
-        name, number = user
-        passwd = f"{ETC['/etc/passwd'].text}{name}:x:{number}:{number}::/tmp:/bin/sh\n"
-        group = f"{ETC['/etc/group'].text}{name}:x:{number}:\n"
-        found = {f"/{path.relative_to(root)}": path for path in root.rglob("*")}
-        copied = {inside: path for inside, path in found.items() if not _NOT_COPIED.match(inside)}
+        name, uid = user
+        passwd = f"{ETC['/etc/passwd'].text}{name}:x:{uid}:{uid}::/tmp:/bin/sh\n"
+        group = f"{ETC['/etc/group'].text}{name}:x:{uid}:\n"
+        all_paths = {f"/{path.relative_to(root)}": path for path in root.rglob("*")}
+        copied = {image_path: path for image_path, path in all_paths.items() if not _NOT_COPIED.match(image_path)}
         return Recipe(
             reference=reference,
             files={
                 **{
-                    inside: File(source=path, mode=path.stat().st_mode & 0o755)
-                    for inside, path in copied.items()
+                    image_path: File(source=path, mode=path.stat().st_mode & 0o755)
+                    for image_path, path in copied.items()
                     if path.is_file() and not path.is_symlink()
                 },
                 **ETC,
                 "/etc/passwd": File(text=passwd, mode=0o644),
                 "/etc/group": File(text=group, mode=0o644),
             },
-            links={**{inside: str(path.readlink()) for inside, path in copied.items() if path.is_symlink()}, **links},
+            links={
+                **{image_path: str(path.readlink()) for image_path, path in copied.items() if path.is_symlink()},
+                **links,
+            },
             env={**PATH, "LANG": "C.UTF-8"},
-            user=f"{number}:{number}",
+            user=f"{uid}:{uid}",
         )
 
-    return Extra(reference=reference, made_of=made_of, recipe=recipe)
+    return ExtraImage(reference=reference, cache_inputs=cache_inputs, recipe=recipe)

@@ -1,4 +1,4 @@
-"""Images of one program, which becomes the entry point."""
+"""Builds images that contain one program as their entry point."""
 
 from __future__ import annotations
 
@@ -12,45 +12,47 @@ from evenkeel.lab.artifacts.artifacts import Artifacts, Progress
 from evenkeel.lab.artifacts.conda import Package
 from evenkeel.lab.artifacts.dockersave import NOBODY, File, Recipe
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.artifacts.extras.extra import Extra
-from evenkeel.lab.artifacts.images import closure
+from evenkeel.lab.artifacts.extras.extra import ExtraImage
+from evenkeel.lab.artifacts.images import shared_libraries
 from evenkeel.lab.artifacts.products import Product
 
 
-def of_host(
+def from_host(
     reference: str,
-    made_of: Callable[[Artifacts], Sequence[str | bytes]],
+    cache_inputs: Callable[[Artifacts], Sequence[str | bytes]],
     program: Callable[[Artifacts, Path, Progress], Path],
-    at: str,
+    image_path: str,
     cmd: tuple[str, ...],
-) -> Extra:
-    """A program that runs on this machine, with the libraries it needs."""
+) -> ExtraImage:
+    """Return an image of a program that runs on this machine, with its shared libraries."""
 
-    def recipe(supply: Artifacts, scratch: Path, progress: Progress) -> Recipe:
-        found = program(supply, scratch, progress)
-        files = {at: File(source=found), **closure(supply, found)}
-        return Recipe(reference=reference, files=files, user=NOBODY, entrypoint=(at,), cmd=cmd)
+    def recipe(artifacts: Artifacts, scratch: Path, progress: Progress) -> Recipe:
+        executable = program(artifacts, scratch, progress)
+        files = {image_path: File(source=executable), **shared_libraries(artifacts, executable)}
+        return Recipe(reference=reference, files=files, user=NOBODY, entrypoint=(image_path,), cmd=cmd)
 
-    return Extra(reference=reference, made_of=made_of, recipe=recipe)
-
-
-def of_go(reference: str, product: Product, program: str, at: str = "", user: str = NOBODY) -> Extra:
-    """One that is built from a pinned Go module when it is first needed."""
-    at = at or f"/usr/local/bin/{program}"
-
-    def recipe(supply: Artifacts, scratch: Path, progress: Progress) -> Recipe:
-        files = {at: File(source=binaries.built(product, progress) / program)}
-        return Recipe(reference=reference, files=files, user=user, entrypoint=(at,))
-
-    return Extra(reference=reference, made_of=lambda _: (product.key(), program), recipe=recipe)
+    return ExtraImage(reference=reference, cache_inputs=cache_inputs, recipe=recipe)
 
 
-def of_conda(reference: str, package: Package, program: str) -> Extra:
-    """One of conda-forge, run by a user of its name, with the shell and the C library that it may need."""
-    at = f"/usr/local/bin/{program}"
+def from_go(reference: str, product: Product, program: str, image_path: str = "", user: str = NOBODY) -> ExtraImage:
+    """Return an image of a program that is built from a pinned Go module on first use."""
+    image_path = image_path or f"/usr/local/bin/{program}"
 
-    def add(base: Recipe, supply: Artifacts, progress: Progress) -> Recipe:
+    def recipe(artifacts: Artifacts, scratch: Path, progress: Progress) -> Recipe:
+        files = {image_path: File(source=binaries.ensure_built(product, progress) / program)}
+        return Recipe(reference=reference, files=files, user=user, entrypoint=(image_path,))
+
+    return ExtraImage(reference=reference, cache_inputs=lambda _: (product.key(), program), recipe=recipe)
+
+
+def from_conda(reference: str, package: Package, program: str) -> ExtraImage:
+    """Return an image of a conda-forge program, with a shell and the C library. It runs as a user of its name."""
+    image_path = f"/usr/local/bin/{program}"
+
+    def add(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
         source = package.unpacked(progress) / "bin" / program
-        return msgspec.structs.replace(base, files={**base.files, at: File(source=source)}, entrypoint=(at,))
+        return msgspec.structs.replace(
+            base, files={**base.files, image_path: File(source=source)}, entrypoint=(image_path,)
+        )
 
-    return packages.image(reference, [], user=(program, 1000)).changed(lambda: (package.sha256, program), add)
+    return packages.image(reference, [], user=(program, 1000)).modified(lambda: (package.sha256, program), add)

@@ -1,7 +1,7 @@
-"""A Python as pods run it: this machine's interpreter with locked packages, and nothing else of this machine.
+"""Builds an image from this machine's Python interpreter and one installed distribution with its dependencies.
 
-Compiled beforehand, with checks of the sources' times switched off: every file of an image has the same time, and a
-pod that compiled 2,000 modules at each start would be late.
+Modules are precompiled without timestamp checks. All files in an image have the same modification time, and compiling
+2,000 modules would delay every pod's start.
 """
 
 from __future__ import annotations
@@ -18,54 +18,80 @@ from pathlib import Path
 
 from evenkeel.lab.artifacts.artifacts import Artifacts, Progress
 from evenkeel.lab.artifacts.dockersave import NOBODY, PATH, TMP, File, Recipe
-from evenkeel.lab.artifacts.extras.extra import Extra
-from evenkeel.lab.artifacts.images import closure
+from evenkeel.lab.artifacts.extras.extra import ExtraImage
+from evenkeel.lab.artifacts.images import shared_libraries
 
 _LIBRARY = f"lib/python{sys.version_info[0]}.{sys.version_info[1]}"
 _HOME = Path("/usr/local")
-# What no service imports: together they are two thirds of a standard library.
-_LEFT_OUT = ("test", "tests", "idlelib", "lib2to3", "tkinter", "turtledemo", "pydoc_data", "ensurepip", "distutils")
+# Packages that no service imports. Together they are two thirds of the standard library.
+_UNUSED_PACKAGES = (
+    "test",
+    "tests",
+    "idlelib",
+    "lib2to3",
+    "tkinter",
+    "turtledemo",
+    "pydoc_data",
+    "ensurepip",
+    "distutils",
+)
 _NOT_COPIED = shutil.ignore_patterns(
-    *_LEFT_OUT, "config-*", "site-packages", "dist-packages", "__pycache__", "_tkinter*", "*.a", "_test*.so", "_crypt*"
+    *_UNUSED_PACKAGES,
+    "config-*",
+    "site-packages",
+    "dist-packages",
+    "__pycache__",
+    "_tkinter*",
+    "*.a",
+    "_test*.so",
+    "_crypt*",
 )
 
 
-def closure_of(distribution: str) -> list[metadata.Distribution]:
-    """A distribution and everything it requires here, extras left out."""
-    found: dict[str, metadata.Distribution] = {}
-    waiting = [distribution]
-    while waiting:
-        name = re.sub(r"[-_.]+", "-", waiting.pop()).lower()
-        if name in found:
+def dependency_closure(distribution: str) -> list[metadata.Distribution]:
+    """Return an installed distribution and all its installed dependencies, ignoring extras."""
+    distributions: dict[str, metadata.Distribution] = {}
+    pending = [distribution]
+    while pending:
+        name = re.sub(r"[-_.]+", "-", pending.pop()).lower()
+        if name in distributions:
             continue
         try:
-            found[name] = metadata.distribution(name)
+            distributions[name] = metadata.distribution(name)
         except metadata.PackageNotFoundError:
             continue  # for another platform or another Python
-        wanted = (r for r in found[name].requires or () if "extra ==" not in r)
-        waiting += [m[0] for r in wanted if (m := re.match(r"[\w.-]+", r))]
-    return list(found.values())
+        requirements = (
+            requirement for requirement in distributions[name].requires or () if "extra ==" not in requirement
+        )
+        pending += [match[0] for requirement in requirements if (match := re.match(r"[\w.-]+", requirement))]
+    return list(distributions.values())
 
 
 def image(
-    reference: str, distribution: str, program: tuple[str, str], workdir: str, own: Callable[[Path], None] | None = None
-) -> Extra:
-    """An image of a distribution and what it requires. `program` is the name of its entry point and the Python that it
-    runs. `own` puts the distribution itself into the directory of the packages, where it is none that can be copied.
+    reference: str,
+    distribution: str,
+    program: tuple[str, str],
+    workdir: str,
+    install_own: Callable[[Path], None] | None = None,
+) -> ExtraImage:
+    """Return an image of a distribution and its dependencies.
+
+    `program` is the entry point's name and its Python source. If given, `install_own` installs the distribution itself
+    into site-packages, for one whose files cannot be copied, such as an editable installation.
     """
 
-    def made_of(supply: Artifacts) -> Sequence[str | bytes]:
-        packages = sorted(f"{one.name} {one.version}" for one in closure_of(distribution))
-        return (sys.version, str(Path(sys.executable).resolve()), *packages, supply.root.name)
+    def cache_inputs(artifacts: Artifacts) -> Sequence[str | bytes]:
+        packages = sorted(f"{dependency.name} {dependency.version}" for dependency in dependency_closure(distribution))
+        return (sys.version, str(Path(sys.executable).resolve()), *packages, artifacts.root.name)
 
-    def recipe(supply: Artifacts, scratch: Path, progress: Progress) -> Recipe:
+    def recipe(artifacts: Artifacts, scratch: Path, progress: Progress) -> Recipe:
         library = scratch / _LIBRARY
         shutil.copytree(sysconfig.get_path("stdlib"), library, ignore=_NOT_COPIED, symlinks=False)
-        for one in closure_of(distribution):
-            if own is None or one.name != distribution:
-                _copy(one, library / "site-packages")
-        if own:
-            own(library / "site-packages")
+        for dependency in dependency_closure(distribution):
+            if install_own is None or dependency.name != distribution:
+                _copy(dependency, library / "site-packages")
+        if install_own:
+            install_own(library / "site-packages")
         unchecked = py_compile.PycInvalidationMode.UNCHECKED_HASH
         compileall.compile_dir(
             library, quiet=2, workers=2, invalidation_mode=unchecked, stripdir=scratch, prependdir=_HOME
@@ -77,7 +103,9 @@ def image(
             reference=reference,
             files={
                 **copied,
-                **closure(supply, python, *library.rglob("*.so"), *library.rglob("*.so.*"), beside=scratch),
+                **shared_libraries(
+                    artifacts, python, *library.rglob("*.so"), *library.rglob("*.so.*"), bundled_dir=scratch
+                ),
                 "/usr/local/bin/python3": File(source=python),
                 f"/usr/local/bin/{name}": File(text=f"#!/usr/local/bin/python3\n{code}"),
             },
@@ -95,14 +123,14 @@ def image(
             workdir=workdir,
         )
 
-    return Extra(reference=reference, made_of=made_of, recipe=recipe)
+    return ExtraImage(reference=reference, cache_inputs=cache_inputs, recipe=recipe)
 
 
-def _copy(distribution: metadata.Distribution, to: Path) -> None:
-    """Its importable files; scripts and what lies outside of site-packages stay behind."""
+def _copy(distribution: metadata.Distribution, site_packages: Path) -> None:
+    """Copy a distribution's files in site-packages, without scripts and other files outside it."""
     for file in distribution.files or ():
-        if ".." in file.parts or "__pycache__" in file.parts or any(part in _LEFT_OUT for part in file.parts):
+        if ".." in file.parts or "__pycache__" in file.parts or any(part in _UNUSED_PACKAGES for part in file.parts):
             continue
-        target = to / file
+        target = site_packages / file
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(str(file.locate()), target)

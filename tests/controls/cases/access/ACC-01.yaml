@@ -29,7 +29,7 @@ cases:
       metadata: {name: lonely, namespace: shop, labels: {app: web}}
       spec: {containers: [{name: main, ports: [{name: http, containerPort: 8080}]}]}
 
-  # one of its pods gives itself the label, and leads
+  # The leader pod labels itself
   unknown-pods-that-label-themselves:
     change:
       Service shop/web spec.selector: {app: web, role: leader}
@@ -104,7 +104,7 @@ cases:
     change:
       Service shop/web spec.ports: [{port: 80}]
 
-  # The one workload here has a Service already
+  # The only workload already has another Service
   unknown-pods-from-elsewhere:
     add:
     - apiVersion: v1

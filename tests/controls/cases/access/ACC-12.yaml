@@ -145,7 +145,7 @@ cases:
       metadata: {name: orders-db, namespace: shop}
       rules: [{apiGroups: [""], resources: [endpoints], verbs: [get, patch]}]
 
-  # its pods may only look at endpoints, so somebody else must write them
+  # Its pods may only read endpoints, so they don't write them
   fails-nobody-writes-the-leader:
     objects:
     - *database

@@ -96,7 +96,7 @@ cases:
             - name: web
               image: registry.example/web:1
 
-  # Whoever hands over manifests for kube-system wants them judged
+  # Manifests for kube-system are in scope when they are passed explicitly
   fails-manifests-of-kube-system:
     change:
       Deployment shop/web metadata.namespace: kube-system
@@ -189,7 +189,7 @@ cases:
         {name: db, image: "registry.example/shop-data:1", ports: [{containerPort: 3306}]}
     finds: Deployment shop/shop-operator port 3306 suggests that it may be MySQL
 
-  # it passes requests on, and keeps nothing
+  # It is a proxy and stores nothing
   fails-pool-of-connections:
     change:
       Deployment shop/shop-operator spec.template.spec.serviceAccountName: null

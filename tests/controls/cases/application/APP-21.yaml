@@ -94,7 +94,7 @@ cases:
       Pod shop/web-5d-1 spec.tolerations: null
     taken: 2026-01-01T12:00:00+00:00
 
-  # Made before admission was changed
+  # Created before the admission defaults changed
   fails-an-older-pod:
     add:
     - apiVersion: v1

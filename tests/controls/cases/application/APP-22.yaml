@@ -84,7 +84,7 @@ cases:
       data:
         memory-limit: 512Mi
 
-  # No CPU limit, so any promise about CPU can be kept
+  # No CPU limit, so no CPU setting can exceed it
   passes-within-the-limits:
     change:
       Deployment shop/web spec.template.spec.containers[0].envFrom: [{configMapRef: {name: web-config}}]

@@ -30,7 +30,7 @@ cases:
         minReplicas: 2
         maxReplicas: 5
 
-  # At most 100 unless said otherwise; its own autoscaler is not a rival
+  # The default maximum is 100; its generated autoscaler is not a duplicate
   passes-keda-and-what-it-made:
     change:
       HorizontalPodAutoscaler shop/web: null

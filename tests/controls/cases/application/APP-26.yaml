@@ -45,7 +45,7 @@ cases:
       StatefulSet shop/db spec.volumeClaimTemplates: null
       StatefulSet shop/db spec.template.spec.containers: [{name: shards, image: quay.io/argoproj/argocd:v3.1.8}]
 
-  # a StatefulSet only so that its one pod is never there twice
+  # a StatefulSet only so that its single pod never runs twice
   passes-controller-without-volume:
     change:
       StatefulSet shop/db spec.replicas: 1

@@ -13,7 +13,7 @@ objects:
           image: registry.example:5000/shop/web@sha256:4bcf
 
 cases:
-  # What a digest names does not move, whatever the tag says
+  # A digest is immutable, whatever the tag
   passes-digest:
     add:
     - apiVersion: apps/v1
@@ -41,7 +41,7 @@ cases:
       metadata: {name: web, namespace: shop}
       spec: {containers: [{name: web, image: "registry.example/web:1"}]}
 
-  # helm test makes the pod, and only then
+  # Only helm test creates the pod
   passes-helms-test:
     add:
     - apiVersion: v1
@@ -53,7 +53,7 @@ cases:
     change:
       Deployment shop/web spec.template.spec.containers[0].image: registry.example:5000/shop/web:1.2
 
-  # A pod by itself, and a Knative service, whose container needs no name
+  # A bare pod, and a Knative Service, whose container needs no name
   fails-bare-pod:
     objects:
     - apiVersion: v1
@@ -107,7 +107,7 @@ cases:
     change:
       Deployment shop/web spec.template.spec.containers[0].image: ko://example.com/shop/cmd/web
 
-  # Istio's injector makes a proxy of it
+  # Istio's injector replaces it with the proxy
   unknown-injected-proxy:
     change:
       Deployment shop/web spec.template.spec.containers[0].image: auto

@@ -29,7 +29,7 @@ cases:
     change:
       ClusterRole op rules: [{apiGroups: ["*"], resources: ["*"], verbs: ["*"]}]
 
-  # every replica answers; only one may check what is there already
+  # Every replica serves requests; only one may check existing objects
   unknown-answers-webhooks:
     change:
       ClusterRole op rules[1]: null
@@ -43,7 +43,7 @@ cases:
       metadata: {name: op}
       webhooks: [{name: op.shop.example, clientConfig: {service: {namespace: shop, name: op}}}]
 
-  # Whoever gave it the right
+  # Wherever its permission comes from
   passes-holds-a-lease:
     change:
       ClusterRole op rules[1]: null
@@ -78,7 +78,7 @@ cases:
       ClusterRole op rules[1]: null
     finds: Deployment shop/shop-operator serviceAccountName op
 
-  # Not named as a controller, but it watches, changes and serves nobody
+  # Not named like a controller, but it watches and modifies objects and has no Service
   fails-only-looks-at-leases:
     change:
       Deployment shop/shop-operator metadata.name: tidy
@@ -107,7 +107,7 @@ cases:
       Deployment shop/shop-operator spec.template.spec.containers[0].env:
       - {name: ENABLE_LEADER_ELECTION, valueFrom: {configMapKeyRef: {name: op, key: elect, optional: true}}}
 
-  # All of its replicas answer
+  # All of its replicas serve requests
   skips-the-webhook-of-an-operator:
     change:
       Deployment shop/shop-operator metadata.name: shop-operator-webhook
@@ -141,7 +141,7 @@ cases:
       metadata: {name: dashboard, namespace: shop}
       spec: {selector: {app: d}, ports: [{port: 80, targetPort: http}]}
 
-  # inventory-controller may do nothing in the cluster: its name is its own affair
+  # inventory-controller has no permissions, so its name alone doesn't make it a controller
   skips-single-replica-and-readers:
     change:
       Deployment shop/shop-operator spec.replicas: 1

@@ -16,7 +16,7 @@ cases:
       Deployment shop/web spec.template.spec.containers[0].ports: [{containerPort: 70000}]
     taken: 2026-01-01T12:00:00+00:00
 
-  # A claim template is a volume; a ReplicationController's selector is made; a headless Service needs no port
+  # A claim template is a volume; a ReplicationController's selector is defaulted; a headless Service needs no port
   passes-all-of-it:
     objects:
     - apiVersion: apps/v1
@@ -88,7 +88,7 @@ cases:
             paths:
             - {path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}
             - {path: /b, pathType: Prefix, backend: {service: {name: web, port: {name: b}}}}
-    # a kind of somebody else's, whose name Kubernetes has too
+    # A custom kind with the same name as a built-in one
     - apiVersion: example.com/v7
       kind: Deployment
       metadata: {name: web, namespace: shop}
@@ -321,7 +321,7 @@ cases:
       Deployment shop/web spec.replicas: two
     finds: "Deployment shop/web spec.replicas: expected int"
 
-  # values of a chart, no manifest
+  # Helm values, not a manifest
   skips-nothing-here:
     objects:
     - replicas: 3

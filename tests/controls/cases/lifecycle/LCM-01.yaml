@@ -11,7 +11,7 @@ objects:
 cases:
   passes-fixed: {}
 
-  # Silence means five retries, and a chart may be pinned with a v
+  # The default is five retries, and a chart version may start with v
   passes-default-retries:
     change:
       Application argocd/web spec.source: {repoURL: https://charts.example, chart: redis, targetRevision: v18.1.0-rc.1}
@@ -50,7 +50,7 @@ cases:
       Application argocd/web spec.source.targetRevision: HEAD
     finds: Application argocd/web spec.source.targetRevision HEAD
 
-  # Both are off unless asked for
+  # Both are off by default
   fails-neither-prunes-nor-heals:
     change:
       Application argocd/web spec.syncPolicy.automated: {}

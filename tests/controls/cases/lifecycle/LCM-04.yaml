@@ -82,7 +82,7 @@ cases:
         readyReplicas: 2
     finds: Deployment open-cluster-management-hub/cluster-manager-registration-controller readyReplicas 2
 
-  # Five minutes are five leases: one more second, and two for clocks
+  # Five lease durations are five minutes; add two seconds for clock skew, and one more
   fails-lease-too-old:
     change:
       Lease east/managed-cluster-lease spec.renewTime: 2026-01-01T11:54:57.000000Z

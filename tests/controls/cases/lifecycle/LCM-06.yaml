@@ -40,12 +40,12 @@ cases:
       metadata: {name: env-config, namespace: shop}
       data: {ENV: prod, SPRING_PROFILES_ACTIVE: production}
 
-  # What is named may come in
+  # Only the named sources are allowed
   passes-named-ports-and-neighbours:
     change:
       NetworkPolicy shop/deny spec: {podSelector: {}, ingress: [{ports: [{port: 8080}]}, {from: [{podSelector: {}}]}]}
 
-  # No default, but nobody is left out
+  # No default-deny policy, but every workload is selected
   passes-a-policy-for-each:
     change:
       NetworkPolicy shop/deny spec: {podSelector: {matchLabels: {app: web}}, ingress: [{ports: [{port: 8080}]}]}
@@ -56,7 +56,7 @@ cases:
       Deployment shop/web metadata.namespace: null
       NetworkPolicy shop/deny metadata.namespace: null
 
-  # The default account, but its token stays outside
+  # The default service account, but its token is not mounted
   passes-no-token:
     change:
       Deployment shop/web spec.template.spec:
@@ -191,7 +191,7 @@ cases:
       metadata: {name: deny, namespace: shop}
       spec: {endpointSelector: {}, ingress: [{}]}
 
-  # One for each environment, perhaps: nobody says that they go to the same namespace
+  # They may be applied to a separate namespace for each environment
   unknown-environments-without-a-namespace:
     objects:
     - apiVersion: v1
@@ -222,7 +222,7 @@ cases:
     taken: 2026-01-01T12:00:00+00:00
     unreadable: {NetworkPolicy.networking.k8s.io: forbidden}
 
-  # Nobody's environment: a policy that denies everything would cut the cluster off from its DNS
+  # Not a tenant namespace: a default-deny policy would block cluster DNS
   skips-kube-system:
     change:
       Deployment shop/web metadata.namespace: kube-system

@@ -148,7 +148,7 @@ cases:
     change:
       Deployment shop/web spec.template.spec.volumes: [{name: extra, configMap: {name: extra, optional: true}}]
 
-  # Another chart may bring it
+  # Another chart may create it
   unknown-account-not-in-manifests:
     change:
       Deployment shop/web spec.template.spec.serviceAccountName: web

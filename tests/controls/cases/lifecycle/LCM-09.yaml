@@ -112,7 +112,7 @@ cases:
     settings: {lifecycle: {required: [logging]}}
     finds: cluster requires
 
-  # It looks into the kernel's log; that collects nothing
+  # It reads the kernel log, so it is not a log agent
   skips-no-agent:
     change:
       DaemonSet logging/logs: null

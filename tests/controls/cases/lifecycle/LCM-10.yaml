@@ -115,7 +115,7 @@ cases:
       DaemonSet logging/fluentd: null
     finds: ConfigMap logging/fluentd-config buffer memory
 
-  # Nobody mounts it, and it goes nowhere all the same
+  # No pod mounts it, but it is still a finding
   fails-no-output:
     change:
       ConfigMap logging/fluentd-config data[fluent.conf]: |

@@ -192,7 +192,7 @@ cases:
       StorageClass disk volumeBindingMode: Immediate
     finds: StorageClass disk volumeBindingMode Immediate zone
 
-  # Immediate is what an absent mode means; asked for by name
+  # Immediate is the default mode; the claim names the class
   fails-default-mode:
     change:
       StatefulSet shop/db spec.volumeClaimTemplates[0].spec: {accessModes: [ReadWriteOnce], storageClassName: slow}

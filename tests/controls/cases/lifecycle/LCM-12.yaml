@@ -84,7 +84,7 @@ cases:
       StatefulSet monitoring/alertmanager spec.template.spec.containers[0].args: [--config.file=/etc/alertmanager.yml]
     finds: StatefulSet monitoring/alertmanager --cluster.peer
 
-  # It sends on what it scrapes, and alerts on nothing
+  # It only forwards samples and evaluates no alerts
   skips-agent:
     change:
       StatefulSet monitoring/prometheus spec.replicas: 1
@@ -138,7 +138,7 @@ cases:
     - Prometheus monitoring/main spec.topologySpreadConstraints
     - Alertmanager monitoring/main spec.topologySpreadConstraints
 
-  # Absent means one
+  # The default is one
   fails-one-prometheus:
     change:
       Prometheus monitoring/main spec.replicas: null

@@ -93,7 +93,7 @@ cases:
       Deployment shop/web: null
     finds: ServiceMonitor shop/web metadata.labels
 
-  # A monitor looks into its own namespace unless told otherwise
+  # By default a monitor selects in its own namespace
   fails-other-namespace:
     change:
       Service shop/web metadata.namespace: other
@@ -146,7 +146,7 @@ cases:
       ServiceMonitor shop/web spec.namespaceSelector: {any: true}
       Service shop/web: null
 
-  # A right to read something in a namespace does not describe it
+  # A permission in a namespace does not mean that the manifests describe it
   unknown-services-where-only-rights-are-known:
     change:
       ServiceMonitor shop/web spec.namespaceSelector: {matchNames: [kube-system]}

@@ -11,7 +11,7 @@ objects:
         for: 2m
 
 cases:
-  # Compared with nothing, there is no share to take
+  # A comparison with 0 needs no ratio
   passes-any-error-at-all:
     change:
       PrometheusRule shop/web spec.groups[0].rules:

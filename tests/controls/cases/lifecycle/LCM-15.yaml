@@ -42,7 +42,7 @@ cases:
       Jaeger tracing/traces spec.storage.type: badger
     finds: Jaeger tracing/traces spec.storage.type badger
 
-  # Silence means all in one, in memory
+  # The default is allInOne with in-memory storage
   fails-defaults:
     change:
       Jaeger tracing/traces spec: {}
@@ -50,7 +50,7 @@ cases:
     - Jaeger tracing/traces spec.strategy
     - Jaeger tracing/traces spec.storage.type
 
-  # It scales by itself, from one
+  # It is autoscaled, with a minimum of one
   fails-one-collector:
     change:
       Jaeger tracing/traces spec.collector: {maxReplicas: 5}

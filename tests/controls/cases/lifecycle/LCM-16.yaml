@@ -138,7 +138,7 @@ objects:
   spec: {replicas: 3}
 
 cases:
-  # It pauses minorities and has a claim unless told otherwise
+  # The operator defaults to pause_minority and a claim
   passes-rabbitmq-operator: {}
 
   fails-rabbitmq-autoheal:
@@ -190,7 +190,7 @@ cases:
       ConfigMap shop/rabbitmq data[rabbitmq.conf]: listeners.tcp.default = 5672
     finds: StatefulSet shop/rabbitmq cluster_partition_handling ignore
 
-  # one alone can't be parted: only its number is wrong
+  # A single member can't be partitioned, so only the member count is wrong
   fails-rabbitmq-of-one:
     change:
       StatefulSet shop/rabbitmq spec.replicas: 1

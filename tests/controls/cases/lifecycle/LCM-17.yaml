@@ -45,13 +45,13 @@ cases:
       metadata: {name: sessions, namespace: shop}
       spec: {clusterSize: 3, redisSentinelConfig: {redisReplicationName: sessions}}
 
-  # 256mb is exactly 256Mi: it is killed before it forgets
+  # 256mb is exactly 256Mi, so it is OOMKilled before it evicts keys
   fails-maxmemory-above-limit:
     change:
       StatefulSet shop/redis spec.template.spec.containers[0].args[1]: 256mb
     finds: StatefulSet shop/redis maxmemory 268435456
 
-  # said once, of the master
+  # Reported once, on the primary
   fails-master-and-replicas-without-sentinel:
     change:
       Deployment shop/sentinel: null

@@ -35,7 +35,7 @@ cases:
       Cluster shop/orders spec: {storage: {size: 10Gi}}
     finds: Cluster shop/orders spec.instances 1
 
-  # Absent means one
+  # The default is one
   fails-pooler-of-one:
     add:
     - apiVersion: postgresql.cnpg.io/v1
@@ -245,7 +245,7 @@ cases:
           metadata: {labels: {app: arbiter}}
           spec: {containers: [{name: mongo, image: "mongo:8", command: [mongod, --replSet, rs0]}]}
 
-  # whoever saves the cluster may be described elsewhere
+  # The backup may be defined in other manifests
   unknown-backup-not-in-these-manifests:
     change:
       Schedule velero/all: null

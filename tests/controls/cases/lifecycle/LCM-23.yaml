@@ -39,13 +39,13 @@ objects:
       containers: [{name: kubevela, usage: {cpu: "500000000n", memory: 190Mi}}]
 
 cases:
-  # Two Applications allow no more than a hundred do
+  # The limit for two Applications is the same as for a hundred
   passes-just-within:
     change:
       Application shop/a1 metadata.name: web
       Application shop/a2 metadata.name: api
 
-  # Three Applications where two were the measure: half as much again
+  # Three Applications with a baseline of two raise the limit by half
   passes-more-applications:
     change:
       Evidence kubevela-usage data.pods[0].containers[0].usage: {cpu: 750m, memory: 280Mi}

@@ -30,7 +30,7 @@ cases:
       Deployment shop/check spec.replicas: 1
     finds: Deployment shop/check spec.replicas 1 replica(s) check.shop.example
 
-  # one finding for both: the same Deployment answers them
+  # One finding for both, because the same Deployment serves them
   fails-one-replica-behind-two-webhooks:
     change:
       Deployment shop/check spec.replicas: 1
@@ -95,7 +95,7 @@ cases:
       ValidatingWebhookConfiguration check webhooks[0].namespaceSelector: null
       ValidatingWebhookConfiguration check webhooks[0].objectSelector: {matchLabels: {inject: "true"}}
 
-  # nothing that runs stops while no namespace can be made
+  # Blocking new namespaces stops no running workload
   passes-asked-about-namespaces:
     change:
       ValidatingWebhookConfiguration check webhooks[0].namespaceSelector: null

@@ -17,7 +17,7 @@ objects:
   spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}
 
 cases:
-  # A pod is unhealthy and has used the room up: that is another control's finding
+  # An unhealthy pod has used up the allowed disruptions; another control reports that
   passes-observed-unhealthy:
     change:
       PodDisruptionBudget shop/web status:

@@ -61,7 +61,7 @@ cases:
       Service shop/web spec.ports: [{name: http, port: 80, targetPort: http}, {name: metrics, port: 9090}]
     finds: Deployment shop/web containers[0].readinessProbe
 
-  # Other programs ask it for metrics: that is its service
+  # Serving metrics to other programs is its purpose
   fails-behind-a-service-about-metrics:
     change:
       Service shop/web spec.ports: [{name: metricsapi, port: 9666}]
@@ -80,7 +80,7 @@ cases:
       - {name: log-shipper, image: registry.example/ship:1, readinessProbe: {exec: {command: [/ready]}}}
     finds: Deployment shop/web web
 
-  # No container says that it listens on the Service's port, and none has a probe
+  # No container declares the Service's port, and none has a probe
   fails-undeclared-port:
     change:
       Service shop/web spec.ports[0].targetPort: 8080
@@ -104,7 +104,7 @@ cases:
         ports: [{containerPort: 8443, name: https}]
       Service shop/web spec.ports: [{name: https, port: 8443, targetPort: https}]
 
-  # Istio's injector makes a proxy of it, with probes
+  # Istio's injector replaces it with the proxy, which has probes
   skips-injected-proxy:
     change:
       Deployment shop/web spec.template.spec.containers[0].image: auto

@@ -22,7 +22,7 @@ objects:
 cases:
   passes-another-check-as-tight: {}
 
-  # A second longer is longer
+  # One second longer is enough
   passes-same-check-later:
     change:
       Deployment shop/web spec.template.spec.containers[0].readinessProbe:
@@ -33,7 +33,7 @@ cases:
         periodSeconds: 5
         timeoutSeconds: 2
 
-  # Nothing relieves it: what it does comes from watching, not as requests
+  # Failing readiness doesn't reduce a controller's load, which comes from watches
   passes-same-check-of-a-controller:
     change:
       Deployment shop/web spec.template.spec.containers[0].readinessProbe: {httpGet: {path: /health, port: http}}

@@ -45,7 +45,7 @@ cases:
         initialDelaySeconds: 60
     finds: Deployment shop/web containers[0].livenessProbe 50
 
-  # The startup probe decides, not the patient liveness probe
+  # The startup probe decides, not the slower liveness probe
   fails-startup-probe-without-room:
     change:
       Deployment shop/web spec.template.spec.containers:

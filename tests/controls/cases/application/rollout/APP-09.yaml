@@ -33,13 +33,13 @@ cases:
       Deployment shop/web spec.strategy: {type: Recreate}
       Deployment shop/web spec.template.spec.volumes: [{name: files, persistentVolumeClaim: {claimName: files}}]
 
-  # Somebody chose it, as no two may run at once: APP-01 asks why
+  # Chosen on purpose, because two pods must not run at once; APP-01 reports that
   passes-recreate-of-one:
     change:
       Deployment shop/web spec.replicas: 1
       Deployment shop/web spec.strategy: {type: Recreate}
 
-  # Two may be missing: of ten that is nothing, of the two there may be it is all
+  # Two unavailable pods are few of ten, but all of the minimum of two
   fails-against-the-autoscalers-minimum:
     change:
       Deployment shop/web spec.replicas: 10

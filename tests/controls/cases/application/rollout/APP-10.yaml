@@ -69,7 +69,7 @@ cases:
       spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: 4, maxReplicas: 8}
     finds: Deployment shop/web with 8 pods
 
-  # Half of 6 go; 51 % of 6 is 4
+  # Half of 6 are unavailable; 51 % of 6 is 4
   fails-rounding-up-against-down:
     change:
       Deployment shop/web spec.replicas: 6

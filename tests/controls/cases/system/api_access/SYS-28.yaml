@@ -22,17 +22,17 @@ cases:
       Evidence anonymous data[/api/v1/secrets]: {status: 200, shows: metrics}
     finds: API server /api/v1/secrets metrics
 
-  # An error shows nothing, and refuses nothing
+  # An error is neither data nor a refusal
   unknown-server-error:
     change:
       Evidence anonymous data[/api/v1/namespaces]: 500
 
-  # An API server has namespaces: who does not find them is something before it
+  # An API server has namespaces, so a 404 comes from a proxy in front of it
   unknown-path-that-is-not-there:
     change:
       Evidence anonymous data[/api/v1/namespaces]: {status: 404}
 
-  # The page of a balancer, or a login form
+  # A load balancer's page, or a login form
   unknown-page-of-something-else:
     change:
       Evidence anonymous data[/api/v1/namespaces]: {status: 200}

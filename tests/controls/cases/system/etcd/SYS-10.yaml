@@ -43,7 +43,7 @@ cases:
   fails-silent-member:
     change:
       Evidence etcd data.statuses[2]: null
-    finds: etcd master-3 answer
+    finds: etcd master-3 respond
 
   fails-two-leaders:
     change:

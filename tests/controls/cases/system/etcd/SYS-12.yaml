@@ -32,7 +32,7 @@ cases:
       Evidence etcd data.statuses[0].Status.dbSizeInUse: 1717986918
     finds: etcd master-1 status.dbSize
 
-  # It does not say its quota: 2 GiB
+  # It reports no quota, so 2 GiB is assumed
   fails-near-the-quota-of-an-older-etcd:
     change:
       Evidence etcd data.statuses:

@@ -1,0 +1,212 @@
+"""Derive each service's outage from the probes of a scenario, and compare it with the failure matrix."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+
+import msgspec
+
+from evenkeel.impact.estimate import NEGLIGIBLE_OUTAGE_S
+from evenkeel.load.runner import NAMESPACE_PREFIX
+from evenkeel.prober.config import REFERENCE
+from evenkeel.prober.outage import SUCCESS_THRESHOLD, Interval, Window, compute_outage, find_stalls, inconclusive_reason
+from evenkeel.prober.sample import Sample, read
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
+
+MAX_GAP_S = 3.0  # closer failures are one outage: in a partial outage, some requests in between succeed
+TOLERANCE_FACTOR = 2.0  # an estimated duration within this factor is right
+MAX_UNOBSERVED_FRACTION = 0.25  # an outage is not measured if the gaps in the probes exceed this fraction of it
+
+
+class MeasuredImpact(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The measured impact of a scenario on a service. If `trouble` is set, it says why nothing was measured."""
+
+    effect: Effect = Effect.UNKNOWN
+    seconds: float = 0.0
+    error_bar_s: float = 0.0
+    share: float = 0.0  # of the requests in these seconds that failed
+    trouble: str = ""
+
+
+class ScenarioRun(msgspec.Struct, frozen=True, kw_only=True):
+    """One run of a scenario.
+
+    `what` names the victim as a matrix cell does, such as `Node worker-1`. If `trouble` is set, it says why the
+    measurement is invalid.
+    """
+
+    loss: Scenario
+    what: str
+    rows: Mapping[str, str]  # of the matrix, by the prober's target
+    samples: str = ""  # file
+    since: float = 0.0  # readings of the monotonic clock: the injection, and the end of the observation
+    until: float = 0.0
+    held: list[str] = []  # rows whose service blocked the drain or the rollout
+    trouble: str = ""
+
+
+class CellResult(msgspec.Struct, frozen=True, kw_only=True):
+    """A cell of the matrix together with the impact that was measured."""
+
+    service: str
+    cell: Cell
+    seen: MeasuredImpact
+    what: str
+
+    @property
+    def measured(self) -> bool:
+        return self.seen.effect is not Effect.UNKNOWN
+
+    @property
+    def right(self) -> bool:
+        """Whether clients saw the effect that the cell predicts. An unmeasured cell is not right."""
+        return self.measured and self.seen.effect is self.cell.effect
+
+    @property
+    def timed(self) -> bool:
+        """Whether the effect is right and the cell estimates a duration."""
+        return self.right and self.cell.seconds is not None
+
+    @property
+    def near(self) -> bool:
+        """Whether the estimated seconds are within a factor of two of those measured."""
+        if self.cell.seconds is None:
+            return False
+        least = self.seen.seconds - self.seen.error_bar_s
+        most = self.seen.seconds + self.seen.error_bar_s
+        return least / TOLERANCE_FACTOR <= self.cell.seconds <= most * TOLERANCE_FACTOR
+
+
+def measure_impact(
+    samples: Sequence[Sample],
+    interval_s: float,
+    *,
+    since: float,
+    until: float,
+    prober_stalls: Sequence[Interval] = (),
+    reference: Sequence[Interval] = (),
+    held: bool = False,
+) -> MeasuredImpact:
+    """Return the impact on one service between `since` and `until`, which are readings of the monotonic clock.
+
+    `held` means that the service blocked a drain or a rollout.
+    """
+    after = [sample for sample in samples if sample.scheduled > since]
+    outage = compute_outage(
+        after, interval_s, prober_stalls=prober_stalls, reference=reference, since=since, until=until
+    )
+    if not outage.requests:
+        return MeasuredImpact(trouble="no probe was conclusive")
+    windows = max(_group_windows(outage.windows), key=lambda group: sum(w.failed for w in group), default=[])
+    start, end = (windows[0].start, windows[-1].end) if windows else (since, since)
+    seconds = end - start
+    unobserved_s = sum(hole.length for hole in outage.holes)
+    if unobserved_s > max(NEGLIGIBLE_OUTAGE_S, MAX_UNOBSERVED_FRACTION * seconds):
+        return MeasuredImpact(trouble=f"nothing is known of {unobserved_s:.1f} s: {outage.holes[0].reason}")
+    conclusive = [
+        s for s in after if start <= s.scheduled < end and not inconclusive_reason(s, prober_stalls, reference)
+    ]
+    share = sum(not s.ok for s in conclusive) / len(conclusive) if conclusive else 0.0
+    error_bar_s = unobserved_s + interval_s / share if share else 0.0
+    total_outage = _longest_total_outage(conclusive, interval_s)
+    effect = Effect.OK
+    if held:
+        effect = Effect.STUCK
+    elif seconds > NEGLIGIBLE_OUTAGE_S + interval_s:
+        effect = Effect.PART
+        if total_outage.length > max(NEGLIGIBLE_OUTAGE_S, seconds / 2):
+            effect = Effect.OUT
+            seconds = total_outage.length
+            share = 1.0
+            if total_outage.end > until - SUCCESS_THRESHOLD * interval_s:
+                effect = Effect.STUCK  # still out when the observation ended
+    return MeasuredImpact(
+        effect=effect, seconds=round(seconds, 2), error_bar_s=round(error_bar_s, 2), share=round(share, 3)
+    )
+
+
+def _longest_total_outage(samples: Sequence[Sample], interval_s: float) -> Interval:
+    """Return the longest interval in which every request failed."""
+    longest = Interval(0.0, 0.0)
+    failing_since = None
+    for sample in samples:
+        failing_since = None if sample.ok else sample.scheduled if failing_since is None else failing_since
+        if failing_since is not None and sample.scheduled + interval_s - failing_since > longest.length:
+            longest = Interval(failing_since, sample.scheduled + interval_s)
+    return longest
+
+
+def _group_windows(windows: Iterable[Window]) -> list[list[Window]]:
+    groups: list[list[Window]] = []
+    for window in windows:
+        if groups and window.start - groups[-1][-1].end < MAX_GAP_S:
+            groups[-1].append(window)
+        else:
+            groups.append([window])
+    return groups
+
+
+def measure_impacts(scenario_run: ScenarioRun, folder: Path) -> dict[str, MeasuredImpact]:
+    """Return the measured impact for each row of the matrix. The sample file is in `folder`."""
+    if scenario_run.trouble:
+        return {row: MeasuredImpact(trouble=scenario_run.trouble) for row in scenario_run.rows.values()}
+    recording = read(folder / scenario_run.samples)
+    targets = {target.name: target for target in recording.targets}
+    prober_stalls = find_stalls(recording.samples.values())
+    reference = [
+        Interval(window.start, window.end)
+        for name, target in targets.items()
+        if target.kind == REFERENCE
+        for window in compute_outage(recording.samples[name], target.interval_s, prober_stalls=prober_stalls).windows
+    ]
+    return {
+        row: measure_impact(
+            recording.samples[name],
+            targets[name].interval_s,
+            since=scenario_run.since,
+            until=scenario_run.until,
+            prober_stalls=prober_stalls,
+            reference=reference,
+            held=row in scenario_run.held,
+        )
+        for name, row in scenario_run.rows.items()
+    }
+
+
+def evaluate_cells(
+    matrix: Matrix, scenario_run: ScenarioRun, impacts: Mapping[str, MeasuredImpact]
+) -> list[CellResult]:
+    """Return the cells that this run tested: those that name its victim as the worst case, or predict no impact."""
+    return [
+        CellResult(service=short_name(row.name), cell=cell, seen=impacts[row.name], what=scenario_run.what)
+        for row in matrix.rows
+        if row.name in impacts
+        for cell in row.cells
+        if tests_cell(cell, scenario_run)
+    ]
+
+
+def short_name(row: str) -> str:
+    """Return the row's name without the benchmark's generated namespace."""
+    return row.rpartition("/")[2] if row.startswith(NAMESPACE_PREFIX) else row
+
+
+def tests_cell(cell: Cell, scenario_run: ScenarioRun) -> bool:
+    """Return whether the run tests this cell. Pod and rollout scenarios hit every service's own pod or workload."""
+    if scenario_run.loss is Scenario.CONTROL_PLANE and cell.loss is Scenario.NODE:
+        return cell.worst == scenario_run.what  # a node like any other for the pods on it
+    return cell.loss is scenario_run.loss and (
+        cell.loss in (Scenario.POD, Scenario.ROLLOUT) or cell.worst in ("", scenario_run.what)
+    )
+
+
+def one_result_per_cell(results: Iterable[CellResult]) -> dict[tuple[str, Scenario], CellResult]:
+    """Keep one result per cell. A measured result wins over an unmeasured one, and a wrong one over a right one."""
+    by_cell: dict[tuple[str, Scenario], CellResult] = {}
+    for result in results:
+        key = (result.service, result.cell.loss)
+        previous = by_cell.get(key)
+        if previous is None or (result.measured, not result.right) > (previous.measured, not previous.right):
+            by_cell[key] = result
+    return by_cell

@@ -1,0 +1,171 @@
+"""Run one scenario under Evenkeel's safety layer while all services are probed."""
+
+from __future__ import annotations
+
+import secrets
+from collections import Counter
+from collections.abc import Collection, Mapping
+from pathlib import Path
+
+import msgspec
+
+from benchmarks.predicted.evaluation import ScenarioRun, short_name
+from benchmarks.predicted.faults import FAULT_BY_SCENARIO, TargetedFault, zone
+from benchmarks.predicted.testbed import PROBE_INTERVAL_S, Testbed
+from evenkeel.chaos import measurement, runner
+from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.interrupt import Interrupted, graceful_shutdown
+from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.procedure import baseline, injection, measuring, preparation, recovery, teardown
+from evenkeel.prober.config import REFERENCE, Config
+from evenkeel.prober.prober import Prober
+from evenkeel.prober.sample import SamplesError
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
+
+OBSERVATION_FACTOR = 1.15  # times the longest estimate; a service that is still out then counts as stuck
+SETTLE_S = 10.0
+ROLLOUT_TIMEOUT_S = 90.0
+SHARED_TARGETS = {"app": "reference/web"}
+"""The probe targets that every experiment has, mapped to their rows in the matrix."""
+
+CellKey = tuple[str, Scenario]
+
+
+def select_victim(
+    scenario: Scenario, matrix: Matrix, testbed: Testbed, tested_cells: Collection[CellKey]
+) -> Victim | None:
+    """Return the victim that the most untested cells name as their worst case, or None if nothing is left to test."""
+    tag = secrets.token_hex(3)
+    rows = [row for row in matrix.rows if row.name in affected_rows(scenario, testbed)]
+    cells = [(row.name, cell) for row in rows for cell in row.cells if cell.loss is scenario]
+    untested = [(name, cell) for name, cell in cells if (short_name(name), scenario) not in tested_cells]
+    if not untested:
+        return None
+    match scenario:
+        case Scenario.POD:
+            pods = [_pod(name, cell, testbed) for name, cell in untested]
+            return Victim(kind="Pods", name=",".join(pods), members=tuple(pods), namespace=testbed.namespace, tag=tag)
+        case Scenario.ROLLOUT:
+            return Victim(kind="Workloads", name="all", namespace=testbed.namespace, tag=tag)
+    votes = Counter(cell.worst for _, cell in untested)
+    worst = max(_candidates(scenario, testbed), key=lambda place: votes[place])
+    if not votes[worst] and any(tested is scenario for _, tested in tested_cells):
+        return None
+    kind, _, location = worst.partition(" ")
+    return Victim(kind=kind, name=location, nodes=tuple(zone(testbed.lab, location)) if kind == "Zone" else (location,))
+
+
+def _candidates(scenario: Scenario, testbed: Testbed) -> list[str]:
+    """Return the possible victims, named as in cells. A control-plane node's failure also tests the node scenario."""
+    nodes = testbed.lab.nodes()
+    if scenario is Scenario.ZONE:
+        return sorted({f"Zone {node.zone}" for node in nodes})
+    roles = {Scenario.NODE: ["worker"], Scenario.CONTROL_PLANE: ["control-plane"]}.get(
+        scenario, ["worker", "control-plane"]
+    )
+    return [f"Node {node.name}" for role in roles for node in nodes if node.role == role]
+
+
+def affected_rows(scenario: Scenario, testbed: Testbed) -> Mapping[str, str]:
+    """Return the rows of the matrix that this scenario affects, by the name of their probe target."""
+    service_rows = {target.name: target.name for target in testbed.probe_targets()}
+    match scenario:
+        case Scenario.POD | Scenario.ROLLOUT:
+            return service_rows
+        case Scenario.DRAIN:
+            return {**service_rows, "app": SHARED_TARGETS["app"]}
+    return {**service_rows, **SHARED_TARGETS}
+
+
+def _pod(service: str, cell: Cell, testbed: Testbed) -> str:
+    """Return the pod that the cell names, or else any pod of the service."""
+    if cell.worst:
+        return cell.worst.rpartition("/")[2]
+    return testbed.pods_of(service)[0]
+
+
+def run_scenario(scenario: Scenario, victim: Victim, matrix: Matrix, testbed: Testbed, folder: Path) -> ScenarioRun:
+    """Run the scenario and roll it back. The prober's samples are saved in `folder`."""
+    rows = affected_rows(scenario, testbed)
+    fault = FAULT_BY_SCENARIO[scenario](victim, testbed.probe_targets(), testbed.namespace)
+    settings = runner.settings_for(testbed.lab, accept_outage=True, run_directory=str(folder))
+    run = preparation.open_run(_experiment(scenario, fault, matrix, rows), settings, fault)
+    scenario_run = ScenarioRun(
+        loss=scenario, what=f"{victim.kind} {victim.name}", rows=rows, trouble="nothing was measured"
+    )
+    with graceful_shutdown():
+        try:
+            preparation.check(run)
+            preparation.start_watchdog(run)
+            _start_prober(run, fault)
+            injection.prepare(run)
+            injection.inject(run)
+            injection.prove(run)
+            run.experiment = _extend_observation(run)
+            recovery.observe(run)
+            scenario_run = finish_measurement(run, fault, scenario_run)
+        except Interrupted:
+            raise
+        except Exception as error:
+            scenario_run = msgspec.structs.replace(scenario_run, trouble=str(error) or type(error).__name__)
+        finally:
+            for step in (recovery.roll_back, teardown.clean_up):
+                try:
+                    step(run)
+                except Exception as error:
+                    run.problems.append(f"{type(error).__name__}: {error}")
+    return scenario_run
+
+
+def _experiment(scenario: Scenario, fault: TargetedFault, matrix: Matrix, rows: Mapping[str, str]) -> Experiment:
+    """Return an experiment that observes until all services recover, or longer than every finite estimate."""
+    cells = [cell for row in matrix.rows if row.name in rows.values() for cell in row.cells if cell.loss is scenario]
+    parts = [cell.seconds or 0 for cell in cells if cell.effect is Effect.PART]
+    longest = OBSERVATION_FACTOR * max((cell.seconds or 0 for cell in cells), default=0) + SETTLE_S
+    longest += ROLLOUT_TIMEOUT_S if scenario is Scenario.ROLLOUT else 0
+    least = max(parts, default=0) + SETTLE_S / 2
+    return Experiment(name=f"predictions-{scenario}", fault=fault.id, target="", observe_s=(least, max(least, longest)))
+
+
+def _start_prober(run: ExperimentRun, fault: TargetedFault) -> None:
+    """Start only the prober, with only the targets evaluated here, to leave the CPU to the services.
+
+    Raises:
+        NotMeasuredError: No baseline could be established.
+        ProberError: The prober did not start.
+    """
+    targets = [target for target in measuring.targets(run) if target.name in SHARED_TARGETS or target.kind == REFERENCE]
+    slower = [msgspec.structs.replace(target, interval_s=PROBE_INTERVAL_S) for target in targets]
+    run.prober = Prober(Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path)))
+    run.prober.start()
+    baseline.establish(run)
+
+
+def _extend_observation(run: ExperimentRun) -> Experiment:
+    """Extend the observation by the injection time, so that the last service is observed as long as the first."""
+    injection_s = run.in_place - run.injected
+    least, longest = run.experiment.observe_s
+    return msgspec.structs.replace(run.experiment, observe_s=(least + injection_s, longest + injection_s))
+
+
+def finish_measurement(run: ExperimentRun, fault: TargetedFault, scenario_run: ScenarioRun) -> ScenarioRun:
+    """Stop measuring before the rollback. An unverified fault or a prober that ended early invalidates the result."""
+    run.probed_until = run.clock.now()
+    run.active_prober.stop()
+    try:
+        recording = run.active_prober.recording()
+    except (OSError, SamplesError) as error:
+        return msgspec.structs.replace(scenario_run, trouble=str(error))
+    problems = measurement.recording_problems(run, recording)
+    if run.proven == NEVER:
+        problems = ["the fault is not proven to have happened", *run.problems]
+    return msgspec.structs.replace(
+        scenario_run,
+        since=run.injected,
+        until=run.probed_until,
+        samples=run.active_prober.path.name,
+        held=[f"{fault.namespace}/{service}" for service in sorted(fault.held)],
+        trouble="; ".join(problems),
+    )

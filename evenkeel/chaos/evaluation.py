@@ -1,0 +1,81 @@
+"""Turns measurements into findings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from evenkeel.audit.expect import Expect
+from evenkeel.chaos.checks import audits, coupled_restarts
+from evenkeel.chaos.faults.catalogue import fault
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+from evenkeel.clusters.cluster import Cluster
+from evenkeel.result.probe_summary import describe_probes
+
+RUN_WIDE_CHECKS = (audits.NAME, coupled_restarts.NAME)
+"""The checks that separate controls evaluate across all experiments."""
+
+
+def evaluate(result: Result, expect: Expect) -> None:
+    """Expect every target to meet its recovery objective, and every check of the fault to pass.
+
+    An experiment with the verdict `unknown` adds a single uncertain finding, so that other experiments still count.
+    """
+    if result.verdict == UNKNOWN:
+        expect.uncertain(f"Experiment {result.name}", result.reason)
+        return
+    if sentences := describe_probes(result):
+        expect.note(sentences)
+    for target in result.targets:
+        if target.budget_s is not None:
+            message = f"not measured: {explain(target)}" if target.verdict == UNKNOWN else explain(target)
+            _expect_verdict(outage_subject(result, target), target.verdict, message, expect)
+    for check in result.checks:
+        if check.name not in RUN_WIDE_CHECKS:
+            _evaluate_check(result, check, expect)
+    if result.verdict == FAIL and result.healthy is None:
+        expect(f"Experiment {result.name}", False, result.reason)
+
+
+def evaluate_application(result: Result, expect: Expect) -> None:
+    """Evaluate like `evaluate`, and add an uncertain finding for each application that was not probed."""
+    evaluate(result, expect)
+    for name in result.unprobed:
+        expect.uncertain(name, f"was not probed during {result.name}: give it a Service, or pass --app-url")
+
+
+def evaluate_across_experiments(experiments: Sequence[Result], name: str, expect: Expect) -> None:
+    """Evaluate the check `name` in all experiments that have it. The control is not applicable if none has."""
+    matches = [(result, check) for result in experiments for check in result.checks if check.name == name]
+    if not matches:
+        expect.not_applicable(f"no experiment of this run checks {name}: run the recovery suite too")
+    for result, check in matches:
+        _evaluate_check(result, check, expect)
+
+
+def outage_subject(result: Result, target: Target) -> str:
+    """Return the object name for a finding about one target of an experiment."""
+    return f"Experiment {result.name}, target {target.name}"
+
+
+def _evaluate_check(result: Result, check: Check, expect: Expect) -> None:
+    verdict = check.verdict if check.judged else PASS
+    _expect_verdict(f"Experiment {result.name}, check {check.name}", verdict, check.message, expect)
+
+
+def _expect_verdict(subject: str, verdict: Verdict, message: str, expect: Expect) -> None:
+    if verdict == UNKNOWN:
+        expect.uncertain(subject, message)
+    else:
+        expect(subject, verdict != FAIL, message)
+
+
+def available_targets(fault_id: str, cluster: Cluster, expect: Expect) -> Iterator[str]:
+    """Yield the fault's targets that this cluster supports, and add a note to the report for each of the others."""
+    definition = fault(fault_id)
+    for target in definition.targets:
+        missing = definition.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
+        if missing:
+            reasons = "; ".join(cluster.unsupported_reason(capability) for capability in sorted(missing))
+            expect.note(f"target {target} was left out: {reasons}")
+        else:
+            yield target

@@ -1,0 +1,53 @@
+"""How much a fault disrupts. Preflight decides from this whether the fault may be injected."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Set
+from dataclasses import dataclass
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.safety.blast_radius import Footprint
+from evenkeel.safety.preflight import Refusal
+
+Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
+"""A function that returns the reasons why a victim must not be hit now."""
+
+
+def victim_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return the victim's pods, or all pods on its node, as one footprint; none for other kinds of victim."""
+    if victim.kind in ("Pod", "Pods") and victim.uid:
+        return [Footprint(uids=list(victim.uids), namespace=victim.namespace)]
+    return [Footprint(nodes=list(victim.nodes))] if victim.kind == "Node" else []
+
+
+def victim_namespaces(victim: Victim) -> list[str]:
+    """Return the victim's namespace in a list, which is empty for a cluster-scoped victim."""
+    return [victim.namespace] if victim.namespace else []
+
+
+@dataclass(frozen=True, kw_only=True)
+class Disruption:
+    """The blast radius of a fault, the safeguards that limit it, and the damage that the fault does by design."""
+
+    safeguards: tuple[Safeguard, ...] = ()
+    footprints: Callable[[ExperimentContext, Victim], list[Footprint]] = victim_footprints
+    """A function that returns the sets of pods that fail at the same time. It may raise `ClusterError`."""
+    namespaces: Callable[[Victim], Collection[str]] = victim_namespaces
+    """A function that returns the namespaces that the fault changes. Disruption must be permitted in each."""
+    total_loss: str = ""
+    """What the fault takes down entirely, if anything. The profile must then list it under `disruption.beyond`."""
+    stopped_probes: Set[str] = frozenset()
+    """The kinds of probe that must fail while the fault is in place. Their outage is reported and has no limit."""
+    loses_writes: bool = False
+    """Whether API writes that are acknowledged during the injection may be lost, as in a restore from a backup."""
+    soak_safe: bool = False
+    """Whether a soak test may pick the fault at random, because it leaves etcd a quorum and one replica serving."""
+
+    def refusals(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        """Return the reasons of all safeguards why `victim` must not be hit now.
+
+        Raises:
+            RestError: A request to the API server failed.
+        """
+        return [refusal for safeguard in self.safeguards for refusal in safeguard(context, victim)]

@@ -1,0 +1,38 @@
+"""The Chaos Toolkit file of a fault, which `evenkeel chaos files` generates from the fault's class."""
+
+from __future__ import annotations
+
+import inspect
+from pathlib import Path
+
+from evenkeel.chaos.experiment import Experiment, to_yaml
+from evenkeel.chaos.faults.fault import Fault
+
+
+def relative_path(fault: Fault) -> Path:
+    """Return the path of the fault's file within experiments/, which mirrors the path of its module."""
+    module = type(fault).__module__.removeprefix(f"{__package__}.").replace("_", "-")
+    return Path(*module.split(".")).with_suffix(".yaml")
+
+
+def description(fault: Fault) -> str:
+    """Return the fault's docstring without its first line, as one paragraph."""
+    return " ".join(_docstring(fault).partition("\n")[2].split())
+
+
+def render(fault: Fault) -> str:
+    """Return the YAML text of the fault's file."""
+    experiment = Experiment(
+        name=relative_path(fault).stem,
+        title=_docstring(fault).partition("\n")[0].rstrip("."),
+        fault=fault.id,
+        target=next(iter(fault.targets)),
+        observe_s=fault.timing.observe_s,
+        healthy_within_s=fault.timing.healthy_within_s,
+        settle_s=fault.timing.settle_s,
+    )
+    return to_yaml(experiment, description(fault))
+
+
+def _docstring(fault: Fault) -> str:
+    return inspect.cleandoc(fault.__doc__ or "")

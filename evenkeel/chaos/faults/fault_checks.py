@@ -1,0 +1,90 @@
+"""The checks that a fault can list in `Fault.checks`, and the functions by which the runner uses them.
+
+Every experiment checks outages, recovery steps and acknowledged API writes. These checks add to that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import TypeVar
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.result import Check
+
+
+@dataclass(frozen=True)
+class During:
+    """A check of the changes that were observed from the injection to the end of the experiment.
+
+    It cannot pass if one of its `pollers` had a gap while the fault was in place. By default it depends on all pollers.
+    """
+
+    evaluate: Callable[[Observation], list[Check]]
+    pollers: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class AfterRollback:
+    """A check of the cluster and the probe results after the rollback. A `ClusterError` makes it unknown."""
+
+    evaluate: Callable[[ExperimentContext, Victim, InjectionRecord], list[Check]]
+
+
+@dataclass(frozen=True)
+class SingleLeader:
+    """A check that no control-plane component ever has two leaders. It also records the leaders in the result."""
+
+    graceful_shutdown: bool = False  # the leaders get SIGTERM, and so release their Leases
+
+
+@dataclass(frozen=True)
+class NoOtherRestarts:
+    """A check that no control-plane pod restarts except those whose names `expected_pods` returns."""
+
+    expected_pods: Callable[[Victim], Collection[str]]
+
+
+class Stage(Enum):
+    """The point in an experiment at which an audit runs."""
+
+    BEFORE_INJECTION = auto()
+    BEFORE_EFFECT = auto()  # after the injection, and before the verification
+    IN_EFFECT = auto()
+
+
+@dataclass(frozen=True)
+class AuditDetects:
+    """A check that a control of the audit, such as "SYS-17", reports the victim at a stage of the experiment."""
+
+    control: str
+    stage: Stage
+
+
+FaultCheck = During | AfterRollback | SingleLeader | NoOtherRestarts | AuditDetects
+CheckT = TypeVar("CheckT", bound=FaultCheck)
+
+
+def by_type(checks: Sequence[FaultCheck], check_type: type[CheckT]) -> list[CheckT]:
+    """Return the checks of one type, in order."""
+    return [check for check in checks if isinstance(check, check_type)]
+
+
+def audited_controls(checks: Sequence[FaultCheck], stage: Stage) -> list[str]:
+    """Return the ids of the controls that must detect the fault at `stage`."""
+    return [check.control for check in by_type(checks, AuditDetects) if check.stage is stage]
+
+
+def after_rollback(
+    checks: Sequence[FaultCheck], context: ExperimentContext, victim: Victim, record: InjectionRecord
+) -> list[Check]:
+    """Run the `AfterRollback` checks and return their results.
+
+    Raises:
+        ClusterError: The cluster could not be read.
+    """
+    return [result for check in by_type(checks, AfterRollback) for result in check.evaluate(context, victim, record)]

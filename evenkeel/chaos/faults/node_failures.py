@@ -1,0 +1,173 @@
+"""The shared parts of faults that hit whole nodes: victim selection, safeguards, power control and recovery steps."""
+
+from __future__ import annotations
+
+import dataclasses
+import time
+from collections import Counter
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import elections, replacements
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.etcd import etcd
+from evenkeel.chaos.faults.fault import Evidence, all_changed
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.safety.blast_radius import Footprint
+from evenkeel.safety.preflight import Refusal, quorum, survivors
+from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.timing.waiting import attempts, run_concurrently
+
+WORKER_TARGET = {"worker": "the worker that runs most pods of the application"}
+CONTROL_PLANE_PERMISSIONS = (etcd.PERMISSION, elections.PERMISSION)
+"""The permissions that are needed to find out which leaders run on a control-plane node."""
+
+
+def busiest_worker(context: ExperimentContext) -> Victim:
+    """Return the worker with the most Ready pods of the application.
+
+    Raises:
+        NoVictimError: No worker runs a Ready pod of the application.
+        RestError: A request to the API server failed.
+    """
+    hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
+    workers = set(hosts) if context.cluster.confined_to else {n.name for n in context.nodes() if not n.control_plane}
+    pod_counts = Counter(host for host in hosts if host in workers)
+    if not pod_counts:
+        raise NoVictimError(f"no worker runs a Ready pod of {context.app}; name another application with --app")
+    node = min(pod_counts, key=lambda node: (-pod_counts[node], node))
+    return with_replicas(context, Victim("Node", node, nodes=(node,)))
+
+
+def nodes_with_leaders(
+    context: ExperimentContext, nodes: Sequence[str], etcd_leader: str, kind: str = "Node", name: str = ""
+) -> Victim:
+    """Return the victim for nodes that fail together, with the components whose leaders run on them."""
+    led = [component for node in nodes for component in elections.components_led_from(context, node)]
+    roles = ["leads etcd" if etcd_leader in nodes else "follows in etcd", *(f"leads {component}" for component in led)]
+    return Victim(kind, name or ", ".join(nodes), nodes=tuple(nodes), reason=", ".join(roles), leader_of=tuple(led))
+
+
+def control_plane_node(context: ExperimentContext, *, leads_etcd: bool) -> Victim:
+    """Return the control-plane node of etcd's leader, or the first other one.
+
+    Raises:
+        NoVictimError: There is no such node.
+        EtcdUnavailableError: No etcd member knows a leader.
+    """
+    leader = etcd.leadership(context).leader
+    names = context.cluster.control_planes()
+    candidates = [name for name in names if (name == leader) == leads_etcd]
+    if not candidates:
+        raise NoVictimError(
+            f"etcd is led by {leader!r}, and the control-plane nodes of {context.cluster.name} are {names}; choose "
+            "another --target"
+        )
+    return nodes_with_leaders(context, candidates[:1], leader)
+
+
+def with_replicas(context: ExperimentContext, victim: Victim) -> Victim:
+    """Return `victim` with the number of the application's Ready pods on its nodes, which must be replaced.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    ready = [pod for pod in context.app_pods() if pod.ready]
+    count = sum(pod.spec.node_name in victim.nodes for pod in ready)
+    share = f"runs {count} of {len(ready)} Ready pods of {context.app}"
+    return msgspec.structs.replace(victim, replicas=count, reason=", ".join(filter(None, (victim.reason, share))))
+
+
+def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return refusals if etcd would lose its quorum, or too few nodes would remain, without the victim's nodes."""
+    cluster_state = context.cluster_state()
+    return [*quorum(cluster_state, victim.nodes), *survivors(cluster_state, victim.nodes)]
+
+
+def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    """Return one footprint with all pods on the victim's nodes."""
+    return [Footprint(nodes=list(victim.nodes))]
+
+
+DISRUPTION = Disruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
+SOAK_SAFE_DISRUPTION = dataclasses.replace(DISRUPTION, soak_safe=True)
+
+
+def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the kernel's boot id for each of the victim's nodes, or "off"."""
+    return {f"boot id of {node}": context.cluster.boot_id(node) or "off" for node in victim.nodes}
+
+
+def have_rebooted(before: Evidence, after: Evidence) -> bool:
+    """Return whether `boot_ids` shows that every node has booted again, and is not merely off."""
+    return all_changed(before, after) and "off" not in after.values()
+
+
+def power_off(context: ExperimentContext, victim: Victim) -> None:
+    """Cut the power of all the victim's nodes at the same time."""
+    run_concurrently(context.cluster.power_off, victim.nodes)
+
+
+def power_on_rollback(context: ExperimentContext, victim: Victim) -> Rollback:
+    """Return the rollback that powers the victim's nodes on."""
+    text = f"switch {', '.join(victim.nodes)} on again"
+    return rollback(power_on, text, context.cluster, {"nodes": list(victim.nodes)})
+
+
+@rollback_action("power-on-nodes")
+def power_on(cluster: Cluster, nodes: Sequence[str]) -> None:
+    """Power on those of the nodes that are off. Every node is tried, and the first error is raised afterwards."""
+    run_concurrently(cluster.power_on, nodes)
+
+
+def readiness_steps(observation: Observation) -> list[Step]:
+    """Return two optional steps for each of the victim's nodes: when it became NotReady, and when Ready again."""
+    steps = []
+    for node in sorted(observation.victim.nodes):
+        not_ready = observation.first_time(f"node/{node}", lambda state: state != "Ready")
+        ready = observation.first_time(f"node/{node}", lambda state: state == "Ready", since=not_ready)
+        steps.append(Step("detected", not_ready, "node-not-ready", f"node {node} is not Ready", node=node))
+        steps.append(Step("recovered", ready, "node-ready", f"node {node} is Ready again", node=node))
+    return steps
+
+
+def failure_steps(observation: Observation, *, timed: bool = True) -> list[Step]:
+    """Return the steps after a node failure: leader takeovers, node readiness and the replacement of pods.
+
+    `timed` says whether the replacement of the victim's replicas has a time limit.
+    """
+    replaced = replacements.replacement_steps(observation, required=observation.victim.replicas > 0, timed=timed)
+    return [*elections.takeover_steps(observation), *readiness_steps(observation), *replaced]
+
+
+def untimed_failure_steps(observation: Observation) -> list[Step]:
+    """Return `failure_steps` without a time limit for the replacement of pods."""
+    return failure_steps(observation, timed=False)
+
+
+def all_detected(observation: Observation) -> bool:
+    """Return whether every node of the victim has become NotReady, which may need a new controller manager first."""
+    return all(step.at is not None for step in readiness_steps(observation) if step.kind == "detected")
+
+
+def wait_until_healthy(
+    find_problems: Callable[[], Sequence[str]], timeout_s: float, settle_s: float, after: str
+) -> None:
+    """Wait until `find_problems` has returned nothing for `settle_s` seconds. `after` names the event for the error.
+
+    Raises:
+        ClusterError: That did not happen within `timeout_s` seconds.
+    """
+    healthy_since: float | None = None
+    problems: Sequence[str] = ()
+    for _ in attempts(timeout_s, every_s=0.2):
+        problems = find_problems()
+        healthy_since = None if problems else healthy_since or time.monotonic()
+        if healthy_since is not None and time.monotonic() - healthy_since >= settle_s:
+            return
+    reason = "; ".join(problems) or "it was healthy only briefly"
+    raise ClusterError(f"the cluster is not healthy {timeout_s:.0f} s after {after}: {reason}")

@@ -1,0 +1,66 @@
+"""The changes that were observed during a fault, and the recovery steps that are derived from them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import Any, Literal
+
+import msgspec
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.observing.observer import Change
+
+
+class Step(msgspec.Struct, frozen=True):
+    """One step of a recovery, such as a leader takeover. Times are seconds on the monotonic clock."""
+
+    kind: Literal["detected", "acted", "recovered"]
+    at: float | None  # None if it was not observed
+    event: str  # the same in every run, such as "takeover"; never the name of a pod or node
+    description: str
+    subject: str = ""  # the component, if the event can happen to several: "kube-scheduler"
+    node: str = ""
+    poller: str = ""
+    """The name of the poller that shows a required step, such as "pods". It is empty for an optional step."""
+    objective: str = ""  # the profile's key for the step's time limit, if that is not `event`
+    since: float | None = None  # when that time starts, if not at the injection
+    transient: bool = False  # it may begin and end between two polls, so a gap in them can hide it
+    timed: bool = True  # False for a required step that has no time limit
+
+    @property
+    def name(self) -> str:
+        """The key of the step's recovery objective in the profile."""
+        return self.objective or self.event
+
+
+class Observation(msgspec.Struct, frozen=True):
+    """The state changes that were observed around a victim. Times are seconds on the monotonic clock."""
+
+    context: ExperimentContext
+    victim: Victim
+    changes: Sequence[Change]  # in order of time, starting before the injection
+    injected: float
+
+    @property
+    def after_injection(self) -> list[Change]:
+        """All changes since the injection."""
+        return [change for change in self.changes if change.at > self.injected]
+
+    def changes_to(self, subject: str) -> list[Change]:
+        """Return the changes of one subject, such as "node/worker-1", since the injection."""
+        return [change for change in self.after_injection if change.subject == subject]
+
+    def states(self, subject: str) -> list[tuple[float, Any]]:
+        """Return `(time, state)` for a subject's state at the injection and for each later one while it existed."""
+        states = [(c.at, c.new) for c in self.changes if c.subject == subject and c.new is not None]
+        earlier = [(at, state) for at, state in states if at <= self.injected]
+        return earlier[-1:] + [(at, state) for at, state in states if at > self.injected]
+
+    def first_time(self, subject: str, condition: Callable[[Any], bool], since: float | None = None) -> float | None:
+        """Return when a subject first changed to a state that meets `condition`, or None if it never did.
+
+        Only changes after the injection count, and only those after `since` if it is given.
+        """
+        changes = self.changes_to(subject)
+        return next((c.at for c in changes if condition(c.new) and (since is None or c.at > since)), None)

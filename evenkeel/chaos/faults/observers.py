@@ -1,0 +1,92 @@
+"""The observers that a fault can list in `Fault.observers`, and the functions by which the runner uses them.
+
+Every experiment polls the application, nodes, Leases and control-plane pods, and probes the API server and the
+application. Observers add to that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.observing.observer import Poller
+from evenkeel.prober.config import Target
+
+
+@dataclass(frozen=True)
+class Poll:
+    """An observer that polls further state and records its changes in the `Observation`."""
+
+    create_poller: Callable[[ExperimentContext], Poller]
+
+
+@dataclass(frozen=True)
+class Probe:
+    """An observer that sends requests to further probe targets."""
+
+    create_targets: Callable[[ExperimentContext], Sequence[Target]]
+
+
+@dataclass(frozen=True)
+class Write:
+    """An observer that writes to a database or queue, which must keep every write that it acknowledges.
+
+    `find_url` returns an empty string if there is no such system. The user's `--data` option takes precedence.
+    """
+
+    find_url: Callable[[ExperimentContext], str]
+
+
+@dataclass(frozen=True)
+class Steps:
+    """An observer that derives recovery steps from the observed changes, including required steps not yet seen."""
+
+    find: Callable[[Observation], list[Step]]
+
+
+@dataclass(frozen=True)
+class Until:
+    """An observer that keeps the fault in place until `condition` holds, or until the observation times out."""
+
+    condition: Callable[[Observation], bool]
+
+
+FaultObserver = Poll | Probe | Write | Steps | Until
+
+
+def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Poller]:
+    """Return the pollers of the `Poll` observers."""
+    return [observer.create_poller(context) for observer in observers if isinstance(observer, Poll)]
+
+
+def probe_targets(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Target]:
+    """Return the targets of the `Probe` observers.
+
+    Raises:
+        RestError: A request to the API server failed.
+    """
+    probes = [observer for observer in observers if isinstance(observer, Probe)]
+    return [target for probe in probes for target in probe.create_targets(context)]
+
+
+def write_url(observers: Sequence[FaultObserver], context: ExperimentContext) -> str:
+    """Return the URL that the first `Write` observer writes to; empty if there is none.
+
+    Raises:
+        RestError: A request to the API server failed.
+    """
+    return next((observer.find_url(context) for observer in observers if isinstance(observer, Write)), "")
+
+
+def recovery_steps(observers: Sequence[FaultObserver], observation: Observation) -> list[Step]:
+    """Return the steps of all `Steps` observers, in the order of the observers."""
+    return [step for observer in observers if isinstance(observer, Steps) for step in observer.find(observation)]
+
+
+def has_recovered(observers: Sequence[FaultObserver], observation: Observation) -> bool:
+    """Return whether every `Until` condition holds and every required step was seen, so the rollback may begin."""
+    if not all(observer.condition(observation) for observer in observers if isinstance(observer, Until)):
+        return False
+    return all(step.at is not None for step in recovery_steps(observers, observation) if step.poller)

@@ -1,0 +1,68 @@
+"""The shared parts of faults that delete pods."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import pod_dns, replacements
+from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.faults.observers import FaultObserver, Poll, Steps
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.observing.observer import pod_poller
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import resource_path
+from evenkeel.safety.preflight import APP, Permission, allow
+from evenkeel.timing.waiting import run_concurrently
+
+SYSTEM_NAMESPACE = "kube-system"
+GRACEFUL_TARGET = "delete"  # the target for which a pod gets its termination grace period
+
+APP_PERMISSIONS = (*allow("delete get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP))
+SYSTEM_PERMISSIONS = (*allow("delete get", "pods", "", SYSTEM_NAMESPACE), pod_dns.PERMISSION)
+
+
+def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the UID of each of the victim's pods, or "gone" if no pod has that name and UID any more."""
+    evidence = {}
+    for name, uid in _uids_by_name(victim).items():
+        pod = context.pod(victim.namespace, name)
+        evidence[f"UID of {name}"] = uid if pod is not None and pod.metadata.uid == uid else "gone"
+    return evidence
+
+
+def delete_pods(context: ExperimentContext, victim: Victim) -> None:
+    """Delete the victim's pods, without a grace period unless the target is `GRACEFUL_TARGET`.
+
+    They are deleted concurrently. Otherwise the first would be replaced while the last still serves.
+
+    Raises:
+        RestError: A pod could not be deleted, or was already gone.
+    """
+    uids = _uids_by_name(victim)
+
+    def delete(name: str) -> None:
+        path = resource_path("pods", victim.namespace, name)
+        context.rest.delete_by_uid(path, uids[name], immediately=victim.target != GRACEFUL_TARGET, missing_ok=False)
+
+    run_concurrently(delete, list(uids))
+
+
+def system_pods(context: ExperimentContext, selector: str) -> list[Pod]:
+    """Return the pods in kube-system that match a label selector, in order of name.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    pods = context.rest.items(resource_path("pods", SYSTEM_NAMESPACE), Pod, {"labelSelector": selector})
+    return sorted(pods, key=lambda pod: pod.name)
+
+
+def system_pod_observers(selector: str) -> tuple[FaultObserver, ...]:
+    """Return the observers that follow the replacement of the pods in kube-system that match a label selector."""
+    return (
+        Poll(lambda context: pod_poller(context, SYSTEM_NAMESPACE, selector)),
+        Steps(lambda observation: replacements.replacement_steps(observation, selector)),
+    )
+
+
+def _uids_by_name(victim: Victim) -> dict[str, str]:
+    return dict(zip(victim.names, victim.uids, strict=True))

@@ -1,0 +1,35 @@
+"""What a fault needs from a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Set
+from dataclasses import dataclass, field
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.clusters.cluster import Capability
+from evenkeel.safety.preflight import APP, Permission
+
+
+@dataclass(frozen=True, kw_only=True)
+class Requirements:
+    """The capabilities, RBAC permissions and objects that a fault needs. By default it needs only the API server."""
+
+    capabilities: Set[Capability] = frozenset()
+    target_capabilities: Mapping[str, Set[Capability]] = field(default_factory=dict)
+    """Further capabilities for some of the fault's targets."""
+    permissions: tuple[Permission, ...] = ()
+    """The permissions beyond those that every experiment needs."""
+    why_not_applicable: Callable[[ExperimentContext], str] | None = None
+    """A function that says why the cluster has nothing of the kind that the fault hits, or returns an empty string."""
+    setup: Callable[[ExperimentContext, Victim], None] | None = None
+    """A function that creates the objects that the fault hits. The rollback is recorded first and removes them."""
+
+    def capabilities_for(self, target: str) -> frozenset[Capability]:
+        """Return all capabilities that the fault needs for one of its targets."""
+        return frozenset({*self.capabilities, *self.target_capabilities.get(target, ())})
+
+    @property
+    def namespaced(self) -> bool:
+        """Whether the fault stays within the application's namespace. One without permissions may do anything."""
+        return not self.capabilities and {permission.namespace for permission in self.permissions} == {APP}

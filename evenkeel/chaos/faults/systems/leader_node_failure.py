@@ -1,0 +1,65 @@
+"""The shared parts of F-46 and F-47, in which a stateful system loses the node of its leader.
+
+The leader's volume is on that node, so its pod cannot start elsewhere. The other members must serve until the rollback.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.systems import stateful
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.result import Check, checked
+from evenkeel.safety.preflight import Refusal, survivors
+from evenkeel.timing.waiting import attempts
+
+
+def require_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
+    """Return a refusal if too few nodes would remain without the victim's node."""
+    return survivors(context.cluster_state(), victim.nodes)
+
+
+def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bool:
+    """Return whether the victim led until the injection, and the evidence about its node has changed.
+
+    The first value of the evidence is the leader, and the others describe the node.
+    """
+    old_leader, *node_before = before.values()
+    _, *node_after = after.values()
+    return bool(old_leader == victim.name and node_before != node_after)
+
+
+def check_members_rejoin(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+    """Check that all members are Ready within the profile's limit `return`, counted from when the cluster is healthy.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    system, access = stateful.target_system(context)
+    limit_s = record.limit("return")
+    pods = access.pods(system.name)
+    for _ in attempts(limit_s, every_s=0.5):
+        pods = access.pods(system.name)
+        if all(pod.ready for pod in pods):
+            break
+    ready = sum(pod.ready for pod in pods)
+    allowed = f"they had {limit_s:g} s after the cluster was healthy"
+    message = f"{ready} of {len(pods)} members of {system.title} are Ready; {allowed}"
+    return [checked("members-return", ready == len(pods), message)]
+
+
+DISRUPTION = Disruption(
+    safeguards=(stateful.require_majority, require_remaining_nodes), footprints=node_failures.node_footprints
+)
+OBSERVERS = (
+    *stateful.OBSERVERS,
+    Steps(node_failures.readiness_steps),
+    Steps(stateful.takeover_steps),
+    Steps(partial(stateful.member_replacement_steps, required=False)),  # the member can't be Ready without its node
+)

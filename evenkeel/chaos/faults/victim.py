@@ -1,0 +1,66 @@
+"""The objects that a fault is injected into."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.objects.pod import Pod
+
+
+class Victim(msgspec.Struct, frozen=True):
+    """The pods, nodes, process or other object that a fault will hit. It is selected before anything is changed."""
+
+    kind: str  # "Pod", "Node", "Process"
+    name: str  # for display; the names of several objects are also in `members`
+    namespace: str = ""
+    nodes: tuple[str, ...] = ()
+    uids: tuple[str, ...] = ()
+    members: tuple[str, ...] = ()  # the names of the objects, in the order of `uids`
+    reason: str = ""  # why it was selected, for display only
+    leader_of: tuple[str, ...] = ()  # the control-plane components, or etcd, whose leader fails with it
+    replicas: int = 0  # the application's Ready pods that fail with it and must be replaced
+    container: str = ""
+    owner: str = ""  # the controller of a pod that the fault creates
+    addresses: tuple[str, ...] = ()  # the IP address of a server, or the peer URLs of an etcd member
+    target: str = ""  # the key in `Fault.targets`, if the fault treats its targets differently
+    tag: str = ""  # a unique name for the objects that this experiment run creates
+
+    @classmethod
+    def from_pods(cls, *pods: Pod, **fields: Any) -> Victim:
+        """Return the victim that consists of one or more pods of one namespace, with further `fields`."""
+        names = tuple(pod.name for pod in pods)
+        return cls(
+            "Pod" if len(pods) == 1 else "Pods",
+            ",".join(names),
+            namespace=pods[0].namespace,
+            nodes=tuple(sorted({pod.spec.node_name for pod in pods if pod.spec.node_name})),
+            uids=tuple(pod.metadata.uid for pod in pods),
+            members=names,
+            **fields,
+        )
+
+    def __str__(self) -> str:
+        name = f"{self.namespace}/{self.name}" if self.namespace else self.name
+        return f"{self.kind} {name}" + (f" ({self.reason})" if self.reason else "")
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names of the objects that the victim consists of."""
+        return self.members or (self.name,)
+
+    @property
+    def node(self) -> str:
+        """The node of a victim that is on one node; empty if it is on none."""
+        return self.nodes[0] if self.nodes else ""
+
+    @property
+    def uid(self) -> str:
+        """The UID of a victim that is one object; empty if it has none."""
+        return self.uids[0] if self.uids else ""
+
+
+class NoVictimError(ClusterError):
+    """The cluster has no object that the fault could hit. The message says what was looked for."""

@@ -1,0 +1,150 @@
+"""The journal, watchdog and Lease that all experiments of a run share on one cluster.
+
+They last from the first change to the last, so that no other run can start between two experiments. The first journal
+entries remove the namespace and the Lease, even if the run dies between two experiments.
+"""
+
+from __future__ import annotations
+
+import atexit
+import logging
+import secrets
+import socket
+import time
+
+from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.connection.credentials import CredentialsError
+from evenkeel.kube.rest import Rest
+from evenkeel.safety import lease, leftovers, run_namespace
+from evenkeel.safety.guard import Guard, GuardError
+from evenkeel.safety.heal import HealResult, heal
+from evenkeel.safety.journal import RUNNER, Journal
+from evenkeel.safety.lease import RunLease
+from evenkeel.safety.rollback import rollback
+from evenkeel.safety.state import StateError, journal_path, journal_paths
+
+logger = logging.getLogger("evenkeel.watch")
+
+ROLLBACK_TIMEOUT_S = 30.0
+WATCHDOG_STOP_TIMEOUT_S = 10.0
+
+
+class SafetySession:
+    """A run's rollback journal, the watchdog that monitors the run, and the run's Lease."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        """Open the journal and start the watchdog. After an error, nothing in the cluster may be changed.
+
+        Raises:
+            GuardError: The watchdog did not start, or can't use the credentials.
+            JournalError: The journal can't be written.
+            StateError: The state directory is not private to this user.
+        """
+        run = f"run-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}-{secrets.token_hex(3)}"
+        holder = f"{run} on {socket.gethostname()}"
+        _warn_of_leftovers(cluster)
+        rest = Rest.for_cluster(cluster)
+        try:
+            rest.client.check_unattended()
+        except CredentialsError as error:
+            advice = "use credentials that need no prompt"
+            raise GuardError(f"the watchdog has no terminal and could not roll back: {error}; {advice}") from error
+        self.lease = RunLease(rest, holder, run_namespace.namespace(cluster))
+        self._cluster = cluster
+        self.journal = Journal(journal_path(run))
+        self.journal.open(RUNNER, cluster.reference())
+        self.guard = Guard(self.journal)
+        self.guard.start()
+        shared = [rollback(lease.release, "give the Lease back", cluster, {"holder": holder})]
+        if not cluster.confined_to:
+            shared.insert(0, rollback(lease.delete_run_namespace, "remove the namespace of the run", cluster))
+        try:
+            self._shared = frozenset([self.journal.record("", cleanup) for cleanup in shared])  # by all experiments
+        except Exception:
+            self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
+            raise
+
+    def acquire_lease(self, rest: Rest) -> None:
+        """Acquire or renew the run's Lease. Call this before each experiment, because a fault may have deleted it.
+
+        Raises:
+            LeaseBusyError: Another run is in progress.
+            RestError: An API request failed.
+        """
+        if not self._cluster.confined_to:
+            lease.wait_for_cleanup(rest)
+            run_namespace.create(rest)
+        self.lease.take()
+        lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
+
+    def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S) -> HealResult:
+        """Roll back the changes of one experiment. The shared namespace and Lease are kept."""
+        result = heal(self.journal, RUNNER, timeout_s=timeout_s, keep=self._shared)
+        if self.lease.taken:
+            self.lease.renew()  # audits come next, and a Lease that nobody could renew for a while is a finding
+        return result
+
+    def end(self) -> None:
+        """Roll back all changes and stop the watchdog, which first keeps retrying any rollback that failed."""
+        self.lease.stop_renewing()
+        result = heal(self.journal, RUNNER, timeout_s=ROLLBACK_TIMEOUT_S)
+        for text in result.failed:
+            logger.warning("not undone: %s; the watchdog keeps trying", text)
+        self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
+
+
+def _warn_of_leftovers(cluster: Cluster) -> None:
+    """Log the pending rollbacks of earlier runs. Preflight can miss them: a stopped instance may have no Node."""
+    try:
+        runs = leftovers.for_cluster(leftovers.find(journal_paths()), cluster)
+    except (StateError, OSError) as error:
+        logger.warning("the journals of earlier runs can't be read: %s", error)
+        return
+    for leftover in runs:
+        if leftover.state is not leftovers.State.RUNNING:
+            logger.warning(
+                "not undone since %s: %s. Run `evenkeel chaos heal`", leftover.run, "; ".join(leftover.changes)
+            )
+
+
+_sessions: dict[tuple[str, ...], SafetySession] = {}
+
+
+def for_cluster(cluster: Cluster) -> SafetySession:
+    """Return the cluster's session with a running watchdog, creating it if necessary.
+
+    Raises `GuardError`, `JournalError` or `StateError` as `SafetySession` does.
+    """
+    key = _key(cluster)
+    session = _sessions.get(key) or SafetySession(cluster)
+    if not session.guard.alive:  # the watchdog was killed, so start another on the same journal
+        session.guard = Guard(session.journal)
+        session.guard.start()
+    _sessions[key] = session
+    return session
+
+
+def end(cluster: Cluster) -> None:
+    """Roll back all changes and stop the watchdog, after the last experiment on a cluster."""
+    session = _sessions.pop(_key(cluster), None)
+    if session is not None:
+        session.end()
+
+
+@atexit.register
+def _stop_watchdogs() -> None:
+    """Stop the watchdogs of clusters for which `end` was not called; they undo what is left."""
+    for session in _sessions.values():
+        session.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
+    _sessions.clear()
+
+
+def _key(cluster: Cluster) -> tuple[str, ...]:
+    reference = cluster.reference()  # it also has what is learned of the nodes later
+    return (
+        reference["provider"],
+        reference["kubeconfig"],
+        reference["context"],
+        reference["identity"],
+        cluster.confined_to,
+    )

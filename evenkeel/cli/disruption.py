@@ -1,0 +1,118 @@
+"""Shared options, set-up and clean-up of the commands that disrupt a cluster."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import typer
+
+from evenkeel.cli import options
+from evenkeel.cli.output import (
+    EXIT_FAILED,
+    EXIT_INTERRUPTED,
+    EXIT_NOTHING_EVALUATED,
+    exit_on_error,
+    print_stderr,
+    wrap_to_terminal,
+)
+
+if TYPE_CHECKING:
+    from evenkeel.chaos.settings import Settings as Settings
+else:
+    Settings = Any  # Typer evaluates annotations at run time, and the real import is slow
+
+
+DISRUPTION_OPTIONS: options.OptionGroup = {
+    "cluster": (options.Cluster, ""),
+    "kubeconfig": (options.Kubeconfig, None),
+    "context": options.option(
+        str, "", "Kubeconfig context. Only an explicitly named cluster is changed.", metavar="NAME"
+    ),
+    "profile": (options.Profile, ""),
+    "run_dir": (options.SamplesDir, None),
+    "allow_disruption": (options.AllowDisruption, False),
+}
+"""The options of every command that changes a cluster."""
+EXPERIMENT_OPTIONS: options.OptionGroup = {
+    "namespace": (options.Namespace, ""),
+    **options.OBSERVATION_OPTIONS,
+    "data_rate": options.option(float, 100.0, "Writes per second, with --data.", min=0.1),
+}
+
+
+def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Command], options.Command]:
+    """Return a decorator that passes `DISRUPTION_OPTIONS` and `extra_options` to a command as `settings`."""
+    return options.with_options(DISRUPTION_OPTIONS | extra_options, "settings", _build_settings)
+
+
+def _build_settings(
+    cluster: str, kubeconfig: Path | None, context: str, run_dir: Path | None, **others: Any
+) -> Settings:
+    """Build the settings from option values. Those in `others` have the same names and types as their settings."""
+    from evenkeel import clusters
+    from evenkeel.chaos.settings import Settings
+
+    logging.basicConfig(level=logging.WARNING, format="%(message)s")
+    logging.getLogger("urllib3").setLevel(logging.ERROR)  # its warnings quote responses, which may echo credentials
+    with exit_on_error(ValueError):
+        provider = clusters.select(cluster, kubeconfig, context, fallback="lab")
+    return Settings(
+        cluster=provider,
+        kubeconfig=str(kubeconfig or ""),
+        context=context,
+        confirmed=bool(context),
+        run_directory=str(run_dir or ""),
+        **others,
+    )
+
+
+@contextmanager
+def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
+    """Prepare the cluster for the experiments `ids`, and clean up after the last one.
+
+    Invalid input and cluster errors end the command with a one-line message and exit code 4.
+    """
+    from evenkeel.chaos import monitoring, progress, runner
+    from evenkeel.chaos.custom import Custom
+    from evenkeel.clusters.cluster import ClusterError
+    from evenkeel.data.catalogue import find
+    from evenkeel.data.system import DataError
+    from evenkeel.prometheus import config_check
+    from evenkeel.safety.lease import LeaseBusyError
+
+    connected = False
+    try:
+        with exit_on_error(
+            runner.UsageError, config_check.MonitoringConfigError, DataError, ClusterError, LeaseBusyError, ValueError
+        ):
+            for experiment_id in ids:
+                _, fault = runner.find_experiment(experiment_id)
+                if isinstance(fault, Custom) and (irreversible := fault.irreversible_actions()):
+                    print_stderr(
+                        f"{experiment_id}: Evenkeel can't undo {', '.join(irreversible)}; "
+                        "only the file's own rollbacks can"
+                    )
+            _ = settings.applications  # raises if an application name is invalid
+            monitoring.check_options(settings)
+            if settings.data:
+                find(settings.data)
+            connected = runner.check_reachable(settings, alone=allowed)
+            with progress.shown(lambda line: print_stderr(wrap_to_terminal(line, hanging=6))):
+                yield
+    finally:
+        if connected and allowed:
+            runner.clean_up(settings)
+
+
+def exit_for_verdicts(verdicts: Collection[str], *, interrupted: bool = False) -> None:
+    """Exit with code 2 if interrupted, 1 if a verdict is `fail`, and 5 if none is `pass`; otherwise return."""
+    if interrupted:
+        raise typer.Exit(EXIT_INTERRUPTED)
+    if "fail" in verdicts:
+        raise typer.Exit(EXIT_FAILED)
+    if "pass" not in verdicts:
+        raise typer.Exit(EXIT_NOTHING_EVALUATED)

@@ -1,0 +1,102 @@
+"""Runs the suites with pytest, isolated from the user's own pytest settings and plugins."""
+
+from __future__ import annotations
+
+import io
+import os
+import sys
+import warnings
+from collections.abc import Sequence
+from contextlib import redirect_stderr, redirect_stdout
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from evenkeel.audit import suites
+from evenkeel.chaos import interrupt
+from evenkeel.cli.output import EXIT_BAD_INPUT
+from evenkeel.installation import content
+from evenkeel.report import recorder
+from evenkeel.result.model import Run
+
+UNUSED_PLUGINS = (
+    *("cacheprovider", "debugging", "doctest", "faulthandler", "junitxml", "legacypath", "logging", "monkeypatch"),
+    *("pastebin", "pytester_assertions", "recwarn", "setuponly", "setupplan", "stepwise", "subtests"),
+    *("threadexception", "tmpdir", "unittest", "unraisableexception", "warnings"),
+)
+"""Built-in pytest plugins that an audit disables. Each costs time at start-up and for every control."""
+
+
+class SessionWatcher:
+    """A pytest plugin that keeps the session's configuration and the reason for an interruption."""
+
+    config: pytest.Config | None = None
+    interruption = ""
+
+    def pytest_configure(self, config: pytest.Config) -> None:
+        """Keep the configuration."""
+        self.config = config
+
+    def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+        """Keep the reason for the interruption."""
+        self.interruption = interrupt.describe(excinfo.value)
+
+
+def run_suites(watcher: SessionWatcher, options: Sequence[str], layers: Sequence[str]) -> int:
+    """Run pytest on the suites of the given layers and return its exit code."""
+    os.environ.pop("PYTEST_ADDOPTS", None)
+    isolated = [
+        f"--rootdir={content.ROOT}",
+        f"--config-file={os.devnull}",
+        "--disable-plugin-autoload",
+        "--import-mode=importlib",
+        "--assert=plain",
+    ]
+    folders = [str(suites.SUITES_DIR / layer) for layer in layers]
+    with interrupt.graceful_shutdown():
+        return int(pytest.main([*isolated, *options, *folders], plugins=[watcher]))
+
+
+@dataclass
+class AuditResult:
+    """The result of an audit. If `run` is None, the options were rejected and the reason is on standard error."""
+
+    exit_code: int
+    run: Run | None = None
+    errors: Sequence[str] = ()  # read and write errors, and the reason for an interruption
+
+
+def audit(options: Sequence[str], run_dir: Path | None = None, custom_suites: Sequence[Path] = ()) -> AuditResult:
+    """Run the audit suites with the given pytest options. Only errors are printed, to standard error.
+
+    `custom_suites` are directories with additional controls, which may have conftest files.
+    """
+    watcher = SessionWatcher()
+    folders = [str(folder.absolute()) for folder in custom_suites]
+    arguments = [
+        f"--confcutdir={os.path.commonpath(folders)}" if custom_suites else "--noconftest",
+        "--capture=no",
+        "--no-summary",  # pytest's output is discarded
+        "-q",
+        *(f"-pno:{name}" for name in UNUSED_PLUGINS if not custom_suites),
+        "-pevenkeel.audit.plugin",
+        "-pevenkeel.impact.plugin",
+        "-pevenkeel.report.recorder",
+        *options,
+        *([f"--run-dir={run_dir}"] if run_dir is not None else []),
+    ]
+    stdout = io.StringIO()
+    stderr = io.StringIO()
+    with redirect_stdout(stdout), redirect_stderr(stderr), warnings.catch_warnings(action="ignore"):
+        exit_code = run_suites(watcher, arguments, (*suites.READ_ONLY_SUITES, *folders))
+    if stderr.getvalue().strip():
+        sys.stderr.write(stderr.getvalue().strip() + "\n")
+    if exit_code == pytest.ExitCode.INTERNAL_ERROR:
+        sys.stderr.write(stdout.getvalue())
+    recorded = recorder.get_recorder(watcher.config) if watcher.config is not None else None
+    if recorded is None:
+        return AuditResult(exit_code)
+    errors = [*recorded.run.problems, *recorded.errors, *filter(None, [watcher.interruption])]
+    rejected = exit_code == EXIT_BAD_INPUT and not errors
+    return AuditResult(exit_code, None if rejected else recorded.run, errors)

@@ -1,0 +1,1 @@
+"""The `evenkeel lab` commands, registered in the entry point group `evenkeel.commands`."""

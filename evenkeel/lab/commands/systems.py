@@ -1,0 +1,87 @@
+"""The commands `evenkeel lab add`, `remove`, `systems` and `url`, which manage the reference architecture's systems."""
+
+from __future__ import annotations
+
+import time
+from typing import Annotated
+
+import typer
+
+from evenkeel.cli.options import Json
+from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_json, print_stderr
+from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.rest import RestError
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems import deploy
+from evenkeel.lab.systems.catalogue import find, systems, with_dependencies
+from evenkeel.lab.systems.system import Component, System
+
+app = typer.Typer()
+_MIB = 1 << 20
+
+Names = Annotated[list[str], typer.Argument(metavar="NAME…", help="As `evenkeel lab systems` shows them.")]
+
+
+@app.command()
+@exit_on_error(ClusterError, code=EXIT_FAILED)
+def add(names: Names) -> None:
+    """Start systems of the reference architecture in the lab, with those that they need, and wait until they serve.
+
+    The first time an image is assembled from Debian's packages, which takes a minute or two.
+    """
+    lab, _ = _open(names)
+    for system in with_dependencies(names):
+        started_at = time.monotonic()
+        deploy.add(lab, system, print_stderr)
+        print_stderr(f"{system.title} serves after {time.monotonic() - started_at:.1f} s")
+        if isinstance(system, System):
+            print_stderr(f"  `evenkeel lab url {system.name}` prints the URL that clients use")
+
+
+@app.command()
+@exit_on_error(ClusterError, code=EXIT_FAILED)
+def remove(names: Names) -> None:
+    """Remove systems from the lab, with all that they have stored."""
+    lab, selected = _open(names)
+    for system in selected:
+        deploy.remove(lab, system)
+        print_stderr(f"{system.title} is removed")
+
+
+@app.command("systems")
+def list_(as_json: Json = False) -> None:
+    """List the systems that `evenkeel lab add` knows."""
+    rows = []
+    for system in systems().values():
+        pods, memory = system.size()
+        memory //= _MIB
+        summary = {"name": system.name, "title": system.title, "purpose": system.purpose}
+        rows.append({**summary, "pods": pods, "memory_mib": memory, "needs": system.depends_on})
+        if not as_json:
+            needs = f"; needs {', '.join(system.depends_on)}" if system.depends_on else ""
+            typer.echo(
+                f"{system.name:<14} {system.purpose:<12} {pods:>2} pods, {memory:>4} MiB   {system.title}{needs}"
+            )
+    if as_json:
+        print_json(rows)
+
+
+@app.command()
+@exit_on_error(ClusterError, code=EXIT_FAILED)
+def url(name: Annotated[str, typer.Argument(help="As `evenkeel lab systems` shows it.")]) -> None:
+    """Print the URL that clients on this machine use, with the password in it."""
+    lab, (system,) = _open([name])
+    if not isinstance(system, System):
+        exit_with_error(f"{system.title} has no clients of its own")
+    try:
+        typer.echo(system.client_url(deploy.system_access(lab)))
+    except RestError as error:
+        exit_with_error(
+            f"{system.title} has no password yet; run `evenkeel lab add {name}` first ({error})", EXIT_FAILED
+        )
+
+
+def _open(names: list[str]) -> tuple[Lab, list[Component]]:
+    with exit_on_error(ClusterError):
+        selected = [find(name) for name in names]
+    return Lab.open(), selected

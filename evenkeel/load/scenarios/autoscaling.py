@@ -1,0 +1,150 @@
+"""ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
+from evenkeel.kube.rest import resource_path
+from evenkeel.load.context import LoadContext, LoadTestError
+from evenkeel.load.evaluation import Evaluation
+from evenkeel.load.recording import Recording, ServiceRecording
+from evenkeel.load.sampler import Workload
+from evenkeel.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
+from evenkeel.load.traffic import Traffic
+
+MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
+STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
+POD_CPU = "60m"  # each pod's request and limit; the autoscaler targets 60 % of it
+PEAK_RATE = 40.0  # requests a second
+BASE_RATE = 4.0
+LATENCY_TARGET_S = 0.5  # the limit of p95 latency
+HOLD_S = 60.0
+# For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
+OWN_WARM_S = 20.0
+OWN_HOLD_S = 240.0
+OWN_COOL_S = 420.0
+TRAFFIC_BY_VARIANT: dict[str, dict[str, Any]] = {
+    "reference": {"shape": "step", "warm": 6, "hold": HOLD_S, "cool": 60},
+    "no-requests": {"shape": "step", "warm": 4, "hold": 30, "cool": 1},
+    "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20, "parameters": {"teeth": 3}},
+}
+
+
+class Autoscaling(LoadScenario):
+    """A scenario that sends CPU-heavy requests at a low rate, then at a peak rate, then at the low rate again."""
+
+    name = "autoscaling"
+    title = "A service scales up under CPU load and down after it"
+    controls = ("ELA-01", "ELA-02")
+    variants = {
+        "reference": "pods with CPU requests, an autoscaler that scales up at once and down after 10 s",
+        "no-requests": "pods without CPU requests: the autoscaler can't compute their utilization",
+        OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --host: loaded, but not changed",
+        "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
+    }
+    takes_s = 150
+
+    def run(self, context: LoadContext) -> None:
+        if context.variant == OWN_SERVICE_VARIANT:
+            subject, traffic = _watch_own_service(context)
+        else:
+            deployment, service = context.manifest()
+            container = deployment["spec"]["template"]["spec"]["containers"][0]
+            container["resources"]["requests"]["cpu"] = container["resources"]["limits"]["cpu"] = POD_CPU
+            if context.variant == "no-requests":
+                container["resources"] = {}
+            scaler = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
+            subject = context.deploy(deployment, service, *scaler, scaler="subject")
+            traffic = Traffic(
+                user="cpu",
+                host=context.node_port_url(),
+                peak=PEAK_RATE,
+                base=BASE_RATE,
+                **TRAFFIC_BY_VARIANT[context.variant],
+            )
+        context.values["hold_s"] = traffic.hold
+        locust = context.start_traffic(subject.deployment, traffic)
+        context.wait("the load is at its peak", lambda: any(s.asked >= traffic.peak for s in locust.seconds()), 60)
+        peak_start = next(float(s.t) for s in locust.seconds() if s.asked >= traffic.peak)
+        context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
+        locust.wait()
+        context.mark("ended", "the observation ends")
+
+    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+        track = recording.subject
+        peak_start, _ = recording.span
+        peak_end = peak_start + recording.values["hold_s"]
+        min_replicas = int(recording.values.get("least", MIN_REPLICAS))
+        sizes = [sample.wanted or 0 for sample in track.samples_between(peak_start, peak_end)] or [0]
+        _evaluate_scale_up(track, peak_start, peak_end, sizes, evaluation)
+        evaluation.control = "ELA-02"
+        if sizes[-1] <= min_replicas:
+            evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
+            return
+        scaled_down_at = track.first_time(peak_end + 1, lambda sample: sample.wanted == sample.total == min_replicas)
+        evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, scaled_down_at, 60)
+        evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
+        direction_changes = track.direction_changes(peak_start)
+        evaluation.add_figure(
+            "turns", f"the number of replicas changed direction {direction_changes} time(s)", direction_changes, 1
+        )
+        decided_at = track.first_time(peak_end + 1, lambda sample: (sample.wanted or sizes[-1]) < sizes[-1])
+        if decided_at is not None and "least" not in recording.values:  # the user's own window is not known
+            waited = round(decided_at - peak_end, 2)
+            description = f"it began to scale down {waited:.1f} s after the load had ended"
+            evaluation.add_figure(
+                "window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True
+            )
+
+
+def _evaluate_scale_up(
+    track: ServiceRecording, peak_start: float, peak_end: float, sizes: list[int], evaluation: Evaluation
+) -> None:
+    """Add the figures of scaling up, between the start and the end of the peak load."""
+    before = track.samples_between(end=peak_start)
+    final = sizes[-1]
+    initial = before[-1].total if before else MIN_REPLICAS
+    decided_at = track.first_time(peak_start, lambda sample: (sample.decided or 0) > initial)
+    all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
+    evaluation.add_duration("decision", "the autoscaler asked for more pods", peak_start, decided_at, 35, "detected")
+    first_ready_at = track.first_time(peak_start, lambda sample: sample.ready > initial)
+    evaluation.add_duration("first-pod-ready", "a new pod was Ready", peak_start, first_ready_at, 45, "acted")
+    evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, 60)
+    target = evaluation.latency_target_s = evaluation.limit("latency-target", LATENCY_TARGET_S)
+    recovered_at = None if all_ready_at is None else track.latency_recovery_time(decided_at or peak_start, target)
+    evaluation.add_duration("latency-back", f"p95 was within {target:g} s again", peak_start, recovered_at, 60)
+    evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
+    description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
+    evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
+
+
+def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
+    """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it with the traffic to send.
+
+    Raises:
+        LoadTestError: No HorizontalPodAutoscaler targets the Deployment.
+        RestError: An API request failed.
+    """
+    settings = context.settings
+    app = context.settings.applications[0]
+    path = resource_path("autoscaling/v2/horizontalpodautoscalers", app.namespace)
+    for scaler in context.rest.items(path, HorizontalPodAutoscaler):
+        target = scaler.spec.scale_target_ref
+        if (target.kind, target.name) == ("Deployment", app.name):
+            break
+    else:
+        raise LoadTestError(f"no HorizontalPodAutoscaler in {app.namespace} scales {app.name}: create one first")
+    context.values["least"] = scaler.min_replicas
+    subject = Workload(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
+    context.watch(subject, every_s=1.0)
+    return subject, Traffic(
+        shape="step",
+        host=settings.app_url,
+        peak=settings.load_peak,
+        base=settings.load_base,
+        parameters={"path": settings.load_path},
+        warm=OWN_WARM_S,
+        hold=OWN_HOLD_S,
+        cool=OWN_COOL_S,
+    )

@@ -1,0 +1,88 @@
+"""Merges several runs of one cluster into one run with a single report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+import msgspec
+
+from evenkeel.report.wording import VERDICTS
+from evenkeel.result.matrix import Matrix
+from evenkeel.result.model import Control, Run, State
+
+
+class JoinError(Exception):
+    """The runs cannot be joined."""
+
+
+def join(parts: Sequence[Run], name: str) -> Run:
+    """Merge `parts` into one run with the id `name`. A control that was evaluated repeatedly gets its worst verdict.
+
+    Raises:
+        JoinError: The runs differ in cluster, profile or timings.
+    """
+    parts = sorted(parts, key=lambda run: run.started)
+    last = parts[-1]
+    for part in parts:
+        if (part.cluster.provider, part.cluster.label) != (last.cluster.provider, last.cluster.label):
+            raise JoinError(
+                f"cannot join runs from different clusters: {part.id} ({part.cluster.label}), "
+                f"{last.id} ({last.cluster.label}); name runs of one cluster"
+            )
+        if (part.profile, part.timings) != (last.profile, last.timings):
+            raise JoinError(
+                f"cannot join runs with different profiles or timings: {part.id}, {last.id}; "
+                "repeat one with the settings of the other"
+            )
+    finish_times = [part.finished for part in parts]
+    run = msgspec.structs.replace(
+        last,
+        id=name,
+        state=State.FINISHED if all(part.state is State.FINISHED for part in parts) else State.INTERRUPTED,
+        started=parts[0].started,
+        finished=None if None in finish_times else max(filter(None, finish_times)),
+        strict=any(part.strict for part in parts),
+        controls=_merge_controls(control for part in parts for control in part.controls),
+        experiments=[result for part in parts for result in part.experiments],
+        loads=[result for part in parts for result in part.loads],
+        matrix=_merge_matrices([part.matrix for part in parts if part.matrix is not None]),
+        earlier=None,
+        problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),
+    )
+    run.summarize(_worst_exit_code([part.summary.exit_code for part in parts]))
+    return run
+
+
+def _merge_controls(controls: Iterable[Control]) -> list[Control]:
+    by_id: dict[str, Control] = {}
+    for control in controls:
+        by_id[control.id] = _merge_pair(by_id[control.id], control) if control.id in by_id else control
+    return list(by_id.values())
+
+
+def _merge_pair(first: Control, second: Control) -> Control:
+    """Return the control with the worse verdict, with the findings of both."""
+    worse, better = sorted((first, second), key=lambda control: VERDICTS.index(control.verdict))
+    return msgspec.structs.replace(
+        worse,
+        findings=[*worse.findings, *(finding for finding in better.findings if finding not in worse.findings)],
+        checked={kind: max(c.checked.get(kind, 0) for c in (first, second)) for kind in first.checked | second.checked},
+        duration_s=first.duration_s + second.duration_s,
+    )
+
+
+def _merge_matrices(parts: Sequence[Matrix]) -> Matrix | None:
+    """Return a matrix with the most recent row of every service."""
+    if not parts:
+        return None
+    rows = {row.name: row for part in parts for row in part.rows}
+    assumed = dict.fromkeys(assumption for part in parts for assumption in part.assumed)
+    return Matrix(rows=list(rows.values()), assumed=list(assumed), reason="" if rows else parts[-1].reason)
+
+
+def _worst_exit_code(codes: Sequence[int | None]) -> int | None:
+    """Return the worst exit code, or None if a run did not end.
+
+    From worst to best: a failure, an aborted run, success, nothing evaluated.
+    """
+    return None if None in codes else next((code for code in (1, 2, 3, 4, 0, 5) if code in codes), None)

@@ -1,0 +1,132 @@
+"""The top of the HTML report: the failure matrix, the details of each cell, and what to fix first."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import yaml
+
+from evenkeel.report import matrix, timeline, wording
+from evenkeel.report.matrix import Fix
+from evenkeel.report.measurement import Measurement, worst_measurement
+from evenkeel.result.matrix import Cell, Matrix, Patch, Row, Scenario
+from evenkeel.result.model import Finding, Run
+
+MAX_SERVICES = 40  # the worst first
+MAX_FIXES = 6
+MAX_FINDINGS = 8  # per service that is down
+
+
+@dataclass(frozen=True)
+class Overview:
+    """The data and queries that the failure matrix template needs."""
+
+    run: Run
+    scenarios: Sequence[Scenario]
+    rows: Sequence[Row]
+    omitted_services: int  # these are only in run.json
+    fixes: Sequence[Fix]
+    cells_over_limit: int
+    cell_count: int
+
+    @property
+    def tested_cells(self) -> int:
+        """The number of displayed cells that have a measurement."""
+        return sum(self.measurement(row, cell) is not None for row in self.rows for cell in row.cells)
+
+    @property
+    def fixed_cells(self) -> int:
+        """The number of cells that the listed fixes bring within their limit."""
+        return sum(fix.clears for fix in self.fixes)
+
+    @property
+    def effort(self) -> str:
+        """A phrase that counts the objects to edit for the listed fixes, and the available patches."""
+        objects = sum(len(fix.objects) for fix in self.fixes)
+        patched = sum(len(fix.patched) for fix in self.fixes)
+        ready = "all" if patched == objects > 1 else patched or "none"
+        return f"{wording.count(objects, 'object')} to edit, with a patch ready for {ready}"
+
+    def measurement(self, row: Row, cell: Cell) -> Measurement | None:
+        """Return the worst measurement of a cell, or None if it was not tested."""
+        return worst_measurement(row, cell, self.run.experiments)
+
+    def events(self, measurement: Measurement) -> list[timeline.Event]:
+        """Return the events of the experiment that produced a measurement."""
+        return timeline.events(self.run.experiments[measurement.number - 1])
+
+    def fix_number(self, cell: Cell) -> int:
+        """Return the position, from 1, of the fix for `cell` in `fixes`, or 0 if none is listed."""
+        remedy = cell.causes[0].remedy if cell.over and cell.causes else ""
+        return next((number for number, fix in enumerate(self.fixes, 1) if fix.remedy == remedy), 0)
+
+    def change(self, row: Row, scenario: Scenario | None = None) -> str:
+        """Return "worse" or "better" compared with the earlier run, or an empty string.
+
+        Without a scenario, the result says whether the whole service went down or recovered.
+        """
+        for change in self.run.earlier.losses if self.run.earlier is not None else ():
+            if (change.service, change.loss) == (row.name, scenario):
+                return "worse" if change.worse else "better"
+        return ""
+
+    def findings(self, row: Row) -> list[tuple[str, Finding]]:
+        """Return (control id, finding) for the service's workloads and for any object with the service's name."""
+        return [
+            (control.id, finding)
+            for control in self.run.controls
+            for finding in control.findings
+            if finding.object in row.workloads or finding.object.partition(" ")[2] == row.name
+        ][:MAX_FINDINGS]
+
+    def test_command(self, row: Row, cell: Cell) -> str:
+        """Return the command that causes and measures the cell's scenario; empty if there is none."""
+        if not cell.fault or not row.probed_as:
+            return ""
+        cluster = self.run.cluster
+        context = shlex.quote(cluster.name) if cluster.provider == "kubeconfig" else "CONTEXT"
+        cluster_options = "" if cluster.provider == "lab" else f" --context {context}"
+        if cluster.namespace:
+            cluster_options += f" -n {shlex.quote(cluster.namespace)}"
+        if row.shared:
+            return f"evenkeel chaos run {cell.fault}{cluster_options} --allow-disruption"
+        supported_kinds = ["Deployment"] if cell.loss is Scenario.ROLLOUT else ["Deployment", "StatefulSet"]
+        if len(row.workloads) != 1 or row.workloads[0].partition(" ")[0] not in supported_kinds:
+            return ""  # faults are aimed at one workload
+        name = row.name if "/" in row.name else f"NAMESPACE/{row.name}"
+        return f"evenkeel prove {shlex.quote(name)} --loss {cell.loss.value}{cluster_options} --allow-disruption"
+
+
+def build(run: Run) -> Overview:
+    """Return the overview of a run."""
+    rows = matrix.worst_first((run.matrix or Matrix()).rows)
+    applications = [row for row in rows if not row.shared]
+    shared = [row for row in rows if row.shared]
+    cells = [cell for row in rows for cell in row.cells]
+    return Overview(
+        run=run,
+        scenarios=matrix.columns(rows),
+        rows=applications[:MAX_SERVICES] + shared,  # shared services are always shown
+        omitted_services=len(applications[MAX_SERVICES:]),
+        fixes=matrix.fixes(rows, run.controls)[:MAX_FIXES],
+        cells_over_limit=sum(cell.over for cell in cells),
+        cell_count=len(cells),
+    )
+
+
+def as_yaml(patch: Patch) -> str:
+    """Return the patch as YAML, with collections of scalars in flow style."""
+    return yaml.safe_dump(patch.manifest, sort_keys=False, default_flow_style=None, allow_unicode=True, width=76)
+
+
+def patch_command(patch: Patch) -> str:
+    """Return the kubectl command that applies the patch from `patch.yaml`."""
+    if patch.new:
+        return "kubectl apply -f patch.yaml"
+    metadata = patch.manifest["metadata"]
+    kind = str(patch.manifest["kind"]).lower()
+    name = shlex.quote(str(metadata["name"]))
+    namespace_option = f" -n {shlex.quote(str(metadata['namespace']))}" if metadata.get("namespace") else ""
+    return f"kubectl patch {kind} {name}{namespace_option} --patch-file patch.yaml"

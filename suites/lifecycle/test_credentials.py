@@ -1,0 +1,78 @@
+"""Credentials and permissions: a stolen credential gives little access, and not for long."""
+
+from __future__ import annotations
+
+from evenkeel.audit.fixtures import Expect, View, Workload, Workloads, control
+from evenkeel.audit.lifecycle import access_keys, access_rights, argocd, kubevela
+from evenkeel.snapshot.snapshot import Unreadable
+
+DELIVERY_TOOLS = ("flux", "argocd")
+"""`app.kubernetes.io/part-of` of tools that deliver applications, and so need the right to create anything."""
+OCM_NAMESPACE_PREFIX = "open-cluster-management"
+
+
+@control(
+    "LCM-05",
+    "No Secret holds a token that never expires or a cluster's credentials, and no workload is cluster-admin",
+    severity="high",
+    reason="An attacker who gets into a pipeline or a pod can use all its credentials for as long as they are valid.",
+    remedy="Use short-lived tokens (TokenRequest, OIDC), let clusters pull their applications, and list verbs and "
+    "resources in roles instead of *.",
+    source="S1-3, S1-9, S1-11, S3-20",
+)
+def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expect: Expect) -> None:
+    """No Secret in scope may hold a service account token (recognised by its type or the annotation
+    kubernetes.io/service-account.name). None may hold the credentials of a cluster (recognised by the labels of Argo CD
+    and KubeVela, and by the names in `lifecycle.cluster_keys`), unless they are rotated or belong to a cluster that
+    this one provisions. No service account of a workload may be bound, directly or through a group, to cluster-admin or
+    to a rule that can write every resource (`*`) of all API groups, or of a group that allows privilege escalation
+    (core, apps, batch, extensions, rbac.authorization.k8s.io, admissionregistration.k8s.io). Delivery tools (Argo CD,
+    Flux, KubeVela, the agents of Open Cluster Management) are accepted, and the report notes them. A role that is not
+    in the manifests is unknown.
+    """
+    _check_secrets(workloads, expect)
+    checked_accounts: set[tuple[str, str]] = set()
+    for workload in workloads.all():
+        account = (workload.namespace, workload.spec.effective_service_account)
+        bindings = access_rights.unrestricted_bindings(workload)
+        expect(workload, True)
+        if bindings and _is_delivery_tool(workload):
+            expect.note(f"accepted: {workload.reference} may do everything, because it delivers applications")
+            continue
+        account_name = f"service account {'/'.join(account)} (of {workload.reference})"
+        for binding, path, value, scope in bindings if account not in checked_accounts else ():
+            if scope:
+                expect(binding, False, f"{account_name} may write {scope}: {value}", path=path, value=value)
+            else:
+                expect.uncertain(binding, f"gives {account_name} {value}, which is not in these manifests")
+        checked_accounts.add(account)
+
+
+def _check_secrets(view: View, expect: Expect) -> None:
+    try:
+        for secret in access_keys.long_lived_tokens(view):
+            account = secret.annotations.get(access_keys.SERVICE_ACCOUNT_ANNOTATION, "")
+            message = f"holds a token of service account {account or '?'} that never expires"
+            expect(
+                secret,
+                False,
+                message,
+                path=f"metadata.annotations[{access_keys.SERVICE_ACCOUNT_ANNOTATION}]",
+                value=account,
+            )
+        for secret, path in access_keys.cluster_credentials(view):
+            if not view.profile.in_scope(secret.namespace):
+                continue
+            if access_keys.CLUSTER_API_LABEL in secret.labels:
+                expect.note(f"accepted: {secret.reference} holds the credentials of a cluster that this one provisions")
+            else:
+                expect(secret, False, "holds the credentials of a whole cluster", path=path, value=secret.name)
+    except Unreadable as error:
+        expect.uncertain("Secrets", str(error))
+
+
+def _is_delivery_tool(workload: Workload) -> bool:
+    labels = {**workload.pod_labels, **workload.labels}
+    if labels.get("app.kubernetes.io/part-of") in DELIVERY_TOOLS or workload.namespace.startswith(OCM_NAMESPACE_PREFIX):
+        return True
+    return bool(argocd.component_name(workload) or kubevela.core_controllers([workload]))

@@ -1,0 +1,96 @@
+"""Whether the cluster and its applications survive the loss of workers, by failure or by maintenance."""
+
+from __future__ import annotations
+
+from evenkeel.audit.fixtures import Expect, control
+from evenkeel.chaos.evaluation import evaluate_application
+from evenkeel.chaos.plugin import Run
+
+
+@control(
+    "REC-04",
+    "A worker that loses power causes no outage beyond its recovery objective, and its pods are replaced in time",
+    severity="high",
+    reason="Until the failure is noticed, the node's pods stay endpoints, and clients are still sent to them.",
+    remedy="Let the ingress check each backend often and retry on another one; shorten node-monitor-grace-period and "
+    "the toleration of the unreachable taint; spread replicas over nodes.",
+    source="F-04; S0-13, S0-31, S1-4",
+)
+def test_worker_power_cut_is_survived(run: Run, expect: Expect) -> None:
+    """The worker with the most pods of the monitored application loses power. Every target's longest outage must stay
+    within the profile's recovery objectives for F-04, and as many replicas as before must be Ready in time on other
+    nodes.
+    """
+    evaluate_application(run("node-power-cut"), expect)
+
+
+@control(
+    "REC-05",
+    "A worker that reboots comes back by itself, without an outage beyond its recovery objective",
+    severity="high",
+    reason="Kernels crash or are updated. A node that doesn't start by itself is missing until someone repairs it.",
+    remedy="Start the container runtime and the kubelet at boot, keep what they need on disk, and let the ingress "
+    "check its backends.",
+    source="F-05; S0-13, S1-4",
+)
+def test_rebooted_worker_rejoins(run: Run, expect: Expect) -> None:
+    """The worker with the most pods of the monitored application loses power and gets it back at once. Outages must
+    stay within the profile's recovery objectives for F-05, and as many replicas as before must be Ready in time, on any
+    node.
+    """
+    evaluate_application(run("node-reboot"), expect)
+
+
+@control(
+    "REC-06",
+    "Containers keep serving when the kubelet or the container runtime stops",
+    severity="high",
+    reason="Every upgrade of a node restarts both. Running containers must not be affected.",
+    remedy="Use a container runtime whose containers survive its restart, let the ingress check its backends itself, "
+    "and run replicas on several nodes.",
+    source="F-06; S0-13, S1-17",
+    set="complete",
+)
+def test_containers_keep_serving_without_kubelet_or_runtime(run: Run, expect: Expect) -> None:
+    """On the worker with the most pods of the monitored application the kubelet is stopped, and in a second experiment
+    the container runtime. No target's outage may be longer than the profile's recovery objectives for F-06, also while
+    they start again.
+    """
+    evaluate_application(run("kubelet-stop", target="kubelet"), expect)
+    evaluate_application(run("kubelet-stop", target="runtime"), expect)
+
+
+@control(
+    "REC-08",
+    "A worker can be drained without one failed request",
+    severity="high",
+    reason="Drains are planned and frequent. If they cause errors, nodes are updated too rarely.",
+    remedy="Run two replicas or more, with a disruption budget that allows an eviction, a readiness probe, and a "
+    "graceful shutdown: a preStop sleep, or a server that keeps serving after SIGTERM until it is no longer an "
+    "endpoint.",
+    source="F-08; S0-24, S0-31",
+)
+def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
+    """The worker with the most pods of the monitored application is cordoned and drained through the Eviction API,
+    which honours disruption budgets. No target's outage may be longer than the profile's recovery objectives for F-08.
+    """
+    evaluate_application(run("node-drain"), expect)
+
+
+@control(
+    "REC-09",
+    "The loss of a whole zone is survived within its recovery objectives",
+    severity="high",
+    reason="The nodes of a zone share power and switches, so they can fail together. That may take etcd's leader, "
+    "other leaders and a part of every application at the same moment.",
+    remedy="Use three zones with one control-plane node each, spread replicas over zones, and use a load balancer with "
+    "frequent health checks.",
+    source="F-09; S0-13, S1-4",
+)
+def test_zone_outage_is_survived(run: Run, expect: Expect) -> None:
+    """Every node of the etcd leader's zone loses power at once. Reads, writes and the application must work again
+    within the profile's recovery objectives for F-09, and leaders must be replaced in time. No acknowledged write may
+    be lost, there may never be two leaders at once, and as many replicas as before must become Ready in the remaining
+    zones.
+    """
+    evaluate_application(run("zone-outage", target="leader"), expect)

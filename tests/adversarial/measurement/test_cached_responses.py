@@ -1,0 +1,21 @@
+"""The application is down, but a cache in front of it keeps returning 200."""
+
+from __future__ import annotations
+
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.settings import Settings
+from tests.adversarial.measurement.conftest import OnInjection
+from tests.prober.local_server import LocalServer
+
+pytestmark = pytest.mark.timed
+
+
+def test_result_is_unknown_when_responses_come_from_a_cache(
+    app_settings: Settings, application: LocalServer, on_injection: OnInjection
+) -> None:
+    on_injection(lambda: setattr(application, "mode", "cached"))
+    result = runner.run("pod-kill", app_settings)
+    assert result.verdict == "unknown", result.reason
+    assert "came from a cache" in result.reason

@@ -1,0 +1,23 @@
+"""An experiment in which no probed target has a recovery objective verifies nothing."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.faults.pods.pod_kill import PodKill
+from evenkeel.chaos.settings import Settings
+
+pytestmark = pytest.mark.timed
+
+
+def test_result_is_unknown_when_no_target_has_a_recovery_objective(
+    settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    disruption = replace(PodKill.disruption, stopped_probes=frozenset({"api-read", "api-write", "app"}))
+    monkeypatch.setattr(PodKill, "disruption", disruption)
+    result = runner.run("pod-kill", settings)
+    assert result.verdict == "unknown"
+    assert "no target had a recovery objective" in result.reason

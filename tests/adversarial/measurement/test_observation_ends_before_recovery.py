@@ -1,0 +1,33 @@
+"""The prober is killed, so the observation ends before the recovery. That is not a failure of the cluster."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.pods.pod_kill import PodKill
+from evenkeel.chaos.observing.observer import PODS
+from evenkeel.chaos.result import unix
+from evenkeel.chaos.settings import Settings
+from tests.adversarial.measurement.conftest import OnInjection, signal_prober
+
+pytestmark = pytest.mark.timed
+
+
+@pytest.mark.rerun_if_cpu_starved(reason="asserts that the observation ends within 3 s")
+def test_unobserved_recovery_is_unknown_when_the_prober_was_killed(
+    lenient_settings: Settings, on_injection: OnInjection, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pending_steps = [Step("recovered", None, "replacement-ready", "a replacement pod is Ready", poller=PODS)]
+    monkeypatch.setattr(PodKill, "observers", (Steps(lambda _: pending_steps),))
+    on_injection(lambda: signal_prober(signal.SIGKILL))
+    result = runner.run("pod-kill", lenient_settings)
+    assert result.verdict == "unknown", result.reason
+    assert "killed by SIGKILL" in result.reason
+    assert result.injected is not None
+    assert result.healed is not None
+    assert unix(result.healed) - unix(result.injected) < 3.0, "as long as the observation lasts otherwise"

@@ -1,0 +1,40 @@
+"""The machine is suspended for an hour, which the monotonic clock does not count. The clocks are simulated."""
+
+from __future__ import annotations
+
+import time
+
+import msgspec
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.settings import Settings
+from evenkeel.prober.prober import Prober
+from evenkeel.prober.sample import Recording, suspended_s
+
+pytestmark = pytest.mark.timed
+
+
+def test_suspended_time_is_the_difference_between_two_clocks(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    before = suspended_s()
+    real_gettime = time.clock_gettime
+    monkeypatch.setattr(time, "clock_gettime", lambda clock: real_gettime(clock) + 3600.0)
+    assert suspended_s() - before == pytest.approx(3600.0, abs=1.0)
+
+
+def test_result_is_unknown_when_the_machine_was_suspended(
+    lenient_settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    read = Prober.recording
+
+    def recording_with_suspend(prober: Prober) -> Recording:
+        recording = read(prober)
+        ended = recording.suspended_s is not None
+        return msgspec.structs.replace(recording, suspended_s=3600.0 if ended else None)
+
+    monkeypatch.setattr(Prober, "recording", recording_with_suspend)
+    result = runner.run("pod-kill", lenient_settings)
+    assert result.verdict == "unknown", result.reason
+    assert "suspended for 3600.0 s" in result.reason

@@ -1,0 +1,35 @@
+"""The wall clock goes back one hour at the injection. This is simulated in the test process only."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.result import unix
+from evenkeel.chaos.settings import Settings
+from tests.adversarial.measurement.conftest import OnInjection
+from tests.chaos.fake_api import FakeApi
+
+pytestmark = pytest.mark.timed
+
+
+@pytest.mark.parametrize(("outage_s", "verdict"), [(0.0, "pass"), (0.6, "fail")])
+@pytest.mark.rerun_if_cpu_starved(reason="expects a pass within the recovery objective")
+def test_wall_clock_change_does_not_affect_the_verdict(
+    api: FakeApi,
+    settings: Settings,
+    on_injection: OnInjection,
+    monkeypatch: pytest.MonkeyPatch,
+    outage_s: float,
+    verdict: str,
+) -> None:
+    api.app_outage_s = outage_s
+    real_time = time.time
+    on_injection(lambda: monkeypatch.setattr(time, "time", lambda: real_time() - 3600.0))
+    result = runner.run("pod-kill", settings)
+    assert result.verdict == verdict, result.reason
+    assert result.started is not None
+    assert result.finished is not None
+    assert 0.0 < unix(result.finished) - unix(result.started) < 60.0

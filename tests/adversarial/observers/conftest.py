@@ -1,0 +1,12 @@
+"""Fixtures for the tests of observers."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.adversarial.observers.prometheus import PrometheusHarness
+
+
+@pytest.fixture
+def harness(monkeypatch: pytest.MonkeyPatch) -> PrometheusHarness:
+    return PrometheusHarness(monkeypatch)

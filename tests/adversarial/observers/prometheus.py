@@ -1,0 +1,118 @@
+"""A fake Prometheus and a fake clock for testing the corroboration of a pod-kill experiment."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from types import SimpleNamespace
+from typing import Any, cast
+
+import msgspec
+import pytest
+
+from evenkeel import profile as profiles
+from evenkeel.chaos.corroboration import corroborate
+from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.result import Check, Corroboration
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.prometheus.client import ClockOffset
+from evenkeel.prometheus.series import Series
+
+# Times on the monotonic clock. The wall clock is one day ahead.
+INJECTED = 1000.0
+HEALTHY = 1010.0
+QUERIED = 1014.0
+DAY = 86400.0
+UP = "up"
+REPLICAS = "kube_deployment_status_replicas_ready"
+
+
+class FakeTime:
+    """A replacement for the `time` module that advances only in `sleep`."""
+
+    def __init__(self) -> None:
+        self.now = QUERIED
+        self.offset_s = 0.0
+
+    def monotonic(self) -> float:
+        return self.now
+
+    def time(self) -> float:
+        return self.now + DAY + self.offset_s
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds
+
+
+def labels(metric: str) -> dict[str, str]:
+    """Return the labels of the metric's only series."""
+    return {UP: {"job": "kubelet", "node": "worker-1", "instance": "192.0.2.1:10250"}}.get(metric, {"code": "200"})
+
+
+class FakePrometheus:
+    """A fake Prometheus that scrapes once per second.
+
+    `scraped(metric, at)` decides whether there is a sample at the monotonic time `at`.
+    """
+
+    def __init__(self, time: FakeTime) -> None:
+        self.address = "http://prometheus.test:9090"
+        self.labels: Mapping[str, str] = labels(UP)
+        self.scraped: Callable[[str, float], bool] = lambda metric, at: True
+        self.ahead: Callable[[], float] = lambda: 0.0
+        self._time = time
+
+    def clock(self) -> ClockOffset:
+        return ClockOffset(ahead_s=self.ahead(), error_s=0.001)
+
+    def samples(self, selector: str, at: float, over_s: float) -> list[Series]:
+        metric = re.split(r"\W", selector)[0]
+        now = min(self._time.monotonic(), at - DAY)
+        times = [float(t) for t in range(int(at - DAY - over_s), int(now) + 1) if self.scraped(metric, t)]
+        if not times or metric not in (UP, REPLICAS):
+            return []
+        value = 1.0 if metric == UP else 4.0
+        return [
+            Series(
+                labels=self.labels if metric == UP else labels(metric),
+                times=[t + DAY for t in times],
+                values=[value] * len(times),
+            )
+        ]
+
+    def value(self, query: str, at: float) -> float | None:
+        return 100.0 if "increase" in query or "count" in query else None
+
+
+class PrometheusHarness:
+    """A harness that corroborates an experiment against the fake Prometheus."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.time = FakeTime()
+        self.prometheus = FakePrometheus(self.time)
+        monkeypatch.setattr(corroborate, "time", self.time)
+        monkeypatch.setattr(corroborate, "prometheus_for", lambda *_: self.prometheus)
+
+    def corroborate(self) -> tuple[Corroboration, Check]:
+        """Return the corroboration and the check derived from it."""
+        node = msgspec.convert({"metadata": {"name": "worker-1"}, "status": {"addresses": []}}, Node)
+        run: Any = SimpleNamespace(
+            settings=SimpleNamespace(prometheus_url=self.prometheus.address),
+            context=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
+            profile=profiles.load("lab"),
+            clock=SimpleNamespace(wall=lambda monotonic: monotonic + DAY),
+            injected=INJECTED,
+            healthy=HEALTHY,
+            steady_since=INJECTED - 5,
+            probed_until=NEVER,
+        )
+        corroboration, checks = corroborate.corroborate(cast("ExperimentRun", run), [])
+        return corroboration, next(check for check in checks if check.name == corroborate.NAME)
+
+    def assert_rejected(self, reason: str) -> None:
+        """Assert that Prometheus is rejected as unreliable for the given reason."""
+        corroboration, check = self.corroborate()
+        assert (check.verdict, check.judged, corroboration.statements) == ("not-applicable", False, []), check.message
+        assert "can't be relied on" in corroboration.reason
+        assert reason in corroboration.reason, corroboration.reason

@@ -1,0 +1,61 @@
+"""Readiness under load is proven only if pods were sampled throughout, whatever the metrics API returns."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from evenkeel.clusters import open_cluster
+from evenkeel.kube.rest import Rest
+from evenkeel.load.recording import Recording, ServiceRecording, TimelineMark
+from evenkeel.load.sampler import Sampler, Workload, WorkloadSample
+from tests.chaos.fake_api import FakeApi
+
+pytestmark = pytest.mark.timed
+
+
+METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/reference/pods"
+
+
+def recording(*sample_times: float) -> Recording:
+    samples = [WorkloadSample(at=at) for at in sample_times]
+    failed = [WorkloadSample(at=12.0, trouble="GET pods: no answer")]
+    recording = ServiceRecording(name="subject", workload="reference/web", looks=[*samples, *failed])
+    return Recording(
+        tracks=[recording],
+        marks=[TimelineMark(at=0.0, kind="load", what=""), TimelineMark(at=30.0, kind="ended", what="")],
+    )
+
+
+def test_recording_is_inconclusive_when_pod_samples_end_early() -> None:
+    assert recording(*range(11)).inconclusive_reason == (
+        "subject: its pods could not be read for 20.0 s, starting 10.0 s in (last error: GET pods: no answer)"
+    )
+
+
+def test_recording_is_conclusive_when_pod_samples_cover_the_test() -> None:
+    assert recording(*range(31)).inconclusive_reason == ""
+
+
+@pytest.fixture
+def api() -> Iterator[FakeApi]:
+    with FakeApi() as running:
+        yield running
+
+
+@pytest.mark.parametrize("usage", [{"cpu": "5q"}, {"cpu": "lots"}])
+@pytest.mark.rerun_if_cpu_starved(reason="counts the samples taken in one second")
+def test_sampler_survives_invalid_quantities_from_the_metrics_api(
+    api: FakeApi, tmp_path: Path, usage: dict[str, Any]
+) -> None:
+    api.objects[f"{METRICS}/web-0"] = {"metadata": {"name": "web-0"}, "containers": [{"usage": usage}]}
+    workload = Workload(namespace="reference", deployment="web")
+    rest = Rest.for_cluster(open_cluster("kubeconfig", api.kubeconfig(tmp_path), "fake"))
+    sampler = Sampler(rest, workload, interval_s=0.1)
+    time.sleep(1)
+    sampler.stop()
+    assert len([sample for sample in sampler.samples if sample.total == 4]) > 3

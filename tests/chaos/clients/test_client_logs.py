@@ -1,0 +1,126 @@
+"""A client's log is read during the experiment and once more at the end. Whatever it lacks is unknown.
+
+The client is the shipped prober as a local process, and the fake API server serves its log.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from evenkeel.chaos.clients import client as clients
+from evenkeel.chaos.clients import placements, routes
+from evenkeel.chaos.clients.client import Client
+from evenkeel.chaos.conclusion.in_cluster import mark_incomplete, worst_result
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
+from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.rest import Rest
+from evenkeel.prober.sample import read, write_recording
+from tests.chaos.fake_api import OWN_PODS, FakeApi
+from tests.chaos.fake_kubelet import FakeKubelet
+
+pytestmark = pytest.mark.timed
+
+
+@pytest.fixture
+def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Client]:
+    """Yield a started client that probes DNS, once its first log line has been read."""
+    monkeypatch.setattr(clients, "READ_BACK_TIMEOUT_S", 1.0)
+    rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
+    dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET], tmp_path / "samples")
+    dns_client.create_pod(60)
+    dns_client.start()
+    deadline = time.monotonic() + 60
+    while dns_client.last_line_at < 0 and time.monotonic() < deadline:
+        time.sleep(0.05)
+    yield dns_client
+    dns_client.stop()
+
+
+Failure = Callable[[FakeKubelet, Client, FakeApi], None]
+
+
+def kill_pod(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+    kubelet.kill(client.pod)
+
+
+def evict_pod(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+    kubelet.kill(client.pod)
+    del api.objects[f"{OWN_PODS}/{client.pod}"]
+
+
+def truncate_log(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+    status, text = kubelet.log(client.pod, 5)
+    kubelet.log = lambda pod, lines: (status, text)  # type: ignore[method-assign]
+
+
+def fail_log_requests(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+    kubelet.log = lambda pod, lines: (500, {"message": "the kubelet does not answer"})  # type: ignore[method-assign]
+
+
+def replace_log(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+    kubelet.log = lambda pod, lines: (200, "evenkeel-inside/1 another\n0 99999999\n")  # type: ignore[method-assign]
+
+
+@pytest.mark.parametrize(
+    ("failure", "message"),
+    [
+        (kill_pod, "its pod ended: OOMKilled"),
+        (evict_pod, "its pod was deleted"),
+        (truncate_log, "its log ends too early"),
+        (fail_log_requests, "the kubelet does not answer"),
+        (replace_log, "another prober has written the log"),
+    ],
+    ids=["killed", "evicted", "cut off", "silent", "replaced"],
+)
+def test_client_with_an_incomplete_log_reports_the_reason(
+    api: FakeApi, kubelet: FakeKubelet, client: Client, failure: Failure, message: str
+) -> None:
+    client.stop()
+    failure(kubelet, client, api)
+    client.read_back(time.monotonic() + 0.5)
+    assert message in client.log_problem
+
+
+def test_samples_written_while_the_log_was_unreadable_are_read_later(
+    kubelet: FakeKubelet, client: Client, tmp_path: Path
+) -> None:
+    read_log = kubelet.log
+    fail_log_requests(kubelet, client, FakeApi.__new__(FakeApi))
+    time.sleep(1.5)
+    kubelet.log = read_log  # type: ignore[method-assign]
+    until = time.monotonic()
+    client.read_back(until)
+    assert client.log_problem == ""
+    samples = client.recording().samples["dns"]
+    assert [sample.seq for sample in samples] == list(range(len(samples)))
+    assert samples[-1].scheduled >= until - 1.5
+    write_recording(client.file, client.recording())
+    assert read(client.file).samples["dns"] == samples
+
+
+@pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")
+def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: Client, kubelet: FakeKubelet) -> None:
+    before = time.monotonic()
+    client.read_log()
+    assert client.last_line_at <= time.monotonic()
+    assert before - client.last_line_at < client.clock_error_s + 5  # a busy machine holds up the program
+
+
+def target(verdict: str, longest_s: float = 0.0) -> Target:
+    return Target(name="dns", verdict=verdict, longest_outage_s=longest_s)  # type: ignore[arg-type]
+
+
+def test_worst_result_of_several_clients_counts() -> None:
+    assert worst_result([target(PASS, 0.1), target(UNKNOWN, 9), target(PASS, 0.2)]) == target(PASS, 0.2)
+    assert worst_result([target(PASS, 0.1), target(FAIL, 5), target(UNKNOWN)]) == target(FAIL, 5)
+    assert worst_result([target(UNKNOWN)]) == target(UNKNOWN)
+
+
+def test_a_client_that_died_never_passes_and_may_still_have_seen_an_outage() -> None:
+    assert mark_incomplete(target(PASS), "worker-1", "").verdict == PASS
+    assert mark_incomplete(target(PASS), "worker-1", "its pod was deleted").verdict == UNKNOWN
+    assert mark_incomplete(target(FAIL), "worker-1", "its pod was deleted").verdict == FAIL

@@ -1,0 +1,265 @@
+"""The rolling update fault: minimal patches for its revision, and the checks of maxSurge and maxUnavailable."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from types import SimpleNamespace
+from typing import Any, cast
+
+import msgspec
+import pytest
+
+from evenkeel.audit.application.rollout import RolloutBounds, pods_counted_for_surge
+from evenkeel.chaos.conclusion.observations import fault_checks
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.fault_checks import During
+from evenkeel.chaos.faults.observers import has_recovered
+from evenkeel.chaos.faults.pods import revisions
+from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
+from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.observing.observer import Change
+from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, RestError
+from evenkeel.safety.rollback import RollbackError
+from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, required_steps
+
+BOUNDS = RolloutBounds(replicas=4, unavailable=0, surge=1)
+
+
+def template(**annotations: str) -> dict[str, Any]:
+    containers = [
+        {"name": "web", "image": "web:1", "env": [{"name": "TOKEN", "value": "s3cr3t"}], "readinessProbe": {"a": 1}},
+        {"name": "side", "image": "side:1"},
+    ]
+    metadata = {"labels": {"app": "web"}} | ({"annotations": annotations} if annotations else {})
+    return {"metadata": metadata, "spec": {"containers": containers}}
+
+
+def apply_patch(document: dict[str, Any], patch: revisions.Patch) -> dict[str, Any]:
+    """Apply the subset of RFC 6902 that the fault uses. Raise `KeyError` where an API server responds with 422."""
+    patched: Any = msgspec.json.decode(msgspec.json.encode({"spec": {"template": document}}))
+    for operation in patch:
+        *parents, last = [p.replace("~1", "/") for p in operation["path"].split("/")[1:]]
+        parent = patched
+        for part in parents:
+            parent = parent[int(part)] if isinstance(parent, list) else parent[part]
+        match operation["op"]:
+            case "test" if parent.get(last) != operation["value"]:
+                raise KeyError(operation["path"])
+            case "add":
+                parent[last] = operation["value"]
+            case "replace":
+                parent[last] = parent[last] and operation["value"]
+            case "remove":
+                del parent[last]
+    return dict(patched["spec"]["template"])
+
+
+@pytest.mark.parametrize("never_ready", [False, True])
+@pytest.mark.parametrize("annotations", [{}, {"team": "shop"}])
+def test_reverse_patch_restores_the_pod_template(annotations: dict[str, str], never_ready: bool) -> None:
+    before = template(**annotations)
+    forward, reverse = revisions.patches(before, "good-1", never_ready=never_ready)
+    patched = apply_patch(before, forward)
+    assert patched["metadata"]["annotations"] == {**annotations, TAG_ANNOTATION: "good-1"}
+    ports = [c.get("readinessProbe", {}).get("tcpSocket", {}).get("port") for c in patched["spec"]["containers"]]
+    assert ports == ([1, 1] if never_ready else [None, None])
+    assert apply_patch(patched, reverse) == before
+
+
+def test_reverse_patch_does_not_contain_other_template_fields() -> None:
+    _, reverse = revisions.patches(template(), "bad-1", never_ready=True)
+    assert "s3cr3t" not in str(reverse)
+
+
+def test_reverse_patch_fails_on_a_template_that_was_changed_since() -> None:
+    forward, reverse = revisions.patches(template(), "good-1", never_ready=False)
+    patched = apply_patch(template(), forward)
+    patched["metadata"]["annotations"][TAG_ANNOTATION] = "good-2"
+    with pytest.raises(KeyError):
+        apply_patch(patched, reverse)
+
+
+def rollout_state(
+    old_pods: int, old_ready: int, new_pods: str = "", new_ready: int = 0, *, wanted: bool = True
+) -> RolloutState:
+    """Return a rollout state in which no pod is about to be deleted."""
+    return RolloutState(
+        new_desired=wanted,
+        old_pods=old_pods,
+        old_ready=old_ready,
+        new_pods=frozenset(new_pods.split()),
+        new_ready=new_ready,
+        total=old_pods + len(new_pods.split()),
+    )
+
+
+def rollout_changes(*states: RolloutState) -> list[Change]:
+    """Return one change of the rollout state per second, from 1.0. The tests inject the fault at 0.5."""
+    return [
+        Change(at=float(n), subject="revisions/web", old=old, new=new)
+        for n, (old, new) in enumerate(zip([rollout_state(4, 4, wanted=False), *states], states, strict=False), 1)
+    ]
+
+
+def victim(target: str) -> Victim:
+    return Victim(kind="Deployment", name="web", namespace="reference", target=target, tag=f"{target}-1")
+
+
+GOOD = rollout_changes(
+    rollout_state(4, 4),
+    rollout_state(4, 4, "n1"),
+    rollout_state(4, 4, "n1", 1),
+    rollout_state(3, 3, "n1 n2", 2),
+    rollout_state(0, 0, "n1 n2 n3 n4", 4),
+)
+BAD = rollout_changes(rollout_state(4, 4), rollout_state(4, 4, "b1"))
+ROLLBACK = [
+    *BAD,
+    *rollout_changes(
+        rollout_state(4, 4),
+        rollout_state(4, 4, "b1"),
+        rollout_state(4, 4, "b1", wanted=False),
+        rollout_state(4, 4, wanted=False),
+    )[2:],
+]
+
+
+@pytest.mark.parametrize(
+    ("target", "changes", "seconds"), [("good", GOOD, 4.5), ("bad", BAD, 1.5), ("rollback", ROLLBACK, 1.0)]
+)
+def test_rollout_ends_when_its_target_state_is_reached(target: str, changes: list[Change], seconds: float) -> None:
+    assert required_steps(RollingUpdate(), observation_of(changes, 0.5, victim(target))) == {
+        f"{target}-revision": seconds
+    }
+    assert has_recovered(RollingUpdate().observers, observation_of(changes, 0.5, victim(target)))
+    assert required_steps(RollingUpdate(), observation_of(changes[:1], 0.5, victim(target))) == {
+        f"{target}-revision": None
+    }
+
+
+def verdict_of_bounds(*states: RolloutState) -> str:
+    return revisions.check_within_bounds(
+        revisions.rollout_states(observation_of(rollout_changes(*states), 0.5)), BOUNDS
+    ).verdict
+
+
+def test_rollout_bounds_must_hold_at_every_poll() -> None:
+    assert verdict_of_bounds(rollout_state(4, 4, "n1"), rollout_state(3, 3, "n1", 1)) == "pass"
+    assert verdict_of_bounds(rollout_state(4, 4), rollout_state(4, 3, "n1")) == "fail"  # one too few for a moment
+    assert verdict_of_bounds(rollout_state(4, 4), rollout_state(4, 4, "n1 n2")) == "fail"  # one too many
+    assert verdict_of_bounds() == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("desired", "total"),
+    [({"old": 3, "new": 2}, 5), ({"old": 4, "new": 2}, 6), ({"new": 2}, 6)],
+    ids=["one is about to go", "one too many was asked for", "one set is unknown"],
+)
+def test_pod_about_to_be_deleted_does_not_count_towards_max_surge(desired: dict[str, int], total: int) -> None:
+    assert pods_counted_for_surge({"old": 4, "new": 2}, desired) == total
+
+
+@pytest.mark.parametrize(("new_pods", "verdict"), [("b1", "pass"), ("b1 b2", "fail"), ("", "unknown")])
+def test_bad_revision_must_stall_within_max_surge(new_pods: str, verdict: str) -> None:
+    assert (
+        revisions.check_rollout_stalls(
+            revisions.rollout_states(observation_of(rollout_changes(rollout_state(4, 4, new_pods)), 0.5)), BOUNDS
+        ).verdict
+        == verdict
+    )
+
+
+@pytest.mark.parametrize(("served", "verdict"), [({"a", "b"}, "pass"), ({"a", "b1"}, "fail")])
+def test_a_bad_pod_among_the_endpoints_is_found(served: set[str], verdict: str) -> None:
+    changes = [*BAD, Change(at=3.0, subject="endpoints/web", old=frozenset("a"), new=frozenset(served))]
+    assert revisions.check_no_traffic(observation_of(changes, 0.5)).verdict == verdict
+
+
+def test_a_new_revision_is_verified_by_its_replica_set() -> None:
+    key = "ReplicaSet of the new revision"
+    assert RollingUpdate().verify(CONTROL_PLANE_NODE, {key: "none"}, {key: "web-7f, 1 pod(s), 0 Ready"})
+    assert not RollingUpdate().verify(CONTROL_PLANE_NODE, {key: "none"}, {key: "none"})
+
+
+@pytest.mark.parametrize(
+    ("spec", "message"),
+    [
+        ({"paused": True}, "is paused"),
+        ({"strategy": {"type": "Recreate"}}, ""),  # an outage, which needs consent
+        ({"strategy": {"rollingUpdate": {"maxSurge": "x"}}}, "'x' is neither"),
+        ({}, ""),
+    ],
+)
+def test_an_update_that_would_never_begin_is_refused(spec: dict[str, Any], message: str) -> None:
+    deployment = msgspec.convert({"spec": {"replicas": 4, **spec}}, Deployment)
+    context = cast(ExperimentContext, SimpleNamespace(app="Deployment reference/web", deployment=lambda: deployment))
+    refusals = RollingUpdate().disruption.refusals(context, victim("good"))
+    assert [message in str(r) for r in refusals] == ([True] if message else [])
+
+
+class FakeRest:
+    """A fake REST client with the fault's ReplicaSet, whose replica count at each poll comes from `pods`."""
+
+    def __init__(self, pods: Sequence[int]) -> None:
+        self.pods = list(pods)
+        self.deleted: list[str] = []
+        self.patched = 0
+        self.error: RestError | None = None
+
+    def request(self, method: str, path: str, body: Any, content_type: str) -> bytes:
+        assert (method, content_type) == ("PATCH", "application/json-patch+json")
+        self.patched += 1
+        if self.error:
+            raise self.error
+        return b""
+
+    def items(self, path: str, kind: type[Any], *, timeout_s: float) -> Any:
+        count = self.pods.pop(0) if len(self.pods) > 1 else self.pods[0]
+        marked = {"metadata": {"annotations": {TAG_ANNOTATION: "bad-1"}}}
+        injected = {"metadata": {"name": "web-bad"}, "spec": {"replicas": count, "template": marked}}
+        original = {"metadata": {"name": "web-own"}, "spec": {"replicas": 4}}
+        return [msgspec.convert(manifest, kind) for manifest in ([original] if self.deleted else [original, injected])]
+
+    def delete_by_uid(self, path: str, uid: str) -> None:
+        self.deleted.append(path)
+
+
+def roll_back(api: FakeRest, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Rest, "for_cluster", lambda cluster: api)
+    revisions.restore_deployment(cast(Cluster, object()), "reference", "web", "bad-1", [])
+
+
+def test_injected_replica_set_is_deleted_when_its_last_pod_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+    api = FakeRest([1, 0])
+    roll_back(api, monkeypatch)
+    assert api.deleted == ["/apis/apps/v1/namespaces/reference/replicasets/web-bad"]
+    assert api.pods == [0]
+
+
+@pytest.mark.parametrize("status", [404, 422])
+def test_a_deployment_that_is_gone_or_was_updated_since_is_no_error(
+    status: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    api = FakeRest([0])
+    api.error = RestError("PATCH …", status)
+    roll_back(api, monkeypatch)
+    assert (api.patched, len(api.deleted)) == (1, 1)
+
+
+def test_rollback_names_a_replica_set_that_does_not_scale_down(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(revisions, "SCALE_DOWN_TIMEOUT_S", 0.0)
+    with pytest.raises(RollbackError, match="ReplicaSet reference/web-bad still has"):
+        roll_back(FakeRest([1]), monkeypatch)
+
+
+def test_check_whose_request_fails_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_: Any) -> Any:
+        raise RestError("GET …: no answer")
+
+    monkeypatch.setattr(RollingUpdate, "checks", [During(fail)])
+    [check] = fault_checks(cast(ExperimentRun, SimpleNamespace(fault=RollingUpdate(), observed=None)))
+    assert (check.verdict, "F-26" in check.message) == ("unknown", True)

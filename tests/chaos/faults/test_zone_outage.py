@@ -1,0 +1,142 @@
+"""Which zone a zone outage selects, and when it is refused. The clusters are synthetic."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from types import SimpleNamespace
+from typing import Any, cast
+
+import msgspec
+import pytest
+
+from evenkeel.chaos import runner
+from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults import elections
+from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
+from evenkeel.chaos.faults.etcd import etcd
+from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.procedure import preparation
+from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.cluster import Cluster, ClusterError, Node
+from evenkeel.kube.objects import cluster as model
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.safety.preflight import ClusterState
+from evenkeel.safety.rollback import apply_rollback
+
+READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane"
+
+
+@pytest.fixture(autouse=True)
+def leader(monkeypatch: pytest.MonkeyPatch) -> None:
+    """master-2 leads etcd and the scheduler."""
+    leadership = etcd.Leadership(leader="master-2", term=3)
+    monkeypatch.setattr(etcd, "leadership", lambda context: leadership)
+    monkeypatch.setattr(
+        elections, "components_led_from", lambda context, node: ["kube-scheduler"] if node == "master-2" else []
+    )
+
+
+def cluster(zones: Sequence[str] = "abc") -> list[Node]:
+    return [
+        Node(name=f"{role}-{n}", role=role, address="", zone=f"zone-{zone}")
+        for n, zone in enumerate(zones, 1)
+        for role in ("master", "worker")
+    ]
+
+
+def pod(node: str, **labels: str) -> Pod:
+    body = {"metadata": {"name": f"on-{node}", "labels": labels}, "spec": {"nodeName": node}, "status": READY}
+    return msgspec.convert(body, Pod)
+
+
+def fake_context(nodes: Sequence[Node], pods: Mapping[str, int]) -> ExperimentContext:
+    app = [pod(node) for node, count in pods.items() for _ in range(count)]
+    provider = SimpleNamespace(name="made-up", nodes=lambda: list(nodes), reference=lambda: {"provider": "made-up"})
+    state = cluster_state(nodes)
+    parts = {"cluster": provider, "app_pods": lambda: app, "cluster_state": lambda: state}
+    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", **parts))
+
+
+def cluster_state(nodes: Sequence[Node]) -> ClusterState:
+    def labels(node: Node) -> dict[str, str]:
+        return {CONTROL_PLANE_LABEL: ""} if node.role == "master" else {}
+
+    manifests: list[Any] = [{"metadata": {"name": n.name, "labels": labels(n)}, "status": READY} for n in nodes]
+    members = [pod(n.name, component="etcd") for n in nodes if n.role == "master"]
+    return ClusterState(nodes=msgspec.convert(manifests, list[model.Node]), control_plane=members)
+
+
+def test_target_leader_selects_the_zone_of_the_etcd_leader() -> None:
+    victim = ZoneOutage().select(fake_context(cluster(), {"worker-3": 4}), "leader")
+    assert (victim.name, victim.nodes) == ("zone-b", ("master-2", "worker-2"))
+    assert victim.reason == "leads etcd, leads kube-scheduler, runs 0 of 4 Ready pods of Deployment shop/web"
+
+
+def test_target_follower_selects_the_other_zone_with_most_pods() -> None:
+    victim = ZoneOutage().select(fake_context(cluster(), {"worker-1": 1, "worker-2": 2, "worker-3": 2}), "follower")
+    assert victim.name == "zone-c"
+
+
+@pytest.mark.parametrize(("node", "target"), [("worker-2", "leader"), ("worker-3", "follower")])
+def test_prove_hits_the_zone_with_the_pods(node: str, target: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(preparation, "open_run", lambda *_: SimpleNamespace(context=fake_context(cluster(), {node: 3})))
+    assert runner.busiest_target("F-09", Settings()) == target
+
+
+def test_single_zone_cluster_has_no_victim() -> None:
+    with pytest.raises(NoVictimError, match=r"made-up has 1 zone\(s\)"):
+        ZoneOutage().select(fake_context(cluster("aaa"), {"worker-1": 4}), "leader")
+
+
+def test_zone_outage_is_allowed_when_quorum_and_replicas_remain() -> None:
+    context = fake_context(cluster(), {"worker-1": 2, "worker-2": 2})
+    assert ZoneOutage().disruption.refusals(context, ZoneOutage().select(context, "leader")) == []
+
+
+def test_zone_outage_is_refused_when_the_zone_holds_the_etcd_quorum() -> None:
+    nodes = cluster("abb")  # master-2 and master-3 share a zone
+    context = fake_context(nodes, {"worker-1": 2, "worker-2": 2})
+    refusals = ZoneOutage().disruption.refusals(context, ZoneOutage().select(context, "leader"))
+    assert [str(r).split(";")[0] for r in refusals] == [
+        "etcd (3 members): 1 healthy without master-2, master-3, worker-2, worker-3, quorum needs 2"
+    ]
+
+
+def test_the_blast_radius_of_a_zone_includes_all_its_nodes_at_once() -> None:
+    context = fake_context(cluster(), {"worker-2": 4})
+    [footprint] = ZoneOutage().disruption.footprints(context, ZoneOutage().select(context, "leader"))
+    assert footprint.nodes == ["master-2", "worker-2"]
+
+
+def test_all_nodes_lose_power_though_one_can_not_be_reached() -> None:
+    off: list[str] = []
+
+    def power_off(node: str) -> None:
+        off.append(node)
+        if node == "master-2":
+            raise ClusterError("master-2 does not answer")
+
+    context = fake_context(cluster(), {"worker-3": 4})
+    cast(Any, context.cluster).power_off = power_off
+    with pytest.raises(ClusterError, match="master-2"):
+        ZoneOutage().inject(context, ZoneOutage().select(context, "leader"))
+    assert sorted(off) == ["master-2", "worker-2"]
+
+
+def test_rollback_powers_on_every_node_even_if_one_fails() -> None:
+    on: list[str] = []
+
+    def power_on(node: str) -> None:
+        on.append(node)
+        if node == "master-2":
+            raise ClusterError("master-2 did not boot")
+
+    context = fake_context(cluster(), {"worker-3": 4})
+    rollback = ZoneOutage().rollback(context, ZoneOutage().select(context, "leader"))
+    assert rollback is not None
+    assert rollback.action == "power-on-nodes"
+    reopened = cast(Cluster, SimpleNamespace(power_on=power_on))
+    with pytest.raises(ClusterError, match="did not boot"):  # so the journal keeps the entry, and it is tried again
+        apply_rollback(rollback, lambda reference: reopened)
+    assert on == ["master-2", "worker-2"]

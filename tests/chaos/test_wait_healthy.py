@@ -1,0 +1,77 @@
+"""A cluster is healthy again only once the kubelets have had time to report after an API outage."""
+
+from __future__ import annotations
+
+from functools import partial
+from types import SimpleNamespace
+from typing import cast
+
+import pytest
+
+from evenkeel.chaos.clients.client import Client
+from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
+from evenkeel.chaos.faults.catalogue import fault
+from evenkeel.chaos.node_replacement import VictimNodes
+from evenkeel.chaos.procedure import recovery
+from evenkeel.chaos.result import Check
+from evenkeel.prober.config import Target
+from evenkeel.prober.sample import Outcome, Recording, Sample
+from evenkeel.timing.waiting import attempts
+
+KINDS = {"api-write": "api-write", "app": "app"}
+
+
+class FakeRun:
+    """A fake experiment run on a fake clock. The API reports a health problem only during the interval `late`."""
+
+    def __init__(self, late: tuple[float, float], failed: dict[str, float]) -> None:
+        self.time = 100.0
+        self.late = late
+        self.failed = failed
+        self.clock = SimpleNamespace(now=lambda: self.time)
+        self.context = SimpleNamespace(health_problems=self._health_problems)
+        self.active_prober = SimpleNamespace(recording=self._recording, ended_early="")
+        self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
+        self.healthy: float | None = None
+        self.clients: list[Client] = []
+        self.fault = fault("F-01")
+        self.victim = NO_VICTIM
+        self.victim_nodes = VictimNodes()
+        self.checks: list[Check] = []
+        self.problems: list[str] = []
+
+    def sleep(self, seconds: float) -> None:
+        self.time += seconds
+
+    def _health_problems(self) -> list[str]:
+        return ["reported late"] if self.late[0] <= self.time < self.late[1] else []
+
+    def _recording(self) -> Recording:
+        targets = [Target(name=name, kind=kind, url="") for name, kind in KINDS.items()]
+        return Recording(targets=targets, samples={name: [*self._failed(name), *self._succeeded()] for name in KINDS})
+
+    def _failed(self, name: str) -> list[Sample]:
+        at = self.failed.get(name)
+        return [] if at is None else [Sample(0, at, at, at, Outcome.TIMEOUT)]
+
+    def _succeeded(self) -> list[Sample]:
+        return [Sample(n, self.time, self.time, self.time, Outcome.OK) for n in range(1, 10)]
+
+
+@pytest.mark.parametrize(
+    ("failed", "healthy"),
+    [
+        ({"api-write": 99.0}, 108.0),  # kubelets may report delayed status until 110
+        ({"app": 99.0}, 100.0),  # the API server was always available, so its status is current
+        ({}, 100.0),
+    ],
+)
+def test_health_status_is_trusted_only_after_kubelets_could_report(
+    failed: dict[str, float], healthy: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = FakeRun(late=(105.0, 108.0), failed=failed)
+    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda context: False)
+    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
+    recovery.wait_healthy(cast("ExperimentRun", run))
+    assert run.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)

@@ -1,0 +1,26 @@
+"""Runs a recovery control's experiments on the lab and evaluates the control."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from evenkeel.audit.verdict import Outcome
+from evenkeel.chaos import runner
+from evenkeel.chaos.result import Result
+from evenkeel.chaos.settings import Settings
+from tests.recovery import seen_failing
+
+
+def evaluate_recovery(
+    control: str, run_settings: Settings, workloads: Sequence[Any] = ()
+) -> tuple[Outcome, list[Result]]:
+    """Return the control's outcome and the result of each experiment."""
+    results: list[Result] = []
+
+    def run(experiment: str, target: str = "") -> Result:
+        results.append(runner.run(experiment, run_settings, target))
+        return results[-1]
+
+    profile = run_settings.load_profile()
+    return seen_failing.evaluate_recovery(control, run, profile, workloads=workloads), results

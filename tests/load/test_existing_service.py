@@ -1,0 +1,61 @@
+"""An existing service is loaded at the URL that the user gives, observed, and left unchanged."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.load import runner
+from tests.load.simulated import SimulatedCluster
+from tests.prober.local_server import LocalServer
+
+pytestmark = pytest.mark.integration
+
+
+HPA_PATH = "/apis/autoscaling/v2/namespaces/reference/horizontalpodautoscalers"
+
+
+def hpa(target: str) -> dict[str, object]:
+    return {
+        "metadata": {"name": "growing"},
+        "spec": {"minReplicas": 4, "scaleTargetRef": {"kind": "Deployment", "name": target}},
+        "status": {"desiredReplicas": 4},
+    }
+
+
+@pytest.fixture
+def existing_service_settings(settings: Settings, service: LocalServer, monkeypatch: pytest.MonkeyPatch) -> Settings:
+    monkeypatch.setattr(KubeconfigCluster, "node_port_url", lambda self, port: None)
+    for name, seconds in (("OWN_WARM_S", 1.0), ("OWN_HOLD_S", 3.0), ("OWN_COOL_S", 1.0)):
+        monkeypatch.setattr(f"evenkeel.load.scenarios.autoscaling.{name}", seconds)
+    # On a busy test machine, one late second out of five would make the verdict unknown.
+    monkeypatch.setattr("evenkeel.load.generator.MAX_TIMER_LAG_S", 60.0)
+    monkeypatch.setattr("evenkeel.load.recording.MAX_MISSING_S", 60)
+    return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"), load_peak=50.0, load_base=10.0)
+
+
+def test_service_is_loaded_and_evaluated_but_not_changed(
+    simulated: SimulatedCluster, existing_service_settings: Settings
+) -> None:
+    simulated.objects[HPA_PATH] = {"items": [hpa("other"), hpa("web")]}
+    simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
+    result = runner.run("ELA-01", existing_service_settings, "own")
+    assert (result.target, result.verdict) == ("reference/web", "fail"), result.reason
+    assert "never: the autoscaler asked for more pods" in result.reason
+    assert sum(p.ok for p in result.series[0].points) > 50
+    changes = [c for c in simulated.changed if "/evenkeel" not in c and c != "POST /api/v1/namespaces"]
+    assert changes == []
+
+
+def test_service_without_an_hpa_is_unknown(simulated: SimulatedCluster, existing_service_settings: Settings) -> None:
+    simulated.objects[HPA_PATH] = {"items": [hpa("other")]}
+    result = runner.run("ELA-01", existing_service_settings, "own")
+    assert result.verdict == "unknown"
+    assert "no HorizontalPodAutoscaler in reference scales web" in result.reason
+
+
+def test_host_option_is_required(settings: Settings) -> None:
+    with pytest.raises(runner.UsageError, match="give --host"):
+        runner.run("ELA-01", settings, "own")
