@@ -99,7 +99,7 @@ SETS ?= etcd,seaweedfs postgresql redis rabbitmq zookeeper kafka alertmanager,pr
 LEADERS := --controls ACC,LCM,REC-27,REC-47
 AUDIT := --controls ACC,LCM
 REFERENCE := reports/runs/reference
-# With three control planes the lab keeps half of two processors busy at rest: the systems are then too slow to be judged.
+# With three control planes the lab keeps half of two processors busy at rest: the systems are then too slow to be evaluated.
 CONTROL_PLANES ?= $(shell [ $$(nproc) -ge 4 ] && echo 3 || echo 1)
 reference: $(READY) prober artifacts
 	@if $(VENV)/bin/evenkeel lab status >/dev/null 2>&1; then \

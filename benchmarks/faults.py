@@ -88,7 +88,7 @@ def main() -> int:
     settings = Settings(
         cluster=arguments.cluster,
         context=arguments.context,
-        confirmed=bool(arguments.context),
+        context_named_by_user=bool(arguments.context),
         profile=arguments.profile,
         allow_disruption=True,
         accept_outage=True,
@@ -160,7 +160,9 @@ def _run_experiments(settings: Settings, run: Run, folder: Path, chosen: Sequenc
                         break
                 message = "; ".join(leftovers) or "nothing"
                 verdict = Verdict.FAIL if leftovers else Verdict.PASS
-                result.checks.append(Check(name=LEFTOVERS_CHECK, verdict=verdict, message=message, judged=False))
+                result.checks.append(
+                    Check(name=LEFTOVERS_CHECK, verdict=verdict, message=message, affects_verdict=False)
+                )
                 run.experiments = [e for e in run.experiments if (e.name, e.variant) != (name, target)] + [result]
                 run.finished = timestamp()
                 runs.write_run(run, folder)

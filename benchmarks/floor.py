@@ -33,7 +33,7 @@ def cluster(address: str, token: str = "", authority: str | None = None) -> int:
     import msgspec
     import urllib3
 
-    from evenkeel.kube.kinds import ALL
+    from evenkeel.kube.kinds import ALL_KINDS
 
     class Metadata(msgspec.Struct):
         continue_: str = msgspec.field(default="", name="continue")
@@ -41,7 +41,7 @@ def cluster(address: str, token: str = "", authority: str | None = None) -> int:
     pool = urllib3.PoolManager(ca_certs=authority)
     headers = {"Authorization": f"Bearer {token}"} if token else None
     objects = []
-    for kind in ALL:
+    for kind in ALL_KINDS:
         fields = [("items", list[kind.model], []), ("metadata", Metadata, msgspec.field(default_factory=Metadata))]
         decoder = msgspec.json.Decoder(msgspec.defstruct("Page", fields))
         prefix = f"/apis/{kind.group}/{kind.versions[0]}" if kind.group else f"/api/{kind.versions[0]}"

@@ -43,7 +43,7 @@ from evenkeel.clusters.cluster import ClusterError  # noqa: E402
 from evenkeel.confidentiality import private_files  # noqa: E402
 from evenkeel.impact import matrix  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
-from evenkeel.kube.kinds import ALL, key  # noqa: E402
+from evenkeel.kube.kinds import ALL_KINDS, key  # noqa: E402
 from evenkeel.lab import start, state, stop  # noqa: E402
 from evenkeel.lab.artifacts import prepare  # noqa: E402
 from evenkeel.lab.lab import Lab  # noqa: E402
@@ -160,7 +160,7 @@ def _measure_once(
     snapshot = live.read(client, discovery.read_facts(testbed.lab, client), evidence=False)
     estimated = estimate(snapshot)
     victim = select_victim(
-        scenario, estimated, testbed, {(result.service, result.cell.loss) for result in results if result.measured}
+        scenario, estimated, testbed, {(result.service, result.cell.scenario) for result in results if result.measured}
     )
     if victim is None:
         return None
@@ -204,7 +204,7 @@ def _save(snapshot: Snapshot, file: Path) -> None:
     """Save the lab's full snapshot, including the control-plane flags that `evenkeel snapshot save` omits."""
     objects = {
         key(kind): [msgspec.Raw(msgspec.json.encode(resource)) for resource in snapshot.objects.get(kind.model, ())]
-        for kind in ALL
+        for kind in ALL_KINDS
     }
     content = saved.SnapshotFile(taken=snapshot.taken, cluster=snapshot.cluster, objects=objects)
     private_files.write(file, gzip.compress(msgspec.json.encode(content)))

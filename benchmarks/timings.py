@@ -97,7 +97,7 @@ def main() -> int:
     print(PAGE.format(when=when, machine=machine(now=not arguments.of)) + comparison_text.markdown(comparison), end="")
     for side in (0, 1):
         log(comparison_text.summary(comparison, side))
-    return int(bool(comparison.missed(TIMINGS.index("fast"))))
+    return int(bool(comparison.over_limit(TIMINGS.index("fast"))))
 
 
 def with_common_experiments(compared_runs: Sequence[Run]) -> list[Run]:

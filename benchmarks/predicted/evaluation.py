@@ -194,10 +194,10 @@ def short_name(row: str) -> str:
 
 def tests_cell(cell: Cell, scenario_run: ScenarioRun) -> bool:
     """Return whether the run tests this cell. Pod and rollout scenarios hit every service's own pod or workload."""
-    if scenario_run.loss is Scenario.CONTROL_PLANE and cell.loss is Scenario.NODE:
-        return cell.worst == scenario_run.what  # a node like any other for the pods on it
-    return cell.loss is scenario_run.loss and (
-        cell.loss in (Scenario.POD, Scenario.ROLLOUT) or cell.worst in ("", scenario_run.what)
+    if scenario_run.loss is Scenario.CONTROL_PLANE and cell.scenario is Scenario.NODE:
+        return cell.worst_case_target == scenario_run.what  # a node like any other for the pods on it
+    return cell.scenario is scenario_run.loss and (
+        cell.scenario in (Scenario.POD, Scenario.ROLLOUT) or cell.worst_case_target in ("", scenario_run.what)
     )
 
 
@@ -205,7 +205,7 @@ def one_result_per_cell(results: Iterable[CellResult]) -> dict[tuple[str, Scenar
     """Keep one result per cell. A measured result wins over an unmeasured one, and a wrong one over a right one."""
     by_cell: dict[tuple[str, Scenario], CellResult] = {}
     for result in results:
-        key = (result.service, result.cell.loss)
+        key = (result.service, result.cell.scenario)
         previous = by_cell.get(key)
         if previous is None or (result.measured, not result.right) > (previous.measured, not previous.right):
             by_cell[key] = result

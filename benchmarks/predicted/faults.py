@@ -19,7 +19,7 @@ from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.nodes.node_power_cut import NodePowerCut
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Probe, Until
-from evenkeel.chaos.faults.pods.pod_kill import KILL, PodKill
+from evenkeel.chaos.faults.pods.pod_kill import KILL_TARGET, PodKill
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Cluster, ClusterError
@@ -77,7 +77,7 @@ class PodFailures(TargetedFault, PodKill):
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         uids = {pod.name: pod.metadata.uid for pod in pods(context.rest, self.namespace)}
         for pod in victim.names:
-            pod_victim = Victim(kind="Pod", name=pod, namespace=self.namespace, uids=(uids[pod],), target=KILL)
+            pod_victim = Victim(kind="Pod", name=pod, namespace=self.namespace, uids=(uids[pod],), target=KILL_TARGET)
             _retry_change(partial(PodKill.inject, self, context, pod_victim))
             time.sleep(STAGGER_S)
 

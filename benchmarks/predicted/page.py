@@ -73,8 +73,8 @@ def page(runs: Sequence[Run]) -> str:
 def _section(run: Run) -> str:
     record = run.records[0]
     total = run.total
-    table = {(result.service, result.cell.loss): result for result in run.cells}
-    scenarios = [scenario for scenario in Scenario if any(result.cell.loss is scenario for result in run.cells)]
+    table = {(result.service, result.cell.scenario): result for result in run.cells}
+    scenarios = [scenario for scenario in Scenario if any(result.cell.scenario is scenario for result in run.cells)]
     names = list(dict.fromkeys(result.service for result in run.cells))
     right = f"{total.right} of {total.cells} cells are right ({_percent(total.right, total.cells)})"
     near = f"{total.near} of {total.timed} times are ({_percent(total.near, total.timed)})"
@@ -134,4 +134,4 @@ def format_impact(result: CellResult) -> str:
 def line(result: CellResult) -> str:
     """Return a result as one line for the terminal."""
     sign = "right" if result.right and (result.near or not result.timed) else "WRONG"
-    return f"{sign} {result.service} {result.cell.loss}: {words.format_cell(result.cell)}; {format_impact(result)}"
+    return f"{sign} {result.service} {result.cell.scenario}: {words.format_cell(result.cell)}; {format_impact(result)}"

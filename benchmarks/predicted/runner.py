@@ -39,7 +39,7 @@ def select_victim(
     """Return the victim that the most untested cells name as their worst case, or None if nothing is left to test."""
     tag = secrets.token_hex(3)
     rows = [row for row in matrix.rows if row.name in affected_rows(scenario, testbed)]
-    cells = [(row.name, cell) for row in rows for cell in row.cells if cell.loss is scenario]
+    cells = [(row.name, cell) for row in rows for cell in row.cells if cell.scenario is scenario]
     untested = [(name, cell) for name, cell in cells if (short_name(name), scenario) not in tested_cells]
     if not untested:
         return None
@@ -49,7 +49,7 @@ def select_victim(
             return Victim(kind="Pods", name=",".join(pods), members=tuple(pods), namespace=testbed.namespace, tag=tag)
         case Scenario.ROLLOUT:
             return Victim(kind="Workloads", name="all", namespace=testbed.namespace, tag=tag)
-    votes = Counter(cell.worst for _, cell in untested)
+    votes = Counter(cell.worst_case_target for _, cell in untested)
     worst = max(_candidates(scenario, testbed), key=lambda place: votes[place])
     if not votes[worst] and any(tested is scenario for _, tested in tested_cells):
         return None
@@ -81,8 +81,8 @@ def affected_rows(scenario: Scenario, testbed: Testbed) -> Mapping[str, str]:
 
 def _pod(service: str, cell: Cell, testbed: Testbed) -> str:
     """Return the pod that the cell names, or else any pod of the service."""
-    if cell.worst:
-        return cell.worst.rpartition("/")[2]
+    if cell.worst_case_target:
+        return cell.worst_case_target.rpartition("/")[2]
     return testbed.pods_of(service)[0]
 
 
@@ -121,7 +121,9 @@ def run_scenario(scenario: Scenario, victim: Victim, matrix: Matrix, testbed: Te
 
 def _experiment(scenario: Scenario, fault: TargetedFault, matrix: Matrix, rows: Mapping[str, str]) -> Experiment:
     """Return an experiment that observes until all services recover, or longer than every finite estimate."""
-    cells = [cell for row in matrix.rows if row.name in rows.values() for cell in row.cells if cell.loss is scenario]
+    cells = [
+        cell for row in matrix.rows if row.name in rows.values() for cell in row.cells if cell.scenario is scenario
+    ]
     parts = [cell.seconds or 0 for cell in cells if cell.effect is Effect.PART]
     longest = OBSERVATION_FACTOR * max((cell.seconds or 0 for cell in cells), default=0) + SETTLE_S
     longest += ROLLOUT_TIMEOUT_S if scenario is Scenario.ROLLOUT else 0
@@ -145,7 +147,7 @@ def _start_prober(run: ExperimentRun, fault: TargetedFault) -> None:
 
 def _extend_observation(run: ExperimentRun) -> Experiment:
     """Extend the observation by the injection time, so that the last service is observed as long as the first."""
-    injection_s = run.in_place - run.injected
+    injection_s = run.injection_finished - run.injected
     least, longest = run.experiment.observe_s
     return msgspec.structs.replace(run.experiment, observe_s=(least + injection_s, longest + injection_s))
 

@@ -25,8 +25,8 @@ from evenkeel.prober.config import Target
 from evenkeel.safety.guard import Guard
 from evenkeel.safety.guarded import GuardedRest
 from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import RUNNER, Journal
-from evenkeel.safety.preflight import ClusterState, health
+from evenkeel.safety.journal import RUNNER_ROLE, Journal
+from evenkeel.safety.preflight import ClusterState, require_healthy
 from evenkeel.safety.rollback import rollback
 from evenkeel.safety.state import journal_path
 from evenkeel.timing.waiting import attempts
@@ -105,7 +105,7 @@ class Testbed:
         for _ in attempts(READY_TIMEOUT_S, every_s=1.0):
             try:
                 missing = [
-                    f"{problem.object} {problem.value}" for problem in health(ClusterState.read(self.rest))
+                    f"{problem.object} {problem.observed}" for problem in require_healthy(ClusterState.read(self.rest))
                 ] or self._missing()
             except RestError as error:
                 missing = [str(error)]
@@ -162,7 +162,7 @@ def deploy_testbed(lab: Lab, names: Sequence[str]) -> Iterator[Testbed]:
     """Deploy the services under their own watchdog, because a fault's watchdog cleans up after each fault."""
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
     journal = Journal(journal_path(f"predictions-{namespace}"))
-    journal.open(RUNNER, lab.reference())
+    journal.open(RUNNER_ROLE, lab.reference())
     with Guard(journal) as guard:
         testbed = Testbed(lab, GuardedRest(Rest.for_cluster(lab), guard.check), names, namespace)
         paths = testbed.cluster_scoped_paths()
@@ -179,4 +179,4 @@ def deploy_testbed(lab: Lab, names: Sequence[str]) -> Iterator[Testbed]:
             testbed.set_up()
             yield testbed
         finally:
-            heal(journal, RUNNER, timeout_s=90.0)
+            heal(journal, RUNNER_ROLE, timeout_s=90.0)

@@ -25,7 +25,7 @@ class FindingClassifier:
         rows = matrix.rows if matrix is not None else []
         self.has_matrix = bool(rows)
         self.severity_by_cause: dict[tuple[str, str], str] = {}  # severity, by control and object
-        for cell in (cell for row in rows for cell in row.cells if cell.causes and cell.over):
+        for cell in (cell for row in rows for cell in row.cells if cell.causes and cell.exceeds_limit):
             severity = HIGH if cell.effect in (Effect.OUT, Effect.STUCK) and not cell.possible else MEDIUM
             for control in cell.causes[0].controls:  # the primary cause
                 for key in ((control, cell.causes[0].object), (control, ANY_OBJECT)):
@@ -52,5 +52,5 @@ class FindingClassifier:
 
 def _impact_is_unknown(row: Row, confined: bool) -> bool:
     """Return whether the service is already down, or a scenario could not be estimated for it."""
-    cells = [cell for cell in row.cells if not confined or cell.loss in (Scenario.POD, Scenario.NODE)]
-    return bool(row.down) or any(cell.effect is Effect.UNKNOWN for cell in cells)
+    cells = [cell for cell in row.cells if not confined or cell.scenario in (Scenario.POD, Scenario.NODE)]
+    return bool(row.down_reason) or any(cell.effect is Effect.UNKNOWN for cell in cells)

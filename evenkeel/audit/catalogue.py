@@ -29,7 +29,8 @@ def all_controls() -> dict[str, Control]:
             if control.id in by_id:
                 raise ValueError(
                     f"control id {control.id} is used twice: "
-                    f"in {pytest_node_id(control)} and {pytest_node_id(by_id[control.id])}"
+                    f"in {pytest_node_id(control)} and {pytest_node_id(by_id[control.id])}; "
+                    "give one of them another id"
                 )
             by_id[control.id] = control
     order = list(LAYERS)

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from evenkeel import audit, kube, snapshot
 from evenkeel.audit import suites
-from evenkeel.snapshot.redaction import WORD
+from evenkeel.snapshot.redaction import WORD_PATTERN
 
 _PLAIN_WORD = re.compile(r"[A-Za-z][A-Za-z0-9]*(?:[_-][A-Za-z0-9]+)*")
 _NODES_WITH_DOCSTRINGS = (ast.Module, ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
@@ -29,7 +29,7 @@ def control_keywords(custom_suite_dirs: Iterable[Path] = ()) -> frozenset[str]:
     for folder in folders:
         for file in folder.rglob("*.py"):
             for text in _string_literals(ast.parse(file.read_text(encoding="utf-8"))):
-                keywords.update(WORD.findall(text))
+                keywords.update(WORD_PATTERN.findall(text))
                 keywords.update(_PLAIN_WORD.findall(text))  # those within a regular expression
     return frozenset(keywords)
 

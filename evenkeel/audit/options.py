@@ -25,7 +25,7 @@ class Option(NamedTuple):
 
 OPTIONS = {
     "cluster": Option(
-        f"Which cluster: {' or '.join(clusters.names())}; default: the current context's.",
+        f"Cluster provider ({', '.join(clusters.names())}); default: the current context's cluster.",
         choices=(*clusters.names(), "none"),
     ),
     "kubeconfig": Option("Kubeconfig file; default: $KUBECONFIG or ~/.kube/config.", "FILE"),
@@ -43,7 +43,7 @@ OPTIONS = {
     "waivers": Option("File that lists accepted findings.", "FILE"),
     "controls": Option("Run only these ids, layers or severities: APP-01,SYS,high (any), APP+high (both).", "SEL"),
     "set": Option(
-        "complete adds the slow experiments and load tests; a control that --controls names by its id belongs to both.",
+        "complete adds the slow experiments and load tests; a control named by id in --controls runs in either set.",
         default="standard",
         choices=CONTROL_SETS,
     ),

@@ -131,7 +131,7 @@ def _item_control(item: pytest.Item) -> Control | None:
 def _time_limit(control: Control) -> AbstractContextManager[None]:
     """Return a context that interrupts a slow read-only control. Controls that run experiments have no limit."""
     if control.layer in list(LAYERS.values())[:READ_ONLY_LAYER_COUNT]:
-        return limits.cpu_time_limit(limits.CONTROL_S, "the control took more than")
+        return limits.cpu_time_limit(limits.MAX_CONTROL_CPU_S, "the control took more than")
     return nullcontext()
 
 
@@ -248,7 +248,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 @pytest.hookimpl(trylast=True)  # errors belong at the end of the output
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Print an error line for each input that could not be read."""
-    for problem in get_session(config).problems():
+    for problem in get_session(config).input_problems():
         terminalreporter.write_line(printable(f"ERROR: {problem}"), red=True)
 
 

@@ -100,7 +100,7 @@ class AuditSession:
             self._connect()
         self._check_external_systems()
         self.waivers.annotations = self.profile.annotation_waivers
-        self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
+        self.config.evenkeel_header = self.run_header()  # type: ignore[attr-defined]
 
     def _restrict_to_namespace(self, snapshot: Snapshot) -> Snapshot:
         """Apply `--namespace` to a saved snapshot."""
@@ -109,7 +109,7 @@ class AuditSession:
             return snapshot
         if not any(resource.namespace == namespace for objects in snapshot.objects.values() for resource in objects):
             raise pytest.UsageError(
-                f"{self.option('snapshot')} has nothing of namespace {namespace}: check --namespace"
+                f"{self.option('snapshot')} contains no objects of namespace {namespace}: check --namespace"
             )
         return snapshot.restrict_to_namespace(namespace)
 
@@ -188,7 +188,7 @@ class AuditSession:
             from evenkeel.snapshot import live
 
             self.loaded_snapshot = live.read(self.client, self.facts)
-            self.config.evenkeel_header = self.header()  # type: ignore[attr-defined]
+            self.config.evenkeel_header = self.run_header()  # type: ignore[attr-defined]
         return self.loaded_snapshot
 
     def check_waivers(self, collected: set[str]) -> None:
@@ -197,7 +197,7 @@ class AuditSession:
         Raises:
             pytest.UsageError: A waiver names an unknown control.
         """
-        missing = self.waivers.controls() - collected
+        missing = self.waivers.control_ids() - collected
         if missing:
             all_controls = catalogue.all_controls()
             for control in sorted(missing - set(all_controls)):
@@ -220,7 +220,7 @@ class AuditSession:
         if outcome.verdict in ("pass", "fail", "waived", "advice"):
             self.waivers.evaluated_controls.add(outcome.control.id)
 
-    def problems(self) -> list[Problem]:
+    def input_problems(self) -> list[Problem]:
         """Return the manifests that could not be read, with file and line, or the reason why a cluster was
         unreadable.
         """
@@ -241,14 +241,14 @@ class AuditSession:
         """Return pytest's exit code `status`, but 4 if input could not be read, and 5 if no control was applicable."""
         if status not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
             return status
-        if self.problems():
+        if self.input_problems():
             return int(pytest.ExitCode.USAGE_ERROR)
         applicable = [o for o in self.outcomes if o.verdict != "not-applicable"]
         if self.outcomes and not applicable and status == pytest.ExitCode.OK:
             return int(pytest.ExitCode.NO_TESTS_COLLECTED)
         return status
 
-    def header(self) -> dict[str, Any]:
+    def run_header(self) -> dict[str, Any]:
         """Return the `cluster`, `profile` and `problems` entries of run.json."""
         if self.loaded_snapshot is not None and self.loaded_snapshot.cluster:
             cluster = dict(self.loaded_snapshot.cluster)
@@ -261,7 +261,7 @@ class AuditSession:
         return {
             "cluster": cluster,
             "profile": profile_header(self.profile),
-            "problems": [str(problem) for problem in self.problems()],
+            "problems": [str(problem) for problem in self.input_problems()],
         }
 
 

@@ -117,7 +117,7 @@ class Waivers:
             if n not in self.matched_indexes and w.control in self.evaluated_controls
         ]
 
-    def controls(self) -> set[str]:
+    def control_ids(self) -> set[str]:
         """Return the ids of the controls that have waivers."""
         return {w.control for w in self.waivers}
 
@@ -136,7 +136,7 @@ def read_waivers(path: Path, *, today: date | None = None) -> Waivers:
     try:
         document = bounded_yaml.load_file(path)
     except OSError as error:
-        raise WaiverError(f"waivers {path}: {error.strerror or error}") from error
+        raise WaiverError(f"waivers {path}: {error.strerror or error}; check the path of the file") from error
     except yaml.YAMLError as error:
         raise WaiverError(f"waivers {bounded_yaml.format_error(path, error)}") from error
     entries = document.get("waivers") if isinstance(document, dict) else None
@@ -153,7 +153,7 @@ def read_waivers(path: Path, *, today: date | None = None) -> Waivers:
 def _parse_waiver(entry: Any, file: str, number: int) -> Waiver:
     location = f"waivers {file}, entry {number}"
     if not isinstance(entry, dict):
-        raise WaiverError(f"{location}: expected keys and values")
+        raise WaiverError(f"{location}: expected keys and values, such as control, justification, owner and expires")
     fields = {key: value for key, value in entry.items() if value is not None}
     for section, allowed_keys in ((fields, _WAIVER_KEYS), (mapping(fields, "selector"), Selector.__struct_fields__)):
         for key in section:

@@ -93,4 +93,4 @@ def resolve(rest: Rest, app: Application) -> Application:
     if len(selected) == 1:
         return selected[0]
     names = ", ".join(map(str, selected)) or "no Deployment and no StatefulSet"
-    raise ClusterError(f"faults are aimed at one workload, and behind {app} is {names}: name one with --app")
+    raise ClusterError(f"{app} selects {names}, but a fault needs exactly one workload: name one with --app")

@@ -17,7 +17,7 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.prober.config import Target
 from evenkeel.safety.guarded import ChangeContext, GuardedRest, guarded
-from evenkeel.safety.preflight import ClusterState, health
+from evenkeel.safety.preflight import ClusterState, require_healthy
 
 
 class ExperimentContext(msgspec.Struct):
@@ -107,8 +107,8 @@ class ExperimentContext(msgspec.Struct):
         A failed API request is returned as a problem instead of being raised.
         """
         try:
-            unhealthy = [] if self.cluster.confined_to else health(self.cluster_state())
-            problems = [f"{refusal.object} {refusal.value}" for refusal in unhealthy]
+            unhealthy = [] if self.cluster.confined_to else require_healthy(self.cluster_state())
+            problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
             return problems + [problem for app in self.applications for problem in self._application_problems(app)]
         except RestError as error:
             return [str(error)]

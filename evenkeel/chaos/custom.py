@@ -17,7 +17,7 @@ import yaml
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.custom_footprint import SCALE_ACTIONS, footprints
-from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document
+from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document, user_sections
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
@@ -64,7 +64,7 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     """Read a Chaos Toolkit file, and return its experiment and fault: a built-in one if it names one, else `Custom`.
 
     Raises:
-        NotAnExperimentError: The file is not a valid experiment.
+        NotAnExperimentError: The file is not a valid experiment, or has sections that would be ignored.
         OSError: The file can't be read.
     """
     from chaoslib.exceptions import ChaosException
@@ -76,6 +76,11 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     except (yaml.YAMLError, ChaosException, AttributeError, TypeError) as error:
         raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {error}") from error
     if calls_builtin_fault(document):
+        if sections := user_sections(document):
+            raise NotAnExperimentError(
+                f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
+                "evaluate; run the file with Chaos Toolkit's `chaos run`, or remove your changes"
+            )
         try:
             experiment = from_document(document, path)
             return experiment, catalogue.fault(experiment.fault)

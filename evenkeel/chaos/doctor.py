@@ -24,16 +24,16 @@ MANAGED_CONTROL_PLANE = (
 
 
 class Ability(msgspec.Struct, frozen=True, kw_only=True):
-    """A capability or a fault. `why_not` gives the reason and the remedy if it is unavailable."""
+    """A capability or a fault. `unavailable_reason` gives the reason and the remedy if it is unavailable."""
 
     name: str
     title: str = ""
-    why_not: str = ""
+    unavailable_reason: str = msgspec.field(default="", name="why_not")
 
     @property
     def possible(self) -> bool:
         """Whether the cluster supports it."""
-        return not self.why_not
+        return not self.unavailable_reason
 
 
 class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
@@ -42,8 +42,8 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
     cluster: str
     distribution: str
     profile: str  # the profile that matches the cluster
-    nodes_by: str  # the method of node access; empty if there is none
-    power_by: str
+    node_access_method: str = msgspec.field(name="nodes_by")  # empty if there is none
+    power_control_method: str = msgspec.field(name="power_by")
     capabilities: list[Ability]
     faults: list[Ability]
     namespace: str = ""  # the only one that was examined
@@ -55,9 +55,9 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
         return _examine_namespace(cluster, distribution, profile)
     reasons = {capability: cluster.unsupported_reason(capability) for capability in Capability}
     managed = not any(node.role == "control-plane" for node in cluster.nodes())
-    nodes_by, power_by = cluster.describe_node_access()
+    node_access_method, power_control_method = cluster.describe_node_access()
     refused = (
-        preflight.permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS)
+        preflight.require_permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS)
         if cluster.uses_node_pods
         else []
     )
@@ -65,14 +65,16 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
         cluster=cluster.name,
         distribution=distribution,
         profile=profile,
-        nodes_by=nodes_by,
-        power_by=power_by,
-        capabilities=[Ability(name=capability.value, why_not=reason) for capability, reason in reasons.items()],
+        node_access_method=node_access_method,
+        power_control_method=power_control_method,
+        capabilities=[
+            Ability(name=capability.value, unavailable_reason=reason) for capability, reason in reasons.items()
+        ],
         faults=[
             Ability(
                 name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
                 title=fault.title,
-                why_not=_why_not(fault, reasons, managed, refused),
+                unavailable_reason=_why_not(fault, reasons, managed, refused),
             )
             for fault in catalogue.all_faults().values()
         ],
@@ -82,22 +84,26 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
 def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
     faults = []
     for fault in catalogue.all_faults().values():
-        why_not = NEEDS_CLUSTER
+        unavailable_reason = NEEDS_CLUSTER
         if fault.requirements.namespaced:
-            refusals = preflight.permissions(
+            refusals = preflight.require_permissions(
                 Rest.for_cluster(cluster), role.namespace_permissions([fault], cluster.confined_to)
             )
-            why_not = join_truncated([refusal.value for refusal in refusals], 1)
+            unavailable_reason = join_truncated([refusal.observed for refusal in refusals], 1)
         faults.append(
-            Ability(name=f"{fault.id} {experiment_file.relative_path(fault).stem}", title=fault.title, why_not=why_not)
+            Ability(
+                name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
+                title=fault.title,
+                unavailable_reason=unavailable_reason,
+            )
         )
     return Diagnosis(
         cluster=cluster.name,
         distribution=distribution,
         profile=profile,
-        nodes_by="",
-        power_by="",
-        capabilities=[Ability(name=capability.value, why_not=NEEDS_CLUSTER) for capability in Capability],
+        node_access_method="",
+        power_control_method="",
+        capabilities=[Ability(name=capability.value, unavailable_reason=NEEDS_CLUSTER) for capability in Capability],
         faults=faults,
         namespace=cluster.confined_to,
     )

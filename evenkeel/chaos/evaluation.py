@@ -11,7 +11,7 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Ve
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.result.probe_summary import describe_probes
 
-RUN_WIDE_CHECKS = (audits.NAME, coupled_restarts.NAME)
+RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
 """The checks that separate controls evaluate across all experiments."""
 
 
@@ -58,7 +58,7 @@ def outage_subject(result: Result, target: Target) -> str:
 
 
 def _evaluate_check(result: Result, check: Check, expect: Expect) -> None:
-    verdict = check.verdict if check.judged else PASS
+    verdict = check.verdict if check.affects_verdict else PASS
     _expect_verdict(f"Experiment {result.name}, check {check.name}", verdict, check.message, expect)
 
 

@@ -82,8 +82,8 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     1.36). Until then the API shows the old status.
     """
     baseline_s: float = 3.0  # how long all probes must succeed before the fault
-    cooldown_s: float = msgspec.field(default=2.0, name="afterglow_s")  # how long probing goes on after the recovery
-    preflight_timeout_s: float = msgspec.field(default=30.0, name="patience_s")  # the wait for a healthy cluster
+    cooldown_s: float = 2.0  # how long probing goes on after the recovery
+    preflight_timeout_s: float = 30.0  # the wait for a healthy cluster
 
 
 def to_yaml(experiment: Experiment, description: str) -> str:
@@ -114,6 +114,16 @@ def calls_builtin_fault(document: Mapping[str, Any]) -> bool:
     """Return whether the method of a Chaos Toolkit experiment calls one of Evenkeel's built-in faults."""
     providers = [activity.get("provider") or {} for activity in document["method"]]
     return any(provider.get("module") == TOOLKIT for provider in providers)
+
+
+def user_sections(document: Mapping[str, Any]) -> list[str]:
+    """Return the sections in which a file for a built-in fault goes beyond a generated one.
+
+    Only Chaos Toolkit's own `chaos run` evaluates these sections. One that is missing or empty does not count.
+    """
+    generated = yaml.safe_load(to_yaml(Experiment(name="any", title="any", fault="any", target="any"), "any"))
+    sections = ("steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets")
+    return [name for name in sections if document.get(name) and document[name] != generated.get(name)]
 
 
 def from_document(document: Mapping[str, Any], path: Path) -> Experiment:

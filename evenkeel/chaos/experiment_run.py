@@ -43,13 +43,13 @@ class Clock:
         """Return the monotonic time in seconds."""
         return time.monotonic()
 
-    def wall(self, monotonic_s: float) -> float:
+    def to_unix_time(self, monotonic_s: float) -> float:
         """Convert a monotonic time to Unix time."""
         return monotonic_s + self._offset
 
-    def text(self, monotonic_s: float) -> str:
+    def format_timestamp(self, monotonic_s: float) -> str:
         """Format a monotonic time as a timestamp for run.json."""
-        return timestamp(self.wall(monotonic_s))
+        return timestamp(self.to_unix_time(monotonic_s))
 
 
 class ExperimentRun(msgspec.Struct):
@@ -69,7 +69,7 @@ class ExperimentRun(msgspec.Struct):
     started: float = msgspec.field(default_factory=time.monotonic)
     steady_since: float = NEVER  # every probe succeeded between this time and the injection
     injected: float = NEVER  # when the injection started
-    in_place: float = NEVER  # when the injection finished
+    injection_finished: float = NEVER  # when the injection finished
     proven: float = NEVER
     rollback_started: float = NEVER  # also set for a fault that needs no rollback
     rollback_finished: float = NEVER
@@ -98,7 +98,7 @@ class ExperimentRun(msgspec.Struct):
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the profile's probes
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster
-    unprobed: list[str] = []  # what is not measured from inside, and why
+    unprobed_reasons: list[str] = []  # what is not measured from inside, and why
     writer: Writer | None = None  # writes to the user's own database or queue
     etcd_leadership: tuple[Raft | None, Raft | None] = (None, None)  # etcd's leadership before and after
 

@@ -14,7 +14,7 @@ from evenkeel.prober.sample import Outcome, Sample
 from evenkeel.profile import Profile
 from evenkeel.wording import join_truncated
 
-MAX_HANGING_SHARE = 0.05  # of the requests that fail
+MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail
 
 
 class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
@@ -24,7 +24,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
     profile: Profile
     samples: Mapping[str, Sequence[Sample]]
     injected: float  # when the injection began
-    in_place: float = NEVER  # when the injection finished
+    injection_finished: float = NEVER  # when the injection finished
     proven: float = NEVER
     rollback_started: float = NEVER  # also set for a fault that needs no rollback
     rollback_finished: float = NEVER
@@ -124,7 +124,9 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             return checked("clean-refusal", None, "no request failed")
         message = f"{hung} of {len(late)} requests that failed later than {limit_s:g} s after the fault got no response"
         return checked(
-            "clean-refusal", hung <= MAX_HANGING_SHARE * len(late), f"{message}; up to {MAX_HANGING_SHARE:.0%} may"
+            "clean-refusal",
+            hung <= MAX_HANGING_REQUEST_FRACTION * len(late),
+            f"{message}; up to {MAX_HANGING_REQUEST_FRACTION:.0%} may",
         )
 
     def _evaluable_samples(self, target: str) -> list[Sample]:

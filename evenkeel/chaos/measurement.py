@@ -25,13 +25,15 @@ from evenkeel.prober.outage import (
 from evenkeel.prober.partial import PartialOutage, longest_partial_outage
 from evenkeel.prober.sample import Recording, Sample
 
-ONGOING_S = 1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
+ONGOING_OUTAGE_TOLERANCE_S = (
+    1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
+)
 
 
 def recording_problems(run: ExperimentRun, recording: Recording) -> list[str]:
     """Return the reasons why the recording may be incomplete for all targets."""
     if run.active_prober.ended_early:
-        return [f"the prober ended before the experiment: {run.active_prober.ended_early}"]
+        return [f"the prober process exited before the experiment ended: {run.active_prober.ended_early}"]
     if recording.suspended_s is None:
         return ["the samples file is incomplete: its end was removed after the prober had written it"]
     if recording.suspended_s > RESOLUTION_S:
@@ -102,11 +104,13 @@ def _target(
     if cut_short and verdict == PASS and limit_s is not None:
         verdict = UNKNOWN
         reason = f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
-    denied = [hole for hole in measured.holes if hole.reason in NO_ACCESS_REASONS and hole.length > access.MIN_LAPSE_S]
+    denied = [
+        hole for hole in measured.holes if hole.reason in NO_ACCESS_REASONS and hole.length > access.MIN_ACCESS_LAPSE_S
+    ]
     if denied and verdict != FAIL:
         verdict = UNKNOWN
         reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
-    timestamp = run.clock.text
+    timestamp = run.clock.format_timestamp
     return Target(
         name=target.name,
         kind=kind,
@@ -121,11 +125,11 @@ def _target(
         longest_outage_s=round(measured.longest, 3),
         total_outage_s=round(measured.total, 3),
         error_bar_s=round(measured.error_bar, 3),
-        at_least_s=round(measured.at_least, 3),
+        outage_lower_bound_s=round(measured.at_least, 3),
         partial_outage_s=round(partial.seconds, 3),
         partial_share=round(partial.share, 3),
         cut_short=cut_short,
-        windows=[
+        outage_windows=[
             Window(
                 start=timestamp(window.start),
                 end=timestamp(window.end),
@@ -135,7 +139,7 @@ def _target(
             )
             for window in measured.windows
         ],
-        holes=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
+        probe_gaps=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
         latency=Latency(
             before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
             during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
@@ -150,7 +154,7 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
     if not measured.windows:
         return False
-    if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_S:
+    if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
         return True
     latest = [sample for sample in samples if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):
@@ -159,8 +163,13 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
         return False  # nothing was rolled back
     if run.recovered and target.kind not in run.fault.disruption.stopped_probes:
         # The recovery may have been concluded from probes that had not all arrived.
-        return any(window.start + ONGOING_S <= run.rollback_started < window.end for window in measured.windows)
-    return any(window.start <= run.rollback_started <= window.end + ONGOING_S for window in measured.windows)
+        return any(
+            window.start + ONGOING_OUTAGE_TOLERANCE_S <= run.rollback_started < window.end
+            for window in measured.windows
+        )
+    return any(
+        window.start <= run.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S for window in measured.windows
+    )
 
 
 def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:

@@ -15,7 +15,7 @@ from evenkeel.chaos.result import FAIL, PASS, Check
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 
-CHECK = "node-replacement"
+CHECK_NAME = "node-replacement"
 
 # Providers name the label alike: eks.amazonaws.com/nodegroup, cloud.google.com/gke-nodepool, karpenter.sh/nodepool,
 # kubernetes.azure.com/agentpool, kops.k8s.io/instancegroup. The role `worker` is left out: it is often added by hand.
@@ -124,7 +124,7 @@ class VictimNodes:
         else:
             verdict = PASS
             outcome = "was removed from the cluster and not replaced"
-        return Check(name=CHECK, subject=old.name, verdict=verdict, message=f"node {_describe(old)} {outcome}")
+        return Check(name=CHECK_NAME, subject=old.name, verdict=verdict, message=f"node {_describe(old)} {outcome}")
 
 
 def _describe(node: Node) -> str:

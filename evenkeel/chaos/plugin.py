@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
     from evenkeel.chaos.settings import Settings
 
-PROPERTY = "evenkeel.experiment"
-NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
+EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"
+DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
 
 Run = Callable[..., "Result"]
 
@@ -30,21 +30,22 @@ def _settings(cluster: Cluster, config: pytest.Config) -> Settings:
     from evenkeel.chaos import runner
 
     option = get_session(config).option
-    forwarded = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url", "data")
+    forwarded = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url")
     safety = ("accept_outage", "stop_after_outage", "stop_on_query", "stop_on_alert")
     return runner.settings_for(
         cluster,
-        confirmed=bool(option("context")),
+        context_named_by_user=bool(option("context")),
         allow_disruption=True,
         run_directory=str(Path(option("run_dir")).absolute()) if option("run_dir") else "",
         app_header=option("app_header"),
         app_ca=option("app_ca"),
+        data_url=option("data"),
         **{name: option(name) for name in (*forwarded, *safety)},
     )
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """End the session before any test runs if every experiment would be refused."""
+    """End the session before any test runs if every experiment would be refused. Raises `pytest.UsageError` then."""
     config = session.config
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
@@ -64,7 +65,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 def disruption(cluster: Cluster, pytestconfig: pytest.Config) -> Iterator[Settings]:
     """Provide the settings for all experiments, and clean up after the last one. Skips without --allow-disruption."""
     if not pytestconfig.getoption("evenkeel_allow_disruption"):
-        pytest.skip(NOT_ALLOWED)
+        pytest.skip(DISRUPTION_NOT_ALLOWED)
     from evenkeel.chaos import runner
 
     settings = _settings(cluster, pytestconfig)
@@ -109,7 +110,7 @@ def run(
             result = runner.run(name, disruption, target, audits)
             if interrupted():
                 request.session.shouldstop = interrupt.MESSAGE
-        record_property(PROPERTY, msgspec.to_builtins(result))
+        record_property(EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result))
         if result.injected is not None:
             experiments.append(result)
         if result.verdict == NOT_APPLICABLE:

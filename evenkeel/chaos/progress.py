@@ -14,13 +14,13 @@ _listener: ContextVar[Callable[[str], None] | None] = ContextVar("progress", def
 
 
 def report(message: str) -> None:
-    """Report the current phase. This does nothing outside of `shown`."""
+    """Report the current phase. This does nothing outside of `reporting_to`."""
     if listener := _listener.get():
         listener(message)
 
 
 @contextmanager
-def shown(write: Callable[[str], None]) -> Iterator[None]:
+def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
     """Pass every message to `write` with the elapsed time, and repeat the latest after `HEARTBEAT_S` of silence."""
     started = time.monotonic()
     written = started

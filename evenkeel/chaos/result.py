@@ -35,7 +35,7 @@ def timestamp(unix_s: float) -> str:
     return model.timestamp(datetime.fromtimestamp(unix_s, UTC))
 
 
-def unix(text: str) -> float:
+def parse_timestamp(text: str) -> float:
     """Parse a timestamp from run.json into Unix time."""
     return model.parse_timestamp(text).timestamp()
 

@@ -18,7 +18,7 @@ from evenkeel.clusters.cluster import Capability, ClusterError
 from evenkeel.clusters.namespace import check_name
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import blast_radius
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
@@ -38,7 +38,7 @@ def node_faults() -> list[Fault]:
 def reaches_other_namespaces(fault: Fault) -> bool:
     """Return whether the blast radius of `fault` can include pods outside the application's namespace."""
     return bool(fault.requirements.capabilities) or any(
-        permission.namespace != APP for permission in fault.requirements.permissions
+        permission.namespace != APP_NAMESPACE for permission in fault.requirements.permissions
     )
 
 

@@ -34,9 +34,9 @@ def run(experiment: Experiment, settings: Settings, fault: Fault) -> Result:
     second, _ = _attempt(experiment, settings, fault)
     # The first fault may have moved pods apart. A pass would then be that of another, better cluster.
     if second.injected is None or (second.verdict == PASS and second.blast_radius != first.blast_radius):
-        first.checks.append(Check(name="retry", verdict=UNKNOWN, message=second.reason, judged=False))
+        first.checks.append(Check(name="retry", verdict=UNKNOWN, message=second.reason, affects_verdict=False))
         return first
-    second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, judged=False))
+    second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, affects_verdict=False))
     return second
 
 
@@ -92,7 +92,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         progress.report("evaluating")
         result = verdict.conclude(experiment_run)
     built_in = fault.id in catalogue.all_faults()  # the actions of a user's own file may not be repeatable
-    return result, built_in and experiment_run.recovered and not experiment_run.problems and not result.stopped
+    return result, built_in and experiment_run.recovered and not experiment_run.problems and not result.stop_reason
 
 
 def _disrupt(experiment_run: ExperimentRun) -> None:

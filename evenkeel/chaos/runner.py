@@ -26,7 +26,7 @@ from evenkeel.safety.journal import JournalError
 
 logger = logging.getLogger("evenkeel.experiments")
 
-NOT_ALLOWED = (
+DISRUPTION_NOT_ALLOWED = (
     "nothing was changed: this experiment breaks things, and that is not allowed here. Allow it with "
     "--allow-disruption, or EVENKEEL_ALLOW_DISRUPTION=yes for plain `chaos run`"
 )
@@ -41,8 +41,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     fault: str
-    would: str  # the planned action; empty if no victim could be chosen
-    undo: str  # the description of the rollback
+    planned_action: str = msgspec.field(name="would")  # empty if no victim could be chosen
+    rollback_description: str = msgspec.field(name="undo")
     refusals: list[str]
     blast_radius: list[str] = []  # the services whose last Ready pod would be hit
     not_applicable: str = ""  # why this cluster cannot have the fault at all
@@ -81,7 +81,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
     """
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
-        raise UsageError(NOT_ALLOWED)
+        raise UsageError(DISRUPTION_NOT_ALLOWED)
     if audits is None:
         return run_one(chosen, settings, fault)
     audits.before()
@@ -139,8 +139,8 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     return Plan(
         name=chosen.name,
         fault=fault.id,
-        would=action,
-        undo=undo,
+        planned_action=action,
+        rollback_description=undo,
         refusals=refusals,
         blast_radius=radius.describe(),
         not_applicable=experiment_run.not_applicable,
@@ -185,7 +185,7 @@ def check_reachable(settings: Settings, *, alone: bool) -> bool:
     try:
         rest.request("GET", "/version")
     except RestError as error:
-        raise ClusterError(f"cluster {cluster.name!r} does not answer: {error}") from error
+        raise ClusterError(f"cluster {cluster.name!r} does not respond: {error}; check the kubeconfig") from error
     with suppress(RestError):
         if alone:
             lease.refuse_if_busy(rest, run_namespace.namespace(cluster))

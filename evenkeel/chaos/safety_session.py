@@ -18,7 +18,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.safety import lease, leftovers, run_namespace
 from evenkeel.safety.guard import Guard, GuardError
 from evenkeel.safety.heal import HealResult, heal
-from evenkeel.safety.journal import RUNNER, Journal
+from evenkeel.safety.journal import RUNNER_ROLE, Journal
 from evenkeel.safety.lease import RunLease
 from evenkeel.safety.rollback import rollback
 from evenkeel.safety.state import StateError, journal_path, journal_paths
@@ -52,7 +52,7 @@ class SafetySession:
         self.lease = RunLease(rest, holder, run_namespace.namespace(cluster))
         self._cluster = cluster
         self.journal = Journal(journal_path(run))
-        self.journal.open(RUNNER, cluster.reference())
+        self.journal.open(RUNNER_ROLE, cluster.reference())
         self.guard = Guard(self.journal)
         self.guard.start()
         shared = [rollback(lease.release, "give the Lease back", cluster, {"holder": holder})]
@@ -79,7 +79,7 @@ class SafetySession:
 
     def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S) -> HealResult:
         """Roll back the changes of one experiment. The shared namespace and Lease are kept."""
-        result = heal(self.journal, RUNNER, timeout_s=timeout_s, keep=self._shared)
+        result = heal(self.journal, RUNNER_ROLE, timeout_s=timeout_s, keep=self._shared)
         if self.lease.taken:
             self.lease.renew()  # audits come next, and a Lease that nobody could renew for a while is a finding
         return result
@@ -87,7 +87,7 @@ class SafetySession:
     def end(self) -> None:
         """Roll back all changes and stop the watchdog, which first keeps retrying any rollback that failed."""
         self.lease.stop_renewing()
-        result = heal(self.journal, RUNNER, timeout_s=ROLLBACK_TIMEOUT_S)
+        result = heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S)
         for text in result.failed:
             logger.warning("not undone: %s; the watchdog keeps trying", text)
         self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)

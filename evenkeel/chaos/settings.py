@@ -35,7 +35,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     kubeconfig: str = ""  # KUBECONFIG
     context: str = ""  # EVENKEEL_CONTEXT
     namespace: str = ""  # EVENKEEL_NAMESPACE: as requested; `Cluster.confined_to` has the one in force
-    confirmed: bool = False  # whether the user named the context explicitly, which permits disrupting it
+    context_named_by_user: bool = False  # naming the context explicitly permits disrupting it
     profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: detected from the cluster
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
     accept_outage: bool = False  # EVENKEEL_ACCEPT_OUTAGE: a fault may hit the last Ready pod of a service
@@ -54,7 +54,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     app_rate: float = 20.0  # EVENKEEL_APP_RATE: requests a second, on new and on reused connections
     prometheus_url: str = ""  # EVENKEEL_PROMETHEUS_URL: corroborates the result; empty: the provider's, if any
     grafana_url: str = ""  # EVENKEEL_GRAFANA_URL: gets an annotation for each fault; empty: none
-    data: str = ""  # EVENKEEL_DATA: URL of a system that is written to during each fault; it may hold a password
+    data_url: str = ""  # EVENKEEL_DATA: a system that is written to during each fault; it may hold a password
     data_rate: float = 100.0  # writes a second
 
     def __repr__(self) -> str:
@@ -128,12 +128,12 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
         ValueError: A variable has an invalid value.
     """
     variables = {field: f"EVENKEEL_{field.upper()}" for field in Settings.__struct_fields__}
-    variables |= {"kubeconfig": "KUBECONFIG", "run_directory": "EVENKEEL_RUN_DIR"}
+    variables |= {"kubeconfig": "KUBECONFIG", "run_directory": "EVENKEEL_RUN_DIR", "data_url": "EVENKEEL_DATA"}
     values: dict[str, Any] = {field: environment[name] for field, name in variables.items() if name in environment}
     # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
     values["cluster"] = clusters.select(values.get("cluster", ""), None, values.get("context"))
     values["app_header"] = values.get("app_header", "").splitlines()
-    values["confirmed"] = bool(values.get("context"))
+    values["context_named_by_user"] = bool(values.get("context"))
     for switch in ("allow_disruption", "accept_outage"):
         values[switch] = values.get(switch, "").lower() in TRUE_VALUES
     for repeatable in ("stop_on_query", "stop_on_alert"):

@@ -44,12 +44,13 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a soak."""
 
     seed: int
-    drawn_from: int  # the number of candidates
-    ran: int
+    candidate_count: int = msgspec.field(name="drawn_from")
+    experiment_count: int = msgspec.field(name="ran")
     verdicts: dict[str, int]
-    worst: dict[str, LongestOutage]  # by kind of target, for those with a recovery objective
+    # By kind of target, for those with a recovery objective.
+    longest_outages: dict[str, LongestOutage] = msgspec.field(name="worst")
     not_passed: list[str]
-    ended: str
+    end_reason: str = msgspec.field(name="ended")
 
 
 def candidates(capabilities: Collection[Capability]) -> list[Candidate]:
@@ -67,7 +68,7 @@ def candidates(capabilities: Collection[Capability]) -> list[Candidate]:
     )
 
 
-def draw(seed: int, number: int, pool: Sequence[Candidate]) -> Candidate:
+def pick_experiment(seed: int, number: int, pool: Sequence[Candidate]) -> Candidate:
     """Return the candidate for round `number`. It depends only on the arguments."""
     digest = hashlib.sha256(f"{seed}/{number}".encode()).digest()
     return pool[int.from_bytes(digest, "big") % len(pool)]
@@ -84,7 +85,7 @@ def soak(
     while pool:
         if reason := enough():
             return results, reason
-        candidate = draw(seed, len(results), pool)
+        candidate = pick_experiment(seed, len(results), pool)
         results.append(run(candidate))
         if results[-1].injected is not None and results[-1].healthy is None:
             return results, f"the cluster did not recover after {candidate}"
@@ -110,25 +111,26 @@ def summary(seed: int, pool: Sequence[Candidate], results: Sequence[Result], end
                 )
     return Summary(
         seed=seed,
-        drawn_from=len(pool),
-        ran=len(results),
+        candidate_count=len(pool),
+        experiment_count=len(results),
         verdicts=dict(Counter(outcome.verdict for outcome in results)),
-        worst=dict(sorted(worst.items())),
+        longest_outages=dict(sorted(worst.items())),
         not_passed=[
             f"{outcome.fault} {outcome.name}: {outcome.verdict}: {outcome.reason}"
             for outcome in results
             if outcome.verdict != "pass"
         ],
-        ended=ended,
+        end_reason=ended,
     )
 
 
 def format_summary(result: Summary) -> str:
     """Return the summary as text for the terminal."""
     counted = ", ".join(f"{count} {verdict}" for verdict, count in sorted(result.verdicts.items())) or "none"
-    lines = [f"soak with seed {result.seed}: {result.ran} experiments, chosen from {result.drawn_from}: {counted}"]
-    for kind, worst in result.worst.items():
+    totals = f"{result.experiment_count} experiments, chosen from {result.candidate_count}"
+    lines = [f"soak with seed {result.seed}: {totals}: {counted}"]
+    for kind, worst in result.longest_outages.items():
         bound = "at least " if worst.cut_short else ""
         lines.append(f"  longest outage of {kind}: {bound}{worst.seconds:.2f} s, in {worst.experiment}")
     lines += [f"  {line}" for line in result.not_passed]
-    return "\n".join([*lines, f"  ended: {result.ended}"])
+    return "\n".join([*lines, f"  ended: {result.end_reason}"])

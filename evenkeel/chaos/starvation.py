@@ -16,58 +16,63 @@ from msgspec.structs import replace
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
 from evenkeel.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
-MIN_OTHER_SHARE = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
-MIN_WAITING_SHARE = 0.3
-MIN_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
-SPORADIC_SHARE = 0.25  # of the requests, which can time out for as long as the machine is starved
+MIN_OTHER_CPU_FRACTION = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
+MIN_CPU_WAIT_FRACTION = 0.3
+MIN_CPU_READING_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
+SPORADIC_TIMEOUT_FRACTION = 0.25  # of the requests, which can time out for as long as the machine is starved
 CONGESTED_LATENCY_S = 0.25  # a quarter of a probe's default timeout
 MIN_CONGESTED_BUCKETS = 5  # the first and last responses of any outage may be slow
 MIN_SLOWDOWN = 2.0
-STALL_S = 2.0  # a probe's timeout and a failed health check, which any delay can add to a recovery
+RECOVERY_DELAY_ALLOWANCE_S = 2.0  # a probe's timeout and a failed health check, which any delay can add to a recovery
 
 
 class Contention(msgspec.Struct, frozen=True):
     """The competition for a machine's CPUs during one interval. All values are between 0 and 1."""
 
-    other_share: float  # of the CPU capacity, used by neither the cluster nor Evenkeel
-    waiting_share: float  # of the time, in which a runnable process had no CPU
-    overhead_share: float = ENGINE_OVERHEAD  # the part of `other_share` that an idle machine may show too
+    other_work_cpu_fraction: float  # of the CPU capacity, used by neither the cluster nor Evenkeel
+    cpu_wait_fraction: float  # of the time, in which a runnable process had no CPU
+    overhead_share: float = ENGINE_OVERHEAD  # the part of `other_work_cpu_fraction` that an idle machine may show too
 
     @property
     def starved(self) -> bool:
         """Whether other work took CPU time that was needed. A cluster that overloads itself is not starved."""
-        return self.other_share >= self.overhead_share + MIN_OTHER_SHARE and self.waiting_share >= MIN_WAITING_SHARE
+        return (
+            self.other_work_cpu_fraction >= self.overhead_share + MIN_OTHER_CPU_FRACTION
+            and self.cpu_wait_fraction >= MIN_CPU_WAIT_FRACTION
+        )
 
-    def explains(self, seconds: float, limit_s: float) -> bool:
-        """Return whether something that takes up to `limit_s` on an idle machine can have taken `seconds`."""
-        slowdown = max(MIN_SLOWDOWN, 1 / max(0.05, 1 - self.other_share))
-        return self.starved and seconds <= (limit_s + STALL_S) * slowdown
+    def explains_delay(self, seconds: float, limit_s: float) -> bool:
+        """Return whether the contention can explain a duration of `seconds` where an idle machine needs `limit_s`."""
+        slowdown = max(MIN_SLOWDOWN, 1 / max(0.05, 1 - self.other_work_cpu_fraction))
+        return self.starved and seconds <= (limit_s + RECOVERY_DELAY_ALLOWANCE_S) * slowdown
 
     def __str__(self) -> str:
         return (
-            f"other work used {self.other_share:.0%} of the CPUs that all nodes share, "
-            f"and processes waited for a CPU {self.waiting_share:.0%} of the time"
+            f"other work used {self.other_work_cpu_fraction:.0%} of the CPUs that all nodes share, "
+            f"and processes waited for a CPU {self.cpu_wait_fraction:.0%} of the time"
         )
 
 
 def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
     """Return the worst contention between two consecutive readings, or None if nothing was measured."""
     intervals = [_between(before, after) for before, after in pairwise(filter(None, readings))]
-    return max(filter(None, intervals), key=lambda interval: (interval.starved, interval.other_share), default=None)
+    return max(
+        filter(None, intervals), key=lambda interval: (interval.starved, interval.other_work_cpu_fraction), default=None
+    )
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
-    elapsed_s = after.at - before.at
-    if elapsed_s < MIN_INTERVAL_S or after.waited_s < before.waited_s:
+    elapsed_s = after.sampled_at - before.sampled_at
+    if elapsed_s < MIN_CPU_READING_INTERVAL_S or after.waited_s < before.waited_s:
         return None
     own_s = 0.0
-    for name, used_s in after.own_s.items():
-        earlier_s = before.own_s.get(name, 0.0)
+    for name, used_s in after.own_usage_s.items():
+        earlier_s = before.own_usage_s.get(name, 0.0)
         own_s += used_s - earlier_s if used_s >= earlier_s else used_s  # a restarted node counts from zero
     other_s = max(0.0, after.busy_s - before.busy_s - own_s)
     return Contention(
-        other_share=min(1.0, other_s / (elapsed_s * after.cpus)),
-        waiting_share=min(1.0, (after.waited_s - before.waited_s) / elapsed_s),
+        other_work_cpu_fraction=min(1.0, other_s / (elapsed_s * after.cpu_count)),
+        cpu_wait_fraction=min(1.0, (after.waited_s - before.waited_s) / elapsed_s),
         overhead_share=after.overhead_share,
     )
 
@@ -75,7 +80,7 @@ def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
 def account_for(result: Result, measured: Contention) -> None:
     """Record `measured` in `result`, and turn the missed time limits that it explains into `unknown`."""
     verdict = UNKNOWN if measured.starved else PASS
-    result.checks.append(Check(name="shared-machine", verdict=verdict, message=str(measured), judged=False))
+    result.checks.append(Check(name="shared-machine", verdict=verdict, message=str(measured), affects_verdict=False))
     if measured.starved:
         result.starvation = f"the machine was starved: {measured}"
         result.targets = [_target(target, measured) for target in result.targets]
@@ -88,8 +93,8 @@ def _target(target: Target, measured: Contention) -> Target:
     congested = _is_congested(target)
     if target.cut_short and not congested:
         return target
-    sporadic = congested or target.partial_share < SPORADIC_SHARE
-    if not measured.explains(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
+    sporadic = congested or target.partial_share < SPORADIC_TIMEOUT_FRACTION
+    if not measured.explains_delay(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
         return target
     reason = f"out for {outage_text(target)}, limit {target.budget_s:g} s"
     return replace(target, verdict=UNKNOWN, reason=reason)
@@ -109,4 +114,4 @@ def _is_congested(target: Target) -> bool:
 def _check(check: Check, measured: Contention) -> Check:
     if check.verdict != FAIL or check.seconds is None or check.budget_s is None:
         return check
-    return replace(check, verdict=UNKNOWN) if measured.explains(check.seconds, check.budget_s) else check
+    return replace(check, verdict=UNKNOWN) if measured.explains_delay(check.seconds, check.budget_s) else check

@@ -21,7 +21,7 @@ from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.result import FAIL, PASS
 from evenkeel.chaos.run import run
-from evenkeel.chaos.runner import NOT_ALLOWED
+from evenkeel.chaos.runner import DISRUPTION_NOT_ALLOWED
 from evenkeel.chaos.settings import Settings, from_environment
 from evenkeel.confidentiality import redact
 
@@ -32,11 +32,11 @@ _hypothesis_scope = ExitStack()
 
 
 def configure_control() -> None:
-    """Exit with code 4 unless disruption is allowed. Chaos Toolkit calls this hook before anything else."""
+    """Raise `SystemExit` with code 4 unless disruption is allowed. Chaos Toolkit calls this hook first."""
     global _settings
     try:
         _settings = from_environment()
-        refusal = "" if _settings.allow_disruption else NOT_ALLOWED
+        refusal = "" if _settings.allow_disruption else DISRUPTION_NOT_ALLOWED
     except ValueError as error:
         refusal = str(error)
     if refusal or _settings is None:

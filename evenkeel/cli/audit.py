@@ -22,7 +22,7 @@ app = typer.Typer(no_args_is_help=True, help="Audit clusters, manifests and snap
 snapshots = typer.Typer(no_args_is_help=True, help="Save the state of a cluster to a file.")
 app.add_typer(snapshots, name="snapshot")
 
-OUTPUTS = ("text", "json", "matrix", "github", "gitlab")
+OUTPUT_FORMATS = ("text", "json", "matrix", "github", "gitlab")
 
 
 @app.command()
@@ -56,7 +56,7 @@ def audit(
             help="text: the summary; "
             "matrix: only the failure matrix and what to fix first; json: the content of run.json; "
             "github: annotations of a pull request; gitlab: a code quality report.",
-            callback=options.one_of(*OUTPUTS),
+            callback=options.one_of(*OUTPUT_FORMATS),
         ),
     ] = "text",
     run_dir: options.RunDir = None,
@@ -114,9 +114,9 @@ def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Control i
     typer.echo(f"{definition.id}  {definition.title}\n")
     for name, text in {
         "layer": f"{definition.layer}, severity {definition.severity}; applies to {scope}",
-        "counts": "only where the failure matrix names it as a cause; otherwise it is advice"
+        "effect": "fails the audit only where the failure matrix names it as a cause; otherwise it is advice"
         if definition.advice
-        else "always",
+        else "a finding fails the audit",
         "why": definition.reason,
         "check": " ".join(definition.evaluation.split()),
         "remedy": definition.remedy,

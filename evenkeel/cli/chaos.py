@@ -146,7 +146,7 @@ def soak(
     from evenkeel.cli.chaos_text import result_text
 
     if not settings.allow_disruption:
-        exit_with_error(runner.NOT_ALLOWED)
+        exit_with_error(runner.DISRUPTION_NOT_ALLOWED)
     seed = secrets.randbelow(2**31) if seed < 0 else seed
     with experiment_session(settings, allowed=True):
         cluster = settings.open_cluster()
@@ -221,7 +221,9 @@ def heal(
         str,
         typer.Option("--namespace", "-n", metavar="NAME", help="Roll back only runs confined to this namespace."),
     ] = "",
-    timeout_s: Annotated[float, typer.Option("--patience", help="Timeout for the rollbacks, in seconds.")] = 60.0,
+    timeout_s: Annotated[
+        float, typer.Option("--timeout", "--patience", metavar="SECONDS", help="Timeout for the rollbacks, in seconds.")
+    ] = 60.0,
     take_over: Annotated[
         bool,
         typer.Option("--take-over", help="Stop the watchdog that is rolling back a killed run, and retry now."),
@@ -266,13 +268,13 @@ def heal(
             )
         pending = [leftover for leftover in pending if leftover not in others]
     killed = [leftover for leftover in pending if leftover.state != leftovers.State.RUNNING]
-    clusters = sorted({leftover.where for leftover in killed})
+    clusters = sorted({leftover.cluster_name for leftover in killed})
     if len(clusters) > 1 and not cluster_named:
         exit_with_error(f"changes are left in {', '.join(clusters)}: name one with --context or --cluster=lab")
     deadline = time.monotonic() + timeout_s
     for leftover in pending:
         if leftover in killed:
-            print_stderr(f"{leftover.run} in {leftover.where}: undoing {len(leftover.changes)} change(s)")
+            print_stderr(f"{leftover.run} in {leftover.cluster_name}: undoing {len(leftover.changes)} change(s)")
         outcomes.append(leftovers.roll_back(leftover, max(0.0, deadline - time.monotonic()), take_over=take_over))
     if output == "json":
         print_json(outcomes)
@@ -284,10 +286,10 @@ def heal(
                 if problem:
                     print_stderr(problem)
         if not outcomes:
-            typer.echo("nothing to undo")
+            typer.echo("nothing to roll back")
     if any(outcome.failed for outcome in outcomes):
         _explain_dismissal(
-            {id_: manifests for leftover in killed for id_, manifests in leftovers.entry_ids(leftover).items()}
+            {id_: description for leftover in killed for id_, description in leftovers.entry_ids(leftover).items()}
         )
         raise typer.Exit(EXIT_FAILED)
 
@@ -295,11 +297,11 @@ def heal(
 def _explain_dismissal(rollbacks: dict[str, str]) -> None:
     print_stderr("If a change can't be undone, check it by hand, then dismiss its entry")
     print_stderr("(with the Helm chart: add the id to the value chaos.dismiss).")
-    for id_, manifests in rollbacks.items():
-        print_stderr(f"  {manifests}:")
+    for id_, description in rollbacks.items():
+        print_stderr(f"  {description}:")
         print_stderr(f"    evenkeel chaos heal --dismiss {id_}")
 
 
-def _wrap_if_terminal(manifests: str) -> str:
+def _wrap_if_terminal(text: str) -> str:
     """Wrap `text` on a terminal. In a log, whole lines can be searched."""
-    return wrap_to_terminal(manifests, hanging=4) if sys.stdout.isatty() else manifests
+    return wrap_to_terminal(text, hanging=4) if sys.stdout.isatty() else text

@@ -32,18 +32,24 @@ def result_text(result: Result) -> str:
         )
         if target.kind == "app" and target.probe:
             lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")
-    lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.judged]
-    lines += [f"  {'not evaluated':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.judged]
-    lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.statements]
+    lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.affects_verdict]
+    lines += [
+        f"  {'not evaluated':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.affects_verdict
+    ]
+    lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.observations]
     lines += [f"  {p.since_injection_s:+8.2f} s {p.kind}: {p.what}" for p in result.phases]
     return printable("\n".join(lines))
 
 
 def plan_text(plan: Plan) -> str:
     """Describe what an experiment would change, and why it would be refused."""
-    lines = [f"{plan.fault} {plan.name}: would {plan.would}" if plan.would else f"{plan.fault} {plan.name}: can't run"]
-    if plan.undo:
-        lines.append(f"  undo: {plan.undo}")
+    lines = [
+        f"{plan.fault} {plan.name}: would {plan.planned_action}"
+        if plan.planned_action
+        else f"{plan.fault} {plan.name}: can't run"
+    ]
+    if plan.rollback_description:
+        lines.append(f"  undo: {plan.rollback_description}")
     if plan.blast_radius:
         lines.append("  would hit the last Ready pod of:")
         lines += [f"    {service}" for service in plan.blast_radius]

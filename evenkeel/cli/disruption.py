@@ -50,7 +50,7 @@ def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Comma
 
 
 def _build_settings(
-    cluster: str, kubeconfig: Path | None, context: str, run_dir: Path | None, **others: Any
+    cluster: str, kubeconfig: Path | None, context: str, run_dir: Path | None, data: str = "", **others: Any
 ) -> Settings:
     """Build the settings from option values. Those in `others` have the same names and types as their settings."""
     from evenkeel import clusters
@@ -64,8 +64,9 @@ def _build_settings(
         cluster=provider,
         kubeconfig=str(kubeconfig or ""),
         context=context,
-        confirmed=bool(context),
+        context_named_by_user=bool(context),
         run_directory=str(run_dir or ""),
+        data_url=data,
         **others,
     )
 
@@ -98,10 +99,10 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
                     )
             _ = settings.applications  # raises if an application name is invalid
             monitoring.check_options(settings)
-            if settings.data:
-                find(settings.data)
+            if settings.data_url:
+                find(settings.data_url)
             connected = runner.check_reachable(settings, alone=allowed)
-            with progress.shown(lambda line: print_stderr(wrap_to_terminal(line, hanging=6))):
+            with progress.reporting_to(lambda line: print_stderr(wrap_to_terminal(line, hanging=6))):
                 yield
     finally:
         if connected and allowed:

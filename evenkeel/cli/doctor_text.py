@@ -26,14 +26,16 @@ def diagnosis_text(diagnosis: Diagnosis) -> str:
     possible = [fault for fault in diagnosis.faults if fault.possible]
     header = f"{diagnosis.cluster}: {diagnosis.distribution or 'unknown distribution'}, profile {diagnosis.profile}"
     if diagnosis.namespace:
-        namespaced = [fault for fault in diagnosis.faults if fault.why_not != NEEDS_CLUSTER]
+        namespaced = [fault for fault in diagnosis.faults if fault.unavailable_reason != NEEDS_CLUSTER]
         count = f"{len(possible)} faults can be tried in namespace {diagnosis.namespace}:"
         cluster_wide = len(diagnosis.faults) - len(namespaced)
         scope_note = f"Cluster-wide rights would add up to {cluster_wide} faults: nodes, DNS, control plane."
         return printable("\n".join([header, "", count, *map(_line, namespaced), "", scope_note]))
+    node_access = diagnosis.node_access_method or "none"
+    power_control = diagnosis.power_control_method or "none"
     lines = [
         header,
-        f"node access: {diagnosis.nodes_by or 'none'}; power control: {diagnosis.power_by or 'none'}",
+        f"node access: {node_access}; power control: {power_control}",
         "",
         *(_line(capability) for capability in diagnosis.capabilities),
         "",
@@ -44,7 +46,8 @@ def diagnosis_text(diagnosis: Diagnosis) -> str:
 
 
 def _line(ability: Ability) -> str:
-    return f"  {'yes' if ability.possible else 'no ':3}  {ability.name:28}  {ability.why_not or ability.title}".rstrip()
+    detail = ability.unavailable_reason or ability.title
+    return f"  {'yes' if ability.possible else 'no ':3}  {ability.name:28}  {detail}".rstrip()
 
 
 def support_table_markdown() -> str:

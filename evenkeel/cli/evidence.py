@@ -56,7 +56,7 @@ def verify(
         verified = bundle.verify(file, signers)
     except bundle.EvidenceError as error:
         exit_with_error(f"NOT VERIFIED: {error}", EXIT_FAILED)
-    typer.echo(printable(f"Unchanged: {verified.files} files, runs {', '.join(verified.runs)}."))
+    typer.echo(printable(f"Unchanged: {verified.file_count} files, runs {', '.join(verified.runs)}."))
     typer.echo(printable(f"Signed by {verified.signer}."))
     if signers is None:
         typer.echo("Compare this fingerprint with the one you received through another channel, or use --signers.")

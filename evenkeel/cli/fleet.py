@@ -115,7 +115,7 @@ def _select_shard(members: list[Member], part: str) -> list[Member]:
 
 def _exit_code(results: list[ClusterResult]) -> int:
     """Return the exit code. A cluster that could not be audited outranks a failure, because its state is unknown."""
-    if any(result.trouble for result in results):
+    if any(result.error for result in results):
         return EXIT_BAD_INPUT
     codes = {result.exit_code for result in results}
     return EXIT_FAILED if EXIT_FAILED in codes else EXIT_NOTHING_EVALUATED if codes == {EXIT_NOTHING_EVALUATED} else 0

@@ -24,7 +24,7 @@ from evenkeel.chaos import interrupt
 from evenkeel.cli.options import to_arguments
 from evenkeel.cli.output import print_stderr
 from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import AUDIT_S, MIB
+from evenkeel.inputs.limits import CLUSTER_AUDIT_TIMEOUT_S, MIB
 from evenkeel.report import runs
 from evenkeel.result.matrix import Effect, Matrix, Scenario
 from evenkeel.result.model import State, Verdict
@@ -64,24 +64,24 @@ class ServiceCounts(msgspec.Struct):
 
 
 class ClusterResult(msgspec.Struct, kw_only=True):
-    """The result for one cluster. `trouble` is the reason if there is none; `exit_code` is that of its audit."""
+    """The result for one cluster. `error` is the reason if there is none; `exit_code` is that of its audit."""
 
     cluster: str
     exit_code: int | None = None
-    trouble: str = ""
+    error: str = msgspec.field(default="", name="trouble")
     run: str = ""
     started: str = ""
     verdict: Verdict = Verdict.UNKNOWN
     services: int = 0
-    down_now: int = 0
-    losses: dict[Scenario, ServiceCounts] = {}
+    services_down: int = msgspec.field(default=0, name="down_now")
+    by_scenario: dict[Scenario, ServiceCounts] = msgspec.field(default_factory=dict, name="losses")
 
 
 def latest_run_directories(base: Path) -> list[tuple[str, Path]]:
     """Return the name and the latest run directory of each cluster in the fleet."""
     fleet_directory = base / FLEET_FOLDER
     return (
-        [(unquote(folder.name), folder / runs.LATEST) for folder in sorted(fleet_directory.iterdir())]
+        [(unquote(folder.name), folder / runs.LATEST_LINK_NAME) for folder in sorted(fleet_directory.iterdir())]
         if fleet_directory.is_dir()
         else []
     )
@@ -93,15 +93,15 @@ def read_result(cluster: str, directory: Path) -> ClusterResult:
     try:
         run = runs.read_header(directory / runs.RUN_FILE)
     except runs.NoRunError as error:
-        result.trouble = f"its run can't be read: {error}"
+        result.error = f"its run can't be read: {error}"
         return result
     result.started = run.started
     result.verdict = run.summary.verdict
     result.exit_code = run.summary.exit_code
     if run.state is not State.FINISHED:
-        result.trouble = "the audit was ended before it was complete"
+        result.error = "the audit was ended before it was complete"
     elif run.matrix is None or not run.matrix.rows:
-        result.trouble = f"nothing is known of its services: {run.matrix.reason if run.matrix else 'none was read'}"
+        result.error = f"nothing is known of its services: {run.matrix.reason if run.matrix else 'none was read'}"
     else:
         _count_services(result, run.matrix)
     return result
@@ -109,12 +109,12 @@ def read_result(cluster: str, directory: Path) -> ClusterResult:
 
 def _count_services(result: ClusterResult, matrix: Matrix) -> None:
     result.services = len(matrix.rows)
-    result.down_now = sum(bool(row.down) for row in matrix.rows)
+    result.services_down = sum(bool(row.down_reason) for row in matrix.rows)
     for cell in (cell for row in matrix.rows for cell in row.cells):
-        services = result.losses.setdefault(cell.loss, ServiceCounts())
+        services = result.by_scenario.setdefault(cell.scenario, ServiceCounts())
         if cell.effect is Effect.UNKNOWN:
             services.unknown += 1
-        elif cell.effect in (Effect.OUT, Effect.STUCK) and cell.over:
+        elif cell.effect in (Effect.OUT, Effect.STUCK) and cell.exceeds_limit:
             services.possible += cell.possible
             services.certain += not cell.possible
 
@@ -142,7 +142,7 @@ def audit_all(members: Sequence[Member], options: Sequence[str], base: Path, par
                 result = future.result()
                 results.append(result)
                 print_stderr(
-                    f"{len(results)} of {len(members)}  {result.cluster}: {result.trouble or result.verdict.value}"
+                    f"{len(results)} of {len(members)}  {result.cluster}: {result.error or result.verdict.value}"
                 )
         except interrupt.Interrupted:
             pool.shutdown(wait=False, cancel_futures=True)
@@ -174,25 +174,27 @@ def _audit_member(member: Member, options: Sequence[str], base: Path) -> Cluster
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.PIPE,
-                timeout=AUDIT_S.value,
+                timeout=CLUSTER_AUDIT_TIMEOUT_S.value,
             )
         finally:
             with suppress(OSError):
                 directory.rmdir()  # empty when the cluster could not be reached
     except OSError as error:
-        return ClusterResult(cluster=member.name, trouble=f"{error.filename}: {error.strerror}")
+        return ClusterResult(cluster=member.name, error=f"{error.filename}: {error.strerror}")
     except subprocess.TimeoutExpired:
-        return ClusterResult(cluster=member.name, trouble=str(AUDIT_S.exceeded("its audit took longer than")))
+        return ClusterResult(
+            cluster=member.name, error=str(CLUSTER_AUDIT_TIMEOUT_S.exceeded("its audit took longer than"))
+        )
     code = process.returncode
     error_lines = process.stderr.decode(errors="replace").strip().splitlines()
     if code < 0:
-        trouble = f"its audit was killed by {signal.Signals(-code).name}; if memory ran out, lower --at-once"
+        failure_reason = f"its audit was killed by {signal.Signals(-code).name}; if memory ran out, lower --at-once"
     elif not (directory / runs.RUN_FILE).exists():
-        trouble = (
+        failure_reason = (
             redact.message(one_line(error_lines[-1]).removeprefix("ERROR: ")) if error_lines else f"exit code {code}"
         )
     else:
         result = read_result(member.name, directory)
         result.exit_code = code
         return result
-    return ClusterResult(cluster=member.name, exit_code=code, trouble=trouble)
+    return ClusterResult(cluster=member.name, exit_code=code, error=failure_reason)

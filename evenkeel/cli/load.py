@@ -17,6 +17,7 @@ app = typer.Typer(
 )
 
 
+ACCEPT_OUTAGE_HELP = "Allow a test to disrupt the last Ready pod of a service."
 CUSTOM_SERVICE_OPTIONS: options.OptionGroup = {
     "app": options.option(
         str, options.REFERENCE_APP, "Deployment of your own service, with --host.", metavar="NAMESPACE/DEPLOYMENT"
@@ -42,7 +43,7 @@ def list_(output: options.Output = "text") -> None:
                 "controls": scenario.controls,
                 "title": scenario.title,
                 "variants": dict(scenario.variants),
-                "takes_s": scenario.takes_s,
+                "takes_s": scenario.estimated_duration_s,
                 "own_service": OWN_SERVICE_VARIANT in scenario.variants,
             }
         )
@@ -50,7 +51,7 @@ def list_(output: options.Output = "text") -> None:
             hint = "; can load your own service with --host" if OWN_SERVICE_VARIANT in scenario.variants else ""
             typer.echo(
                 f"{' '.join(scenario.controls):14} {scenario.name:18} {scenario.title} "
-                f"(about {scenario.takes_s} s{hint})"
+                f"(about {scenario.estimated_duration_s} s{hint})"
             )
             for variant, description in scenario.variants.items():
                 typer.echo(f"{'':15}--variant {variant:14} {description}")
@@ -59,7 +60,7 @@ def list_(output: options.Output = "text") -> None:
 
 
 @app.command()
-@with_settings(CUSTOM_SERVICE_OPTIONS | options.suite_options("accept_outage"))
+@with_settings(CUSTOM_SERVICE_OPTIONS | options.suite_options("accept_outage", help=ACCEPT_OUTAGE_HELP))
 def run(
     ids: Annotated[list[str], typer.Argument(metavar="ID...", help="Load tests: control ids (ELA-05) or names.")],
     variant: Annotated[str, typer.Option(help="Variant of the test, as in `evenkeel load list`.")] = "",

@@ -12,7 +12,7 @@ import typer
 
 from evenkeel.cli import fleet_audits, options
 from evenkeel.report.exchange import openmetrics
-from evenkeel.report.runs import LATEST, RUN_FILE, NoRunError, base_directory, read_run
+from evenkeel.report.runs import LATEST_LINK_NAME, RUN_FILE, NoRunError, base_directory, read_run
 from evenkeel.result.model import Run
 
 CLIENT_TIMEOUT_S = 10.0
@@ -55,7 +55,7 @@ def metrics(
 
 def latest_runs(base: Path) -> Iterator[Run]:
     """Yield the latest run of `evenkeel run` and of each fleet cluster. Unreadable runs are skipped."""
-    for name, directory in [("", base / LATEST), *fleet_audits.latest_run_directories(base)]:
+    for name, directory in [("", base / LATEST_LINK_NAME), *fleet_audits.latest_run_directories(base)]:
         try:
             run = read_run(directory / RUN_FILE)
         except NoRunError:

@@ -17,7 +17,7 @@ app = typer.Typer()
 def prove(
     service: Annotated[str, typer.Argument(metavar="NAMESPACE/SERVICE", help="A service of the failure matrix.")],
     scenario_names: Annotated[
-        str, typer.Option("--loss", help="Test only these scenarios, such as pod,node; default: all.")
+        str, typer.Option("--scenario", "--loss", help="Test only these scenarios, such as pod,node; default: all.")
     ] = "",
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only show the faults and their blast radius.")] = False,
     *,

@@ -41,7 +41,7 @@ REACHABILITY_NOTE = (
 
 
 @dataclass(frozen=True)
-class Outcome:
+class CellOutcome:
     """One cell with its experiment. `measurement` is None if the experiment shows nothing about the cell."""
 
     cell: Cell
@@ -57,9 +57,9 @@ def plan(service: str, scenarios: Sequence[str], settings: Settings) -> int:
     refused = []
     for cell in cells:
         planned = runner.plan(cell.fault, settings, _target(cell, settings))
-        typer.echo(wrap_to_terminal(f"{cell.loss}: estimated {matrix.format_cell(cell)}\n{plan_text(planned)}\n"))
+        typer.echo(wrap_to_terminal(f"{cell.scenario}: estimated {matrix.format_cell(cell)}\n{plan_text(planned)}\n"))
         if planned.refusals and (scenarios or not planned.not_applicable):
-            refused.append(cell.loss)
+            refused.append(cell.scenario)
     if refused:
         typer.echo(wrap_to_terminal(f"Exit code {EXIT_NOTHING_EVALUATED}: {', '.join(refused)} would be refused."))
     return EXIT_NOTHING_EVALUATED if refused else 0
@@ -74,7 +74,7 @@ def prove(service: str, scenarios: Sequence[str], settings: Settings) -> int:
     settings = target_service(settings, row)
     run, directory = _start_run(snapshot, estimates, settings)
     settings = replace(settings, run_directory=str(directory))
-    outcomes: list[Outcome] = []
+    outcomes: list[CellOutcome] = []
     try:
         with interrupt.track_signals() as was_interrupted:
             for cell in cells:
@@ -100,11 +100,11 @@ def prove(service: str, scenarios: Sequence[str], settings: Settings) -> int:
 def select_cells(scenarios: Sequence[str], row: Row) -> list[Cell]:
     """Return the cells of `row` that a fault can test, limited to `scenarios` if any are named."""
     testable = [cell for cell in row.cells if cell.fault]  # no single fault upgrades a cluster
-    choices = [cell.loss.value for cell in testable]
+    choices = [cell.scenario.value for cell in testable]
     for scenario in scenarios:
         if scenario not in choices:
-            exit_with_error(f"--loss {scenario}: choose from {', '.join(choices)}")
-    return [cell for cell in testable if not scenarios or cell.loss.value in scenarios]
+            exit_with_error(f"--scenario {scenario}: choose from {', '.join(choices)}")
+    return [cell for cell in testable if not scenarios or cell.scenario.value in scenarios]
 
 
 def target_service(settings: Settings, row: Row) -> Settings:
@@ -112,7 +112,7 @@ def target_service(settings: Settings, row: Row) -> Settings:
     workloads = [workload for workload in row.workloads if workload.startswith(("Deployment ", "StatefulSet "))]
     if len(workloads) != 1:
         backends = ", ".join(row.workloads) or "no workload"
-        exit_with_error(f"faults are aimed at one Deployment or StatefulSet; behind {row.name} is {backends}")
+        exit_with_error(f"a fault needs exactly one Deployment or StatefulSet; behind {row.name} is {backends}")
     if not row.probed_as:
         exit_with_error(
             f"no Service leads to {row.name}, so it can't be probed; `evenkeel chaos run` tests its recovery"
@@ -120,11 +120,11 @@ def target_service(settings: Settings, row: Row) -> Settings:
     return replace(settings, app=f"service/{row.name}")
 
 
-def compare(row: Row, cell: Cell, result: Result) -> Outcome:
+def compare(row: Row, cell: Cell, result: Result) -> CellOutcome:
     """Compare `result` with the estimate, and add that as a check, so that the report agrees with the exit code."""
     measurement = worst_measurement(row, cell, [result])
     if result.injected is None:
-        return Outcome(cell, result, None)
+        return CellOutcome(cell, result, None)
     verdict = UNKNOWN
     message = f"{row.name} was not measured throughout the fault"
     if measurement is not None:
@@ -135,33 +135,35 @@ def compare(row: Row, cell: Cell, result: Result) -> Outcome:
     if verdict != PASS:
         result.reason = message if result.verdict == PASS else f"{message}; {result.reason}"
         result.verdict = FAIL if result.verdict == FAIL else verdict
-    return Outcome(cell, result, measurement)
+    return CellOutcome(cell, result, measurement)
 
 
-def exit_status(outcomes: Sequence[Outcome], *, named: bool, interrupted: bool = False) -> tuple[int, str]:
+def exit_status(outcomes: Sequence[CellOutcome], *, named: bool, interrupted: bool = False) -> tuple[int, str]:
     """Return the exit code and its reason. A scenario that this cluster cannot cause only counts if it was `named`."""
     if interrupted:
         return EXIT_INTERRUPTED, "interrupted; the report has what was measured until then"
-    failures = [f"{outcome.cell.loss}: {_failure(outcome)}" for outcome in outcomes if outcome.result.verdict == FAIL]
+    failures = [
+        f"{outcome.cell.scenario}: {_failure(outcome)}" for outcome in outcomes if outcome.result.verdict == FAIL
+    ]
     if failures:
         return EXIT_FAILED, "; ".join(failures)
     counted = [outcome for outcome in outcomes if named or outcome.result.verdict != NOT_APPLICABLE] or outcomes
-    if untested := [outcome.cell.loss for outcome in counted if outcome.result.verdict != PASS]:
+    if untested := [outcome.cell.scenario for outcome in counted if outcome.result.verdict != PASS]:
         return EXIT_NOTHING_EVALUATED, f"no verdict for {', '.join(untested)}, for the reason given above"
     return 0, ""
 
 
-def summary(outcomes: Sequence[Outcome]) -> str:
+def summary(outcomes: Sequence[CellOutcome]) -> str:
     """Return a table of estimates and measurements, with what was probed and every reason for not passing."""
     lines = ["", ROW_FORMAT.format("scenario", "estimated", "measured", "").rstrip()]
     for outcome in outcomes:
         measurement = outcome.measurement
         estimate = matrix.format_cell(outcome.cell)
         if measurement is None:
-            lines.append(ROW_FORMAT.format(outcome.cell.loss, estimate, "not measured", outcome.result.verdict))
+            lines.append(ROW_FORMAT.format(outcome.cell.scenario, estimate, "not measured", outcome.result.verdict))
         else:
             lines.append(
-                ROW_FORMAT.format(outcome.cell.loss, estimate, str(measurement.impact), _agreement(measurement))
+                ROW_FORMAT.format(outcome.cell.scenario, estimate, str(measurement.impact), _agreement(measurement))
             )
             lines.append(f"  hit: {outcome.result.target}")
             lines.append(f"  probed: {', '.join(measurement.probes)}")
@@ -175,7 +177,7 @@ def summary(outcomes: Sequence[Outcome]) -> str:
 
 def _target(cell: Cell, settings: Settings) -> str:
     """Return the fault's target. The default zone is that of etcd's leader, where the service may have no pod."""
-    return runner.busiest_target(cell.fault, settings) if cell.loss is Scenario.ZONE else ""
+    return runner.busiest_target(cell.fault, settings) if cell.scenario is Scenario.ZONE else ""
 
 
 def _agreement(measurement: Measurement) -> str:
@@ -184,15 +186,15 @@ def _agreement(measurement: Measurement) -> str:
     return measurement.agreement
 
 
-def _failure(outcome: Outcome) -> str:
+def _failure(outcome: CellOutcome) -> str:
     result = outcome.result
     if outcome.measurement and outcome.measurement.refuted:
         return "the estimate was refuted"
-    if result.stopped:
+    if result.stop_reason:
         return "a stop condition ended the fault"
     if any(target.verdict == FAIL for target in result.targets):
         return "an outage was longer than the profile allows"
-    checks = dict.fromkeys(check.name for check in result.checks if check.judged and check.verdict == FAIL)
+    checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict == FAIL)
     return f"the check {', '.join(checks)} failed" if checks else "the cluster did not become healthy again"
 
 
@@ -201,8 +203,8 @@ def _find_row(service: str, estimates: Matrix) -> Row:
     if service not in rows:
         choices = ", ".join(rows) or f"none ({estimates.reason})"
         exit_with_error(f"no service {service!r} in the failure matrix; choose from {choices}")
-    if rows[service].down:
-        exit_with_error(f"service {service} is down already ({rows[service].down}); repair it first")
+    if rows[service].down_reason:
+        exit_with_error(f"service {service} is down already ({rows[service].down_reason}); repair it first")
     return rows[service]
 
 
@@ -215,7 +217,7 @@ def _estimate_again(row: Row, cell: Cell, settings: Settings) -> Cell:
             for new_row in rows
             if new_row.name == row.name
             for candidate in new_row.cells
-            if candidate.loss is cell.loss
+            if candidate.scenario is cell.scenario
         ),
         cell,
     )

@@ -15,7 +15,7 @@ from evenkeel.report import runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Render and find the reports of runs.")
 
-OUT_HINT = "; name another place with --out"
+OUTPUT_PATH_HINT = "; name another place with --out"
 RunArgument = Annotated[
     Path | None,
     typer.Argument(
@@ -56,7 +56,7 @@ def render(
             exit_with_error(f"--format {name}: unknown format; choose from {', '.join(writers)}")
     if not selected:
         exit_with_error(f"--format: name at least one of {', '.join(writers)}")
-    with exit_on_error(runs.NoRunError, OSError, hint=OUT_HINT):
+    with exit_on_error(runs.NoRunError, OSError, hint=OUTPUT_PATH_HINT):
         file = runs.find_run_file(run)
         content = runs.read_run(file)
         digest = runs.digest(file)
@@ -113,7 +113,7 @@ def compare(
         else:
             exit_with_error(f"{file}: no run of the same cluster with the same timings before it; name two runs")
     comparison = compare(before, after)
-    if not comparison.faults and not any(comparison.judged_controls):
+    if not comparison.faults and not any(comparison.control_counts):
         exit_with_error(f"{before.id}, {after.id}: neither run has controls or faults to compare")
     typer.echo(FORMATS[output](comparison), nl=False)
 
@@ -135,7 +135,7 @@ def join(
     from evenkeel.report import merge, text
     from evenkeel.report.formats import FORMATS
 
-    with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUT_HINT):
+    with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUTPUT_PATH_HINT):
         files = [runs.find_run_file(part) for part in parts]
         source_runs = [runs.read_run(file) for file in files]
         directory = out or runs.new_run_directory()

@@ -70,7 +70,7 @@ def _new_directory() -> Path:
     """Create the directory for this run's reports, or exit with an error."""
     from evenkeel.report import runs
 
-    with exit_on_error(OSError, hint=f"; reports are kept in --run-dir, or below ${runs.BASE_VARIABLE}"):
+    with exit_on_error(OSError, hint=f"; reports are kept in --run-dir, or below ${runs.RUNS_DIRECTORY_ENV_VAR}"):
         return runs.new_run_directory()
 
 

@@ -16,7 +16,7 @@ from evenkeel.history.stores import Bucket, StoreError
 from evenkeel.report import runs
 from evenkeel.result.model import State
 
-MARKER_FILE = ".stored"
+UPLOADED_MARKER_FILE = ".stored"
 ABANDONED_AFTER_S = 2 * 3600.0
 """The seconds without a write after which a `running` run counts as killed, and is uploaded as it is."""
 
@@ -35,7 +35,7 @@ def upload_runs(store_url: str, base: Path) -> None:
         for directory in pending:
             marker = _marker_content(store_url, directory)
             _upload_run(bucket, directory, base)
-            runs.write_atomically(directory / MARKER_FILE, marker.encode())
+            runs.write_atomically(directory / UPLOADED_MARKER_FILE, marker.encode())
     except OSError as error:
         raise StoreError(f"{error.filename}: {error.strerror}") from error
 
@@ -45,7 +45,8 @@ def _pending_runs(store_url: str, base: Path) -> Iterator[Path]:
         subfolders.sort()
         directory = Path(folder)
         if runs.RUN_FILE in names and not (
-            MARKER_FILE in names and (directory / MARKER_FILE).read_text() == _marker_content(store_url, directory)
+            UPLOADED_MARKER_FILE in names
+            and (directory / UPLOADED_MARKER_FILE).read_text() == _marker_content(store_url, directory)
         ):
             file = directory / runs.RUN_FILE
             with suppress(runs.NoRunError):

@@ -115,7 +115,7 @@ def reopen(reference: Mapping[str, str]) -> Cluster:
         return cluster
     if cluster.disposable:
         raise ClusterGoneError(
-            f"the running {cluster.name} was started after the change: there is nothing to undo in it"
+            f"cluster {cluster.name} was recreated after the change, so there is nothing to roll back"
         )
     raise ClusterError(
         f"{cluster.name!r} leads to another cluster than the one that was changed: its certificate authority or its "

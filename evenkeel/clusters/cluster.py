@@ -106,8 +106,8 @@ class ExternalUrls(msgspec.Struct, frozen=True, kw_only=True):
 class Cluster(ABC):
     """A handle to an existing cluster.
 
-    Operations are idempotent: powering off a node that is off is not an error. Each operation's docstring names its
-    capability in parentheses. It raises `Unsupported` without that capability, and `ClusterError` if it fails.
+    Operations are idempotent: powering off a node that is off is not an error. Each operation's docstring names the
+    capability it needs. It raises `Unsupported` without that capability, and `ClusterError` if it fails.
     """
 
     provider: str  # "lab", "kind", "kubeconfig"
@@ -213,138 +213,219 @@ class Cluster(ABC):
     # Operations. Each belongs to one capability.
 
     def power_off(self, node: str) -> None:
-        """Cut the node's power: all its processes are killed at once (NODE_POWER)."""
+        """Cut the node's power: all its processes are killed at once.
+
+        Requires `Capability.NODE_POWER`.
+        """
         raise self._unsupported(Capability.NODE_POWER)
 
     def power_on(self, node: str) -> None:
-        """Boot the node from its disks, and return when its init process runs, before it is Ready (NODE_POWER)."""
+        """Boot the node from its disks, and return when its init process runs, before it is Ready.
+
+        Requires `Capability.NODE_POWER`.
+        """
         raise self._unsupported(Capability.NODE_POWER)
 
     def reboot(self, node: str) -> None:
-        """Cut the node's power and boot it again (NODE_POWER)."""
+        """Cut the node's power and boot it again.
+
+        Requires `Capability.NODE_POWER`.
+        """
         self.power_off(node)
         self.power_on(node)
 
     def boot_id(self, node: str) -> str:
-        """Return an id that changes with every boot, or an empty string while the node is off (NODE_POWER)."""
+        """Return an id that changes with every boot, or an empty string while the node is off.
+
+        Requires `Capability.NODE_POWER`.
+        """
         raise self._unsupported(Capability.NODE_POWER)
 
     def stop_service(self, node: str, service: str) -> None:
-        """Stop `kubelet` or `containerd` and keep it stopped (NODE_SERVICES)."""
+        """Stop `kubelet` or `containerd` and keep it stopped.
+
+        Requires `Capability.NODE_SERVICES`.
+        """
         raise self._unsupported(Capability.NODE_SERVICES)
 
     def start_service(self, node: str, service: str) -> None:
-        """Start `kubelet` or `containerd`. A node that is off is skipped: it starts them at boot (NODE_SERVICES)."""
+        """Start `kubelet` or `containerd`. A node that is off is skipped: it starts them at boot.
+
+        Requires `Capability.NODE_SERVICES`.
+        """
         raise self._unsupported(Capability.NODE_SERVICES)
 
     def exec(
         self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None
     ) -> CommandResult:
-        """Run a command in the node's namespaces, with `stdin` as its standard input (NODE_EXEC)."""
+        """Run a command in the node's namespaces, with `stdin` as its standard input.
+
+        Requires `Capability.NODE_EXEC`.
+        """
         raise self._unsupported(Capability.NODE_EXEC)
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
-        """Signal the node's processes with exactly this name, and return their PIDs on the node (NODE_EXEC)."""
+        """Signal the node's processes with exactly this name, and return their PIDs on the node.
+
+        Requires `Capability.NODE_EXEC`.
+        """
         raise self._unsupported(Capability.NODE_EXEC)
 
     def skew_clock(self, node: str, process: str, seconds: int) -> None:
-        """Offset the wall clock of the node's processes with exactly this name by `seconds`; 0 restores it (CLOCK).
+        """Offset the wall clock of the node's processes with exactly this name by `seconds`; 0 restores it.
 
         Processes that start later see the correct time.
+
+        Requires `Capability.CLOCK`.
         """
         raise self._unsupported(Capability.CLOCK)
 
     def clock_skew(self, node: str, process: str) -> dict[int, int]:
-        """Return the wall clock offset in seconds of each process with this name, by its PID on the node (CLOCK)."""
+        """Return the wall clock offset in seconds of each process with this name, by its PID on the node.
+
+        Requires `Capability.CLOCK`.
+        """
         raise self._unsupported(Capability.CLOCK)
 
     def wipe(self, node: str) -> None:
-        """Power the node off and erase its disks (NODE_DISKS)."""
+        """Power the node off and erase its disks.
+
+        Requires `Capability.NODE_DISKS`.
+        """
         raise self._unsupported(Capability.NODE_DISKS)
 
     def rebuild(self, node: str) -> None:
-        """Replace the node with a new machine of the same name and address, and join it to the cluster (NODE_DISKS).
+        """Replace the node with a new machine of the same name and address, and join it to the cluster.
 
         For a control-plane node, first remove its old etcd member and add a new one. This returns when the kubelet
         runs, before the node is Ready.
+
+        Requires `Capability.NODE_DISKS`.
         """
         raise self._unsupported(Capability.NODE_DISKS)
 
     def assign_role(self, node: str) -> None:
-        """Give a rebuilt node its role as soon as it has registered (NODE_DISKS).
+        """Give a rebuilt node its role as soon as it has registered.
 
         A control-plane node registers with its own API server, so its etcd member must be a voting member by then.
+
+        Requires `Capability.NODE_DISKS`.
         """
         raise self._unsupported(Capability.NODE_DISKS)
 
     def link_down(self, node: str) -> None:
-        """Disconnect the node from the network (NODE_LINK)."""
+        """Disconnect the node from the network.
+
+        Requires `Capability.NODE_LINK`.
+        """
         raise self._unsupported(Capability.NODE_LINK)
 
     def link_up(self, node: str) -> None:
-        """Reconnect the node to the network (NODE_LINK)."""
+        """Reconnect the node to the network.
+
+        Requires `Capability.NODE_LINK`.
+        """
         raise self._unsupported(Capability.NODE_LINK)
 
     def link_is_up(self, node: str) -> bool:
-        """Return whether the node is powered on and its network link is up (NODE_LINK)."""
+        """Return whether the node is powered on and its network link is up.
+
+        Requires `Capability.NODE_LINK`.
+        """
         raise self._unsupported(Capability.NODE_LINK)
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
-        """Silently drop packets between these nodes and all other machines, replacing any earlier isolation
-        (PARTITION).
+        """Silently drop packets between these nodes and all other machines, replacing any earlier isolation.
 
         The isolated nodes can still reach each other.
+
+        Requires `Capability.PARTITION`.
         """
         raise self._unsupported(Capability.PARTITION)
 
     def rejoin(self) -> None:
-        """End the network isolation, if there is one (PARTITION)."""
+        """End the network isolation, if there is one.
+
+        Requires `Capability.PARTITION`.
+        """
         raise self._unsupported(Capability.PARTITION)
 
     def dropped_packets(self) -> int:
-        """Return the number of packets that the current isolation has dropped, or 0 without one (PARTITION)."""
+        """Return the number of packets that the current isolation has dropped, or 0 without one.
+
+        Requires `Capability.PARTITION`.
+        """
         raise self._unsupported(Capability.PARTITION)
 
     def balancers(self) -> list[Balancer]:
-        """Return all load balancers, including those that are powered off (LOAD_BALANCER)."""
+        """Return all load balancers, including those that are powered off.
+
+        Requires `Capability.LOAD_BALANCER`.
+        """
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def active_balancers(self) -> list[str]:
-        """Return the names of the load balancers that hold the virtual IP: one, except during a failover
-        (LOAD_BALANCER).
+        """Return the names of the load balancers that hold the virtual IP: one, except during a failover.
+
+
+        Requires `Capability.LOAD_BALANCER`.
         """
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def stop_balancer(self, balancer: str, *, whole: bool) -> None:
-        """Kill a load balancer's proxy and keep it stopped, or with `whole` power off its machine (LOAD_BALANCER)."""
+        """Kill a load balancer's proxy and keep it stopped, or with `whole` power off its machine.
+
+        Requires `Capability.LOAD_BALANCER`.
+        """
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def start_balancer(self, balancer: str) -> None:
-        """Power a load balancer on and start its services (LOAD_BALANCER)."""
+        """Power a load balancer on and start its services.
+
+        Requires `Capability.LOAD_BALANCER`.
+        """
         raise self._unsupported(Capability.LOAD_BALANCER)
 
     def impair(self, node: str, netem: Netem) -> None:
-        """Impair the node's network link, replacing any earlier impairment (NETEM)."""
+        """Impair the node's network link, replacing any earlier impairment.
+
+        Requires `Capability.NETEM`.
+        """
         raise self._unsupported(Capability.NETEM)
 
     def unimpair(self, node: str) -> None:
-        """Remove the impairment of the node's network link, if there is one (NETEM)."""
+        """Remove the impairment of the node's network link, if there is one.
+
+        Requires `Capability.NETEM`.
+        """
         raise self._unsupported(Capability.NETEM)
 
     def impairment_counters(self, node: str) -> Mapping[str, int]:
-        """Return the impairment's packet counts by outcome, or an empty mapping without an impairment (NETEM)."""
+        """Return the impairment's packet counts by outcome, or an empty mapping without an impairment.
+
+        Requires `Capability.NETEM`.
+        """
         raise self._unsupported(Capability.NETEM)
 
     def describe_impairment(self, netem: Netem) -> str:
-        """Return a description of the mechanism that implements this impairment, which may be a simulation (NETEM)."""
+        """Return a description of the mechanism that implements this impairment, which may be a simulation.
+
+        Requires `Capability.NETEM`.
+        """
         raise self._unsupported(Capability.NETEM)
 
     def stop_monitoring(self) -> None:
-        """Kill the Prometheus that runs outside the cluster (MONITORING)."""
+        """Kill the Prometheus that runs outside the cluster.
+
+        Requires `Capability.MONITORING`.
+        """
         raise self._unsupported(Capability.MONITORING)
 
     def start_monitoring(self) -> None:
-        """Restart that Prometheus with its stored data, and return when its process runs (MONITORING)."""
+        """Restart that Prometheus with its stored data, and return when its process runs.
+
+        Requires `Capability.MONITORING`.
+        """
         raise self._unsupported(Capability.MONITORING)
 
     def _unsupported(self, capability: Capability) -> Unsupported:

@@ -55,12 +55,14 @@ def read_facts(cluster: Cluster, client: Client) -> dict[str, Any]:
     except HTTPError as error:
         reason = getattr(error, "reason", None) or error
         raise ClusterError(
-            f"{cluster_label} does not answer: {reason}; check the address and the certificate"
+            f"{cluster_label} does not respond: {reason}; check the address and the certificate"
         ) from error
     if 401 in (version.status, node_pages[0].status):
         raise ClusterError(f"{cluster_label} does not accept the kubeconfig's credentials (401): log in again")
     if version.status in raw.BUSY_STATUSES and node_pages[0].status in raw.BUSY_STATUSES:
-        raise ClusterError(f"{cluster_label} does not serve: {raw.error_message(node_pages[0])}; try again later")
+        raise ClusterError(
+            f"{cluster_label} refused to list nodes: {raw.error_message(node_pages[0])}; try again later"
+        )
     git_version = ""
     node_objects: list[Node] = []
     try:
@@ -71,7 +73,10 @@ def read_facts(cluster: Cluster, client: Client) -> dict[str, Any]:
                 if page.status == 200:
                     node_objects += msgspec.json.decode(page.body, type=ObjectList[Node]).items
     except (msgspec.DecodeError, RecursionError) as error:
-        raise ClusterError(f"{cluster_label} answers, but not as an API server does: {error}") from error
+        raise ClusterError(
+            f"{cluster_label} returned a response that is not from a Kubernetes API server: {error}; "
+            "check the server address in the kubeconfig"
+        ) from error
     has_balancers = not cluster.unsupported_reason(
         Capability.LOAD_BALANCER
     )  # the Kubernetes API does not show load balancers

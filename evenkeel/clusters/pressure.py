@@ -35,12 +35,14 @@ def parse_pressure(text: str) -> float | None:
 class CpuUsage(msgspec.Struct, frozen=True, kw_only=True):
     """One reading of a machine's CPU counters, in seconds. Only the differences between two readings have a meaning."""
 
-    at: float  # the monotonic clock
-    cpus: int
+    sampled_at: float  # the monotonic clock
+    cpu_count: int
     waited_s: float  # in which a runnable task had no CPU
     busy_s: float  # summed over all CPUs; includes what a hypervisor gave to other guests
-    own_s: Mapping[str, float]  # the part used by the cluster and by Evenkeel, by node; Evenkeel is ""
-    overhead_share: float = ENGINE_OVERHEAD  # of the CPU capacity: spent for the cluster, but missing from `own_s`
+    own_usage_s: Mapping[str, float]  # the part used by the cluster and by Evenkeel, by node; Evenkeel is ""
+    overhead_share: float = (
+        ENGINE_OVERHEAD  # of the CPU capacity: spent for the cluster, but missing from `own_usage_s`
+    )
 
 
 def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float = ENGINE_OVERHEAD) -> CpuUsage | None:
@@ -57,11 +59,11 @@ def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float =
     user, nice, system, _idle, _iowait, irq, softirq, steal = (int(n) / TICKS_PER_S for n in total[1].split()[:8])
     cpus = len(re.findall(r"^cpu\d", counters, re.MULTILINE))
     return CpuUsage(
-        at=time.monotonic(),
-        cpus=cpus,
+        sampled_at=time.monotonic(),
+        cpu_count=cpus,
         waited_s=waited + steal / cpus,
         busy_s=user + nice + system + irq + softirq + steal,
-        own_s={**cluster_s, "": _runner_cpu_s()},
+        own_usage_s={**cluster_s, "": _runner_cpu_s()},
         overhead_share=overhead_share,
     )
 

@@ -63,7 +63,11 @@ class SystemAccess(msgspec.Struct, frozen=True, kw_only=True):
         return urlsplit(url).netloc
 
     def tcp_request(self, node_port: int, text: str) -> str:
-        """Send `text` to a node port over TCP, and return up to 64 KiB of the response."""
+        """Send `text` to a node port over TCP, and return up to 64 KiB of the response.
+
+        Raises:
+            RestError: The node port is unreachable, or does not respond.
+        """
         host, _, port = self.address(node_port).partition(":")
         try:
             with socket.create_connection((host, int(port)), RESPONSE_TIMEOUT_S) as connection:
@@ -72,12 +76,19 @@ class SystemAccess(msgspec.Struct, frozen=True, kw_only=True):
                 with connection.makefile("rb") as response:
                     return response.read(65536).decode(errors="replace")
         except OSError as error:
-            raise RestError(f"node port {node_port} of cluster {self.cluster.name} does not answer: {error}") from error
+            raise RestError(
+                f"node port {node_port} of cluster {self.cluster.name} does not respond: {error}; "
+                "check that the pods behind it are Ready"
+            ) from error
 
     def http(
         self, node_port: int, path: str, method: str = "GET", body: bytes | None = None, headers: Mapping[str, str] = {}
     ) -> bytes:
-        """Send an HTTP request to a node port, and return the response body."""
+        """Send an HTTP request to a node port, and return the response body.
+
+        Raises:
+            RestError: The node port is unreachable, or the response has an error status.
+        """
         url = f"http://{self.address(node_port)}/{path}"
         try:
             request = urllib.request.Request(url, body, dict(headers), method=method)

@@ -22,9 +22,9 @@ from evenkeel.data.catalogue import find
 from evenkeel.data.client import Client, RegisterClient, SequenceClient
 from evenkeel.data.history import ErrorRecord, Header, Outcome, Recorder, WriteRecord, WriterEnd
 from evenkeel.data.system import DataError, System, describe_error, display_url, interrupt_after
-from evenkeel.data.writer import EXIT_START_FAILED, FIRST_WRITE_TIMEOUT_S, STOP, Config
+from evenkeel.data.writer import EXIT_START_FAILED, FIRST_WRITE_TIMEOUT_S, STOP_COMMAND, Config
 
-TICK_S = 0.2  # between checks for overdue responses; a killed writer loses this much of its history
+OVERDUE_CHECK_INTERVAL_S = 0.2  # between checks for overdue responses; a killed writer loses this much of its history
 REGISTER_CLIENTS = 3
 REGISTER_INTERVAL_S = 0.1
 
@@ -69,14 +69,14 @@ def run_clients(config: Config, system: System, header: Header) -> bool:
         client.start()
     sys.stdout.write("writing\n")
     sys.stdout.flush()
-    while not select.select([0], [], [], TICK_S)[0]:
+    while not select.select([0], [], [], OVERDUE_CHECK_INTERVAL_S)[0]:
         _tick(clients, recorder)
-    stopped = os.read(0, len(STOP)) == STOP
+    stopped = os.read(0, len(STOP_COMMAND)) == STOP_COMMAND
     for client in clients:
         client.stopping.set()
     while any(client.is_alive() for client in clients):
         _tick(clients, recorder)
-        time.sleep(TICK_S / 10)
+        time.sleep(OVERDUE_CHECK_INTERVAL_S / 10)
     for error in dict.fromkeys(error for client in clients for error in client.errors):
         recorder.add(ErrorRecord(error))
     if stopped:

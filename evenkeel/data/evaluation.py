@@ -42,17 +42,26 @@ class WriteSummary(msgspec.Struct, kw_only=True):
     acknowledged: int = 0
     in_doubt: int = 0
     refused: int = 0
-    troubles: dict[str, int] = {}  # the number of writes by anomaly: LOST, DUPLICATED, …
-    named: dict[str, list[str]] = {}  # the first writes with each anomaly, as client/number
-    when: dict[str, str] = {}  # the time range of the writes with each anomaly
+    # the number of writes by anomaly: LOST, DUPLICATED, …
+    anomaly_counts: dict[str, int] = msgspec.field(default_factory=dict, name="troubles")
+    # the first writes with each anomaly, as client/number
+    anomaly_examples: dict[str, list[str]] = msgspec.field(default_factory=dict, name="named")
+    # the time range of the writes with each anomaly
+    anomaly_periods: dict[str, str] = msgspec.field(default_factory=dict, name="when")
     registers: int = 0  # the number of registers that were checked
-    misfits: list[str] = []  # register operations that violate linearizability
-    doubts: list[str] = []  # reasons why the result is inconclusive
+    # register operations that violate linearizability
+    linearizability_violations: list[str] = msgspec.field(default_factory=list, name="misfits")
+    # reasons why the result is inconclusive
+    inconclusive_reasons: list[str] = msgspec.field(default_factory=list, name="doubts")
     errors: list[str] = []  # the clients' error messages
-    first: float | None = None  # monotonic time in seconds at which the first acknowledged write had ended
-    last: float | None = None  # and at which the last one began
-    silence_s: float = 0.0  # the longest time in which one of the clients had no write acknowledged
-    silence_from: str = ""  # when it began
+    # monotonic time in seconds at which the first acknowledged write had ended
+    first_acknowledged_at: float | None = msgspec.field(default=None, name="first")
+    # monotonic time in seconds at which the last acknowledged write began
+    last_acknowledged_at: float | None = msgspec.field(default=None, name="last")
+    # the longest time in which one of the clients had no write acknowledged
+    longest_unacknowledged_s: float = msgspec.field(default=0.0, name="silence_s")
+    # the formatted time at which that period began
+    longest_unacknowledged_since: str = msgspec.field(default="", name="silence_from")
 
 
 ABSENT, STORED, STORED_OUT_OF_ORDER, STORED_REPEATEDLY = range(4)
@@ -153,13 +162,13 @@ def evaluate(path: Path) -> WriteSummary:
         _compare(summary, header, clients)
     _check_registers(summary, header, registers)
     if not summary.acknowledged:
-        summary.doubts.append("no write was acknowledged, so none could be lost")
+        summary.inconclusive_reasons.append("no write was acknowledged, so none could be lost")
     if not writer_stopped:
-        summary.doubts.append("the writer died, and its last writes are not in the history")
+        summary.inconclusive_reasons.append("the writer died, and its last writes are not in the history")
     elif unrecorded:
-        summary.doubts.append(f"{unrecorded} writes are there that the history does not know")
+        summary.inconclusive_reasons.append(f"{unrecorded} writes are there that the history does not know")
     if not read_back:
-        summary.doubts.append("the writes could not be read back")
+        summary.inconclusive_reasons.append("the writes could not be read back")
     return summary
 
 
@@ -172,12 +181,16 @@ def _count_write(summary: WriteSummary, header: Header, write: WriteRecord, writ
         summary.acknowledged += 1
         ended_us = write.began_us + write.took_us
         began, ended = (header.monotonic_ns / 1e9 + at_us / 1e6 for at_us in (write.began_us, ended_us))
-        summary.first = ended if summary.first is None else min(summary.first, ended)
-        summary.last = began if summary.last is None else max(summary.last, began)
+        summary.first_acknowledged_at = (
+            ended if summary.first_acknowledged_at is None else min(summary.first_acknowledged_at, ended)
+        )
+        summary.last_acknowledged_at = (
+            began if summary.last_acknowledged_at is None else max(summary.last_acknowledged_at, began)
+        )
         silence_s = (ended_us - writes.acknowledged_us) / 1e6 if writes.acknowledged_us else 0.0
-        if silence_s > summary.silence_s:
-            summary.silence_s = silence_s
-            summary.silence_from = header.format_time(writes.acknowledged_us)
+        if silence_s > summary.longest_unacknowledged_s:
+            summary.longest_unacknowledged_s = silence_s
+            summary.longest_unacknowledged_since = header.format_time(writes.acknowledged_us)
         writes.acknowledged_us = ended_us
 
 
@@ -186,13 +199,13 @@ def _compare(summary: WriteSummary, header: Header, clients: dict[int, _Writes])
     times: dict[str, tuple[int, int]] = {}
     for client, writes in clients.items():
         for anomaly, number in writes.anomalies():
-            summary.troubles[anomaly] = summary.troubles.get(anomaly, 0) + 1
-            if summary.troubles[anomaly] <= MAX_LISTED_WRITES:
-                summary.named.setdefault(anomaly, []).append(f"{client}/{number}")
+            summary.anomaly_counts[anomaly] = summary.anomaly_counts.get(anomaly, 0) + 1
+            if summary.anomaly_counts[anomaly] <= MAX_LISTED_WRITES:
+                summary.anomaly_examples.setdefault(anomaly, []).append(f"{client}/{number}")
             at_us = writes.ended_us[number]
             first_us, last_us = times.get(anomaly, (at_us, at_us))
             times[anomaly] = (min(first_us, at_us), max(last_us, at_us))
-    summary.when = {
+    summary.anomaly_periods = {
         anomaly: f"{header.format_time(first)} to {header.format_time(last)}"
         for anomaly, (first, last) in times.items()
     }
@@ -203,11 +216,11 @@ def _check_registers(summary: WriteSummary, header: Header, registers: dict[int,
         try:
             violation = find_violation(operations)
         except SearchLimitError as error:
-            summary.doubts.append(f"register {register}: {error}")
+            summary.inconclusive_reasons.append(f"register {register}: {error}")
             continue
         summary.registers += 1
         if violation is not None:
-            summary.misfits.append(
+            summary.linearizability_violations.append(
                 f"register {register} at {header.format_time(violation.began_us)}: {_describe_violation(violation)}"
             )
 
@@ -231,18 +244,20 @@ def verdict(summary: WriteSummary, injected: float | None = None, healed: float 
     `injected` and `healed` are the start and end of a fault on the monotonic clock. With a fault, a pass needs an
     acknowledged write both before and after it.
     """
-    if summary.troubles or summary.misfits:
+    if summary.anomaly_counts or summary.linearizability_violations:
         return Verdict.FAIL
-    return Verdict.UNKNOWN if [*summary.doubts, *coverage_gaps(summary, injected, healed)] else Verdict.PASS
+    return (
+        Verdict.UNKNOWN if [*summary.inconclusive_reasons, *coverage_gaps(summary, injected, healed)] else Verdict.PASS
+    )
 
 
 def coverage_gaps(summary: WriteSummary, injected: float | None, healed: float | None) -> list[str]:
     """Return the reasons why the acknowledged writes do not span the fault; the list is empty if they do."""
-    if summary.first is None or summary.last is None or injected is None:
+    if summary.first_acknowledged_at is None or summary.last_acknowledged_at is None or injected is None:
         return []
-    if summary.first > injected:
+    if summary.first_acknowledged_at > injected:
         return ["no write was acknowledged before the fault"]
-    if healed is None or summary.last < healed:
+    if healed is None or summary.last_acknowledged_at < healed:
         return ["no write was acknowledged after the fault was over"]
     return []
 
@@ -250,19 +265,21 @@ def coverage_gaps(summary: WriteSummary, injected: float | None, healed: float |
 def explain(summary: WriteSummary, extra_doubts: Iterable[str] = ()) -> list[str]:
     """Return the write counts, followed by the reasons for the verdict with the most serious first."""
     reasons = [
-        f"{count:,} {anomaly}, from {summary.when[anomaly]}: client/write {', '.join(summary.named[anomaly])}"
+        f"{count:,} {anomaly}, from {summary.anomaly_periods[anomaly]}: "
+        f"client/write {', '.join(summary.anomaly_examples[anomaly])}"
         f"{', …' if count > MAX_LISTED_WRITES else ''}"
-        for anomaly, count in summary.troubles.items()
+        for anomaly, count in summary.anomaly_counts.items()
     ]
-    if summary.misfits:
+    if summary.linearizability_violations:
         reasons.append(
-            f"{len(summary.misfits)} of {summary.registers} registers went back in time: {summary.misfits[0]}"
+            f"{len(summary.linearizability_violations)} of {summary.registers} registers went back in time: "
+            f"{summary.linearizability_violations[0]}"
         )
-    if summary.acknowledged == summary.troubles.get(LOST):
+    if summary.acknowledged == summary.anomaly_counts.get(LOST):
         reasons.append(
             "nothing of this run is there: the system lost everything, or another server responds at its address"
         )
-    elif LOST in summary.troubles or summary.misfits:
+    elif LOST in summary.anomaly_counts or summary.linearizability_violations:
         advice = next(
             (
                 system_class.advice
@@ -272,7 +289,7 @@ def explain(summary: WriteSummary, extra_doubts: Iterable[str] = ()) -> list[str
             "",
         )
         reasons += [f"to keep them, {advice}"] if advice else []
-    doubts = [*summary.doubts, *extra_doubts]
+    doubts = [*summary.inconclusive_reasons, *extra_doubts]
     reasons += doubts
     if doubts and summary.errors:
         reasons.append(f"the last error: {summary.errors[-1]}")
@@ -280,6 +297,7 @@ def explain(summary: WriteSummary, extra_doubts: Iterable[str] = ()) -> list[str
         reasons = ["every acknowledged write is there, once and in order"]
         reasons += [f"{summary.registers} registers never went back in time"] if summary.registers else []
     counts = f"{summary.acknowledged:,} writes acknowledged, {summary.in_doubt:,} in doubt, {summary.refused:,} refused"
-    if summary.silence_s > MIN_REPORTED_GAP_S:
-        counts += f"; a client had none acknowledged for {summary.silence_s:.1f} s, from {summary.silence_from} on"
+    if summary.longest_unacknowledged_s > MIN_REPORTED_GAP_S:
+        counts += f"; a client had none acknowledged for {summary.longest_unacknowledged_s:.1f} s"
+        counts += f", from {summary.longest_unacknowledged_since} on"
     return [counts, *reasons]

@@ -77,7 +77,9 @@ def _search(operations: Sequence[RegisterOperation], max_steps: int) -> Register
                 visited.add(state)
                 states.append(state)
         stack += reversed(states)  # the earliest is tried first
-    raise SearchLimitError(f"{len(operations)} operations on one register have more orders than can be tried")
+    raise SearchLimitError(
+        f"linearizability can't be checked: {len(operations)} operations have more orders than can be tried"
+    )
 
 
 def _apply(operation: RegisterOperation, value: int | None) -> tuple[bool, int | None]:

@@ -17,7 +17,7 @@ from evenkeel.confidentiality import private_files
 from evenkeel.data.history import SUFFIX
 from evenkeel.data.system import TIMEOUT_S, DataError
 
-STOP = b"stop\n"
+STOP_COMMAND = b"stop\n"
 EXIT_START_FAILED = 4
 FIRST_WRITE_TIMEOUT_S = 20.0  # until the first write is acknowledged
 START_TIMEOUT_S = FIRST_WRITE_TIMEOUT_S + 60.0  # and until the process runs, on a busy machine
@@ -86,7 +86,7 @@ class Writer:
         """Stop the process once its last write has an outcome. Return how it failed, or an empty string."""
         if self._process is None:
             return "it was never started"
-        self._end(STOP)
+        self._end(STOP_COMMAND)
         code = self._process.returncode
         if code == 0:
             return ""

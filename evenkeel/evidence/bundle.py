@@ -15,7 +15,7 @@ from msgspec import Struct
 
 from evenkeel.evidence import page, signature
 from evenkeel.evidence.signature import EvidenceError as EvidenceError
-from evenkeel.inputs.limits import MIB, UNPACKED_MIB
+from evenkeel.inputs.limits import MAX_UNPACKED_BUNDLE_MIB, MIB
 from evenkeel.report import runs
 from evenkeel.result.model import Run, decode
 
@@ -44,7 +44,7 @@ class VerifiedBundle(Struct, frozen=True, kw_only=True):
     """The signer, file count and run ids of a bundle that is unchanged since it was signed."""
 
     signer: str
-    files: int
+    file_count: int
     runs: list[str]
 
 
@@ -104,16 +104,16 @@ def verify(file: Path, signers: Path | None = None) -> VerifiedBundle:
     except OSError as error:
         raise EvidenceError(f"{file}: {error.strerror or error}") from error
     except (zipfile.BadZipFile, NotImplementedError, RuntimeError, EOFError) as error:
-        raise EvidenceError(f"{file}: not a complete ZIP file: {error}") from error
+        raise EvidenceError(f"{file}: not a complete ZIP file: {error}; copy or download it again") from error
 
 
 def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedBundle:
     entries = [entry for entry in archive.infolist() if not entry.is_dir()]
     names = [entry.filename for entry in entries]
     if len(set(names)) < len(names):
-        raise EvidenceError("the bundle has two files of the same name, so its content is ambiguous")
-    if sum(entry.file_size for entry in entries) > UNPACKED_MIB.value * MIB:
-        raise EvidenceError(str(UNPACKED_MIB.exceeded("the bundle unpacks to more than")))
+        raise EvidenceError("the bundle has two files of the same name, so its content is ambiguous; do not trust it")
+    if sum(entry.file_size for entry in entries) > MAX_UNPACKED_BUNDLE_MIB.value * MIB:
+        raise EvidenceError(str(MAX_UNPACKED_BUNDLE_MIB.exceeded("the bundle unpacks to more than")))
     for needed in (CHECKSUMS_FILE, SIGNATURE_FILE):
         if needed not in names:
             raise EvidenceError(f"the file has no {needed}: it is not an evidence bundle, or was not signed")
@@ -127,4 +127,4 @@ def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedB
             if hashlib.file_digest(content, "sha256").hexdigest() != digest:  # type: ignore[arg-type]
                 raise EvidenceError(f"{name} was changed after it was signed")
     ids = [decode(archive.read(name)).id for name in checksums if PurePosixPath(name).name == runs.RUN_FILE]
-    return VerifiedBundle(signer=signer, files=len(checksums), runs=ids)
+    return VerifiedBundle(signer=signer, file_count=len(checksums), runs=ids)

@@ -66,7 +66,9 @@ def _keygen(action: str, *options: str, content: bytes | None = None) -> str:
             [program, "-Y", action, *options], input=content, capture_output=True, check=False, timeout=KEYGEN_TIMEOUT_S
         )
     except subprocess.TimeoutExpired:
-        raise EvidenceError(f"ssh-keygen did not finish within {KEYGEN_TIMEOUT_S} s") from None
+        raise EvidenceError(
+            f"ssh-keygen did not finish within {KEYGEN_TIMEOUT_S} s; check whether it was waiting for a passphrase"
+        ) from None
     output = (process.stdout + process.stderr).decode(errors="replace")
     if process.returncode:
         raise EvidenceError(f"ssh-keygen: {' '.join(redact.message(output).split()) or process.returncode}")

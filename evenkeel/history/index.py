@@ -18,7 +18,7 @@ from msgspec import msgpack
 from evenkeel.confidentiality import private_files
 from evenkeel.history.stores import Store
 from evenkeel.report import points
-from evenkeel.report.points import Point
+from evenkeel.report.points import SubjectResult
 from evenkeel.report.runs import NoRunError, decode_run
 from evenkeel.result.model import Run
 
@@ -29,7 +29,7 @@ CREATE_TABLE = """create table run
     timings text)"""
 
 
-class Entry(NamedTuple):
+class IndexedRun(NamedTuple):
     """The metadata of one indexed run."""
 
     file: str
@@ -57,8 +57,8 @@ class Index:
         with self.connection:
             self.connection.execute("begin immediate")
             for file in self.store.files():
-                if indexed_stamps.pop(file.name, None) != file.stamp:
-                    row = (file.name, file.stamp, *self._columns(file.name))
+                if indexed_stamps.pop(file.name, None) != file.content_version:
+                    row = (file.name, file.content_version, *self._columns(file.name))
                     self.connection.execute("insert or replace into run values (?, ?, ?, ?, ?, ?, ?, ?, ?)", row)
             self.connection.executemany("delete from run where file = ?", [(deleted,) for deleted in indexed_stamps])
 
@@ -71,20 +71,20 @@ class Index:
         packed = zlib.compress(msgpack.encode(points.extract(run)))
         return "", packed, run.id, run.started, run.cluster.label, run.cluster.provider, run.timings
 
-    def runs(self) -> list[Entry]:
+    def runs(self) -> list[IndexedRun]:
         """Return the runs, oldest first. A run that is stored twice is listed once."""
         query = "select file, id, started, cluster, provider, timings from run where problem = '' order by started, id"
-        entries = map(Entry._make, self.connection.execute(query))
+        entries = map(IndexedRun._make, self.connection.execute(query))
         return list({entry.run: entry for entry in entries}.values())
 
     def problems(self) -> list[str]:
         """Return an error message for each file that is unreadable or not a run."""
         return [row[0] for row in self.connection.execute("select problem from run where problem != '' order by file")]
 
-    def points(self, entry: Entry) -> list[Point]:
+    def points(self, entry: IndexedRun) -> list[SubjectResult]:
         """Return the data points of one run."""
         [packed] = self.connection.execute("select points from run where file = ?", (entry.file,)).fetchone()
-        return msgpack.decode(zlib.decompress(packed), type=list[Point])
+        return msgpack.decode(zlib.decompress(packed), type=list[SubjectResult])
 
     def read(self, file: str) -> Run:
         """Read a complete run from the store.

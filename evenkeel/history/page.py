@@ -29,7 +29,7 @@ def render(history: History) -> str:
 
 def median_segments(trend: Trend) -> list[tuple[int, int, float]]:
     """Return (first run, last run, median seconds) for the runs before and after the trend's shift."""
-    boundaries = [0, *([trend.shift.at] if trend.shift is not None else []), len(trend.history)]
+    boundaries = [0, *([trend.shift.first_run_index] if trend.shift is not None else []), len(trend.history)]
     segments = []
     for first, end in pairwise(boundaries):
         seconds = [point.seconds for point in trend.history[first:end] if point and point.seconds is not None]

@@ -21,18 +21,16 @@ from statistics import median, stdev, variance
 from msgspec import Struct
 
 MIN_CHANGE_S = 0.2  # a relevant change is at least 200 ms and at least 5 %
-MIN_CHANGE_SHARE = 0.05
+MIN_CHANGE_FRACTION = 0.05
 MIN_RUNS_BEFORE = 5
 MIN_RUNS_AFTER = 3
 DETECTABLE_STDEVS = 2.0  # a slowdown this large is detected within ten runs in 95 % of cases
 
 
 class Shift(Struct, frozen=True, kw_only=True):
-    """A change in a recovery time that starts with the run at index `at`, with the medians before and after, in
-    seconds.
-    """
+    """A lasting change in a recovery time, with the medians before and after it, in seconds."""
 
-    at: int
+    first_run_index: int
     before_s: float
     after_s: float
 
@@ -44,7 +42,7 @@ class Shift(Struct, frozen=True, kw_only=True):
 
 def min_relevant_change(seconds: float) -> float:
     """Return the smallest change, in seconds, that is worth acting on for a recovery of this duration."""
-    return max(MIN_CHANGE_S, MIN_CHANGE_SHARE * seconds)
+    return max(MIN_CHANGE_S, MIN_CHANGE_FRACTION * seconds)
 
 
 def has_enough_runs(values: Sequence[float]) -> bool:
@@ -72,7 +70,7 @@ def latest_shift(values: Sequence[float]) -> Shift | None:
     while (split := _change_point(values[start:])) is not None:
         before = values[start : start + split]
         after = values[start + split :]
-        latest = Shift(at=start + split, before_s=median(before), after_s=median(after))
+        latest = Shift(first_run_index=start + split, before_s=median(before), after_s=median(after))
         start += split
     return latest
 

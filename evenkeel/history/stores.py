@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import MIB, RESPONSE_MIB
+from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.installation.version import install_hint
 from evenkeel.report.runs import RUN_FILE, NoRunError, read_file
 
@@ -23,10 +23,10 @@ class StoreError(NoRunError):
 
 
 class File(NamedTuple):
-    """A run file in a store. `stamp` changes whenever its content does."""
+    """A run file in a store. `content_version` changes whenever its content does."""
 
     name: str
-    stamp: str
+    content_version: str
 
 
 def open_store(location: str) -> Store:
@@ -121,11 +121,11 @@ class Bucket:
         Raises:
             StoreError: The object cannot be read or is too large.
         """
-        max_bytes = RESPONSE_MIB.value * MIB
+        max_bytes = MAX_RESPONSE_MIB.value * MIB
         with self._translate_errors():
             response = self.client.get_object(Bucket=self.bucket, Key=name)
             if response["ContentLength"] > max_bytes:
-                raise StoreError(str(RESPONSE_MIB.exceeded(f"{name} is larger than")))
+                raise StoreError(str(MAX_RESPONSE_MIB.exceeded(f"{name} is larger than")))
             body: bytes = response["Body"].read()
         return body
 

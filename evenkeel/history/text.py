@@ -8,16 +8,16 @@ from rich.text import Text
 
 from evenkeel.history import wording
 from evenkeel.history.trends import History, Status, Trend
-from evenkeel.report.points import Kind, Point
+from evenkeel.report.points import Kind, SubjectResult
 from evenkeel.report.text import STYLES, BufferedConsole, new_table
 from evenkeel.report.wording import count, duration, one_line
 from evenkeel.result.model import Verdict
 
 MAX_ROWS = 20  # per list
-SYMBOLS = {Verdict.FAIL: "●", Verdict.UNKNOWN: "?", Verdict.WAIVED: "w", None: " "}
-BARS = "▁▂▃▄▅▆▇█"
-STRIP_RUNS = 30  # how many of the latest runs are shown, one character each
-CELL_STRIP_RUNS = 6
+VERDICT_SYMBOLS = {Verdict.FAIL: "●", Verdict.UNKNOWN: "?", Verdict.WAIVED: "w", None: " "}
+SPARKLINE_BARS = "▁▂▃▄▅▆▇█"
+RUNS_SHOWN_PER_ROW = 30  # how many of the latest runs are shown, one character each
+RUNS_SHOWN_PER_CELL = 6
 
 
 def render(history: History, *, width: int = 100, color: bool = False, everything: bool = False) -> str:
@@ -29,25 +29,25 @@ def render(history: History, *, width: int = 100, color: bool = False, everythin
     console.print(Text.assemble((cluster, "bold"), f" {one_line(timings)} {period}"))
     if history.other_clusters:
         console.print(f"Other clusters in this store: {', '.join(history.other_clusters)}", style="dim")
-    if history.problems:
+    if history.read_errors:
         console.print(wording.describe_unreadable(history), style="yellow")
     console.print()
     console.print(wording.headline(history), style="bold")
     _print_changes(console, "", wording.changes(history), history)
     _print_changes(console, "Still failing", wording.still_failing(history), history)
-    if history.expiring:
+    if history.expiring_waivers:
         expiring = new_table("Expires", "Control", "Findings", "Owner", "Why")
-        for waiver in history.expiring[:MAX_ROWS]:
+        for waiver in history.expiring_waivers[:MAX_ROWS]:
             finding_count = str(waiver.findings)
             expiring.add_row(waiver.expires, waiver.control, finding_count, waiver.owner, waiver.justification)
         console.print("", "Waivers that expire soon", expiring, sep="\n")
     _print_matrix(console, history, everything=everything)
     for title, kind in (("Faults", Kind.FAULT), ("Controls", Kind.CONTROL)):
         if trends := history.trends_of_kind(kind):
-            shown = [trend for trend in trends if everything or not wording.always_good(trend)]
+            shown = [trend for trend in trends if everything or not wording.always_passed(trend)]
             strips = new_table("", "", "")
             for trend in shown:
-                strips.add_row(trend.subject.name, _verdict_strip(trend, STRIP_RUNS), trend.title)
+                strips.add_row(trend.subject.name, _verdict_strip(trend, RUNS_SHOWN_PER_ROW), trend.title)
             console.print("", title, *([strips] if shown else []), sep="\n")
             _print_passing_count(console, len(trends) - len(shown), title.lower()[:-1])
     _print_recoveries(console, history.recoveries())
@@ -75,15 +75,18 @@ def _print_matrix(console: BufferedConsole, history: History, *, everything: boo
     shown = {
         name: cells
         for name, cells in services.items()
-        if everything or not all(map(wording.always_good, cells.values()))
+        if everything or not all(map(wording.always_passed, cells.values()))
     }
-    console.print("", f"Failure matrix (one symbol per run, at most {CELL_STRIP_RUNS})", sep="\n")
+    console.print("", f"Failure matrix (one symbol per run, at most {RUNS_SHOWN_PER_CELL})", sep="\n")
     if shown:
         cells = new_table("", *scenarios)
         for name, row in list(shown.items())[:MAX_ROWS]:
             cells.add_row(
                 name,
-                *(_verdict_strip(row[scenario], CELL_STRIP_RUNS) if scenario in row else "" for scenario in scenarios),
+                *(
+                    _verdict_strip(row[scenario], RUNS_SHOWN_PER_CELL) if scenario in row else ""
+                    for scenario in scenarios
+                ),
             )
         console.print(cells)
     _print_passing_count(console, len(services) - len(shown), "service")
@@ -109,16 +112,18 @@ def _print_recoveries(console: BufferedConsole, trends: Sequence[Trend]) -> None
 def _verdict_strip(trend: Trend, runs: int) -> Text:
     """Return one character per run; a space if the run did not evaluate the subject."""
     verdicts = [point.verdict if point else None for point in trend.history[-runs:]]
-    return Text.assemble(*((SYMBOLS.get(verdict, "·"), STYLES[verdict] if verdict else "") for verdict in verdicts))
+    return Text.assemble(
+        *((VERDICT_SYMBOLS.get(verdict, "·"), STYLES[verdict] if verdict else "") for verdict in verdicts)
+    )
 
 
 def _sparkline(trend: Trend) -> str:
     """Return a sparkline of the recovery times, scaled from zero to the longest."""
     longest = max(trend.seconds)
 
-    def bar(point: Point | None) -> str:
+    def bar(point: SubjectResult | None) -> str:
         if point is None or point.seconds is None:
             return " "
-        return BARS[round(point.seconds / longest * (len(BARS) - 1))]
+        return SPARKLINE_BARS[round(point.seconds / longest * (len(SPARKLINE_BARS) - 1))]
 
-    return "".join(map(bar, trend.history[-STRIP_RUNS:]))
+    return "".join(map(bar, trend.history[-RUNS_SHOWN_PER_ROW:]))

@@ -10,9 +10,9 @@ from enum import StrEnum
 from msgspec import Struct
 
 from evenkeel.history import shift
-from evenkeel.history.index import Entry, Index
+from evenkeel.history.index import Index, IndexedRun
 from evenkeel.report import points
-from evenkeel.report.points import NOW, Kind, Point, Subject, WaiverSummary
+from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, Subject, SubjectResult, WaiverSummary
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import Run, Verdict, parse_timestamp, timestamp
 
@@ -33,14 +33,14 @@ class Trend(Struct, kw_only=True):
 
     subject: Subject
     owner: str = ""  # the owner of the object
-    history: list[Point | None]
+    history: list[SubjectResult | None]
     status: Status = Status.ABSENT
-    since: int | None = None  # index of the run in which the current status began
+    since_run_index: int | None = None  # index of the run in which the current status began
     regressed: bool = False  # failing now, but passed in an earlier run
-    shift: shift.Shift | None = None  # only for a recovery time; `at` is the index of a run
+    shift: shift.Shift | None = None  # only for a recovery time
 
     @property
-    def last(self) -> Point | None:
+    def last(self) -> SubjectResult | None:
         """The point from the latest run that evaluated the subject."""
         return next((point for point in reversed(self.history) if point), None)
 
@@ -60,12 +60,12 @@ class History(Struct, kw_only=True):
 
     cluster: str
     timings: str
-    runs: list[Entry]
-    last: Run
+    runs: list[IndexedRun]
+    last_run: Run
     trends: list[Trend]
-    expiring: list[WaiverSummary]  # waivers of the last run that expire soon
+    expiring_waivers: list[WaiverSummary]  # waivers of the last run that expire soon
     other_clusters: list[str]  # that have runs in the same store
-    problems: list[str]
+    read_errors: list[str]
 
     def trends_of_kind(self, kind: Kind) -> list[Trend]:
         """Return the trends of one kind of subject."""
@@ -74,9 +74,11 @@ class History(Struct, kw_only=True):
     def matrix(self) -> tuple[dict[str, dict[str, Trend]], list[str]]:
         """Return the trends of the matrix cells by service and scenario, and the scenarios that occur."""
         services: dict[str, dict[str, Trend]] = defaultdict(dict)
-        for trend in self.trends_of_kind(Kind.LOSS):
+        for trend in self.trends_of_kind(Kind.SCENARIO):
             services[trend.subject.name][trend.subject.part] = trend
-        return services, [part for part in (NOW, *Scenario) if any(part in row for row in services.values())]
+        return services, [
+            part for part in (DOWN_NOW_SCENARIO, *Scenario) if any(part in row for row in services.values())
+        ]
 
     def recoveries(self) -> list[Trend]:
         """Return the trends of the recovery times that were above zero in any run."""
@@ -100,7 +102,7 @@ def read(
     latest = next((entry for entry in reversed(entries) if entry.cluster == (cluster or entry.cluster)), None)
     if latest is None:
         return None
-    grouped: dict[str, list[Entry]] = defaultdict(list)
+    grouped: dict[str, list[IndexedRun]] = defaultdict(list)
     for entry in entries:
         if _comparison_key(entry) == _comparison_key(latest) and entry.started >= since:
             grouped[entry.started[:10] if daily else entry.run].append(entry)
@@ -116,9 +118,9 @@ def read(
         cluster=latest.cluster,
         timings=latest.timings,
         runs=[run_entries[-1] for run_entries in runs],
-        last=last,
+        last_run=last,
         trends=trends,
-        expiring=[waiver for waiver in points.waivers(last) if _expires_soon(waiver.expires, last, soon_days)],
+        expiring_waivers=[waiver for waiver in points.waivers(last) if _expires_soon(waiver.expires, last, soon_days)],
         other_clusters=sorted(
             {
                 " ".join(_comparison_key(entry)).strip()
@@ -126,7 +128,7 @@ def read(
                 if _comparison_key(entry) != _comparison_key(latest)
             }
         ),
-        problems=[
+        read_errors=[
             *index.problems(),
             *(
                 f"{run_entries.file}: ignored: its start time {run_entries.started} is in the future"
@@ -137,14 +139,14 @@ def read(
     )
 
 
-def _comparison_key(entry: Entry) -> tuple[str, str, str]:
+def _comparison_key(entry: IndexedRun) -> tuple[str, str, str]:
     """Return what comparable runs have in common: cluster, provider and timings."""
     return entry.cluster, entry.provider, entry.timings
 
 
-def compute_trends(runs: Sequence[Iterable[Point]]) -> list[Trend]:
+def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
     """Return the trends for the data points of `runs`, which are given oldest first."""
-    by_subject: dict[Subject, list[Point | None]] = defaultdict(lambda: [None] * len(runs))
+    by_subject: dict[Subject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
     for number, run_points in enumerate(runs):
         for point in run_points:
             by_subject[point.subject][number] = point
@@ -164,10 +166,10 @@ def compute_trends(runs: Sequence[Iterable[Point]]) -> list[Trend]:
     return trends
 
 
-def _passing_point(subject: Subject, control: Point | None) -> Point | None:
+def _passing_point(subject: Subject, control: SubjectResult | None) -> SubjectResult | None:
     """Return a passing point for a finding if its control was evaluated and did not report it."""
     evaluated = control is not None and control.verdict is not Verdict.UNKNOWN
-    return Point(subject=subject, verdict=Verdict.PASS) if evaluated else None
+    return SubjectResult(subject=subject, verdict=Verdict.PASS) if evaluated else None
 
 
 def _set_verdict_status(trend: Trend) -> None:
@@ -184,7 +186,7 @@ def _set_verdict_status(trend: Trend) -> None:
     ]
     last_flip = max((number for number, failed in results if failed is not failing), default=None)
     streak = [number for number, _ in results if last_flip is None or number > last_flip]
-    trend.since = streak[0]
+    trend.since_run_index = streak[0]
     trend.regressed = failing and last_flip is not None
     changed = len(streak) == 1 and len(trend.history) > 1
     if failing:
@@ -198,8 +200,10 @@ def _set_duration_status(trend: Trend) -> None:
     run_indexes = [number for number, point in enumerate(trend.history) if point and point.seconds is not None]
     latest = shift.latest_shift(trend.seconds)
     if latest is not None:
-        trend.shift = shift.Shift(at=run_indexes[latest.at], before_s=latest.before_s, after_s=latest.after_s)
-        trend.since = trend.shift.at
+        trend.shift = shift.Shift(
+            first_run_index=run_indexes[latest.first_run_index], before_s=latest.before_s, after_s=latest.after_s
+        )
+        trend.since_run_index = trend.shift.first_run_index
     if trend.history[-1] is None:
         return
     trend.status = Status.GOOD if shift.has_enough_runs(trend.seconds) else Status.UNKNOWN

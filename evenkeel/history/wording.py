@@ -7,23 +7,23 @@ from collections import Counter
 from evenkeel.history import shift
 from evenkeel.history.trends import History, Status, Trend
 from evenkeel.report import matrix
-from evenkeel.report.points import NOW, Kind
+from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
 from evenkeel.report.wording import count, duration, one_line
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.model import State, Verdict
 
-KIND_ORDER = (Kind.LOSS, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
+KIND_ORDER = (Kind.SCENARIO, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
 
 
 def scenario_title(part: str) -> str:
     """Return the heading of a failure matrix column."""
-    return "down now" if part == NOW else matrix.TITLES[Scenario(part)]
+    return "down now" if part == DOWN_NOW_SCENARIO else matrix.TITLES[Scenario(part)]
 
 
 def trend_name(trend: Trend) -> str:
     """Return a trend's display name, such as `shop/cart, node dies` or `APP-01 Deployment shop/cart spec.replicas`."""
     subject = trend.subject
-    if subject.kind is Kind.LOSS:
+    if subject.kind is Kind.SCENARIO:
         return one_line(f"{subject.name}, {scenario_title(subject.part)}")
     return one_line(
         f"{subject.name}, {subject.part}" if subject.kind is Kind.RECOVERY else f"{subject.name} {subject.part}"
@@ -34,7 +34,7 @@ def headline(history: History) -> str:
     """Summarize the changes since the previous run in one sentence."""
     if len(history.runs) == 1:
         return "There is one run: changes are shown from the second run on."
-    if history.last.state is not State.FINISHED:
+    if history.last_run.state is not State.FINISHED:
         return "The last run did not finish: what it did not reach is not evaluated."
     counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
     phrases = [
@@ -68,13 +68,13 @@ def _with_status(history: History, *statuses: Status) -> list[Trend]:
     redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
     return sorted(
         (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
-        key=lambda t: (t.status is Status.FIXED, KIND_ORDER.index(t.subject.kind), t.since or 0, t.subject),
+        key=lambda t: (t.status is Status.FIXED, KIND_ORDER.index(t.subject.kind), t.since_run_index or 0, t.subject),
     )
 
 
 def describe_trend(trend: Trend, history: History) -> str:
     """Describe the problem and when it began."""
-    since = history.date_of(trend.since)
+    since = history.date_of(trend.since_run_index)
     if trend.shift is not None:
         return f"{duration(trend.shift.before_s)} → {duration(trend.shift.after_s)} since {since}"
     title = one_line(trend.title)
@@ -97,19 +97,19 @@ def detectable_slowdown(trend: Trend) -> str:
     """Format the smallest slowdown that would be detected within ten runs; empty if there are too few runs."""
     seconds = trend.seconds
     if trend.shift is not None and shift.has_enough_runs(
-        since := seconds[-sum(map(bool, trend.history[trend.shift.at :])) :]
+        since := seconds[-sum(map(bool, trend.history[trend.shift.first_run_index :])) :]
     ):
         seconds = since
     return f"+{duration(shift.min_detectable_slowdown(seconds))}" if shift.has_enough_runs(seconds) else ""
 
 
-def always_good(trend: Trend) -> bool:
+def always_passed(trend: Trend) -> bool:
     """Return whether the subject never failed and was never unknown."""
     return all(p is None or p.verdict not in (Verdict.FAIL, Verdict.UNKNOWN) for p in trend.history)
 
 
 def describe_unreadable(history: History) -> str:
     """Return a sentence about the files in the store that could not be read; empty if there are none."""
-    if not history.problems:
+    if not history.read_errors:
         return ""
-    return f"{count(len(history.problems), 'file')} could not be read, the first: {one_line(history.problems[0])}"
+    return f"{count(len(history.read_errors), 'file')} could not be read, the first: {one_line(history.read_errors[0])}"

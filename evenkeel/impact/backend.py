@@ -81,7 +81,7 @@ class BackendPod:
         Source: Kubernetes documentation, "EndpointSlices".
         """
         shutdowns = [shutdown_config(container) for container in self.spec.running_containers]
-        return min([float(self.spec.grace_seconds), *(shutdown.keeps_serving_s for shutdown in shutdowns)])
+        return min([float(self.spec.grace_seconds), *(shutdown.serves_after_deletion_s for shutdown in shutdowns)])
 
 
 @cached_per_snapshot

@@ -12,10 +12,10 @@ from evenkeel.impact.backend import BackendPod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.ownership import owner
 from evenkeel.result.matrix import Cause, Patch
-from evenkeel.snapshot.views.placement import HOSTNAME
+from evenkeel.snapshot.views.placement import HOSTNAME_LABEL
 from evenkeel.snapshot.views.workloads import Workload
 
-TOPOLOGY_KEYS = {"node": HOSTNAME, "zone": "topology.kubernetes.io/zone"}
+TOPOLOGY_KEYS = {"node": HOSTNAME_LABEL, "zone": "topology.kubernetes.io/zone"}
 """The node labels that spread pods over nodes and over zones.
 
 Source: Kubernetes documentation, "Well-Known Labels, Annotations and Taints".

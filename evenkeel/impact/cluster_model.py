@@ -25,7 +25,7 @@ DEFAULT_LEASE_DURATION_S = 15.0
 
 Source: Kubernetes documentation, "kube-controller-manager".
 """
-FORCE_DETACH_S = 360.0
+VOLUME_FORCE_DETACH_DELAY_S = 360.0
 """The seconds after which a volume is force-detached from an unreachable node.
 
 Source: Kubernetes documentation, "Node Shutdowns".
@@ -37,16 +37,16 @@ UNREACHABLE_TAINT = "node.kubernetes.io/unreachable"
 class ClusterModel:
     """A cluster or a set of manifests, with the control plane's timing settings in seconds.
 
-    `assumed` lists the flags that could not be read, each with the default that is used instead.
+    `assumptions` lists the flags that could not be read, each with the default that is used instead.
     """
 
     snapshot: Snapshot
     profile: Profile
     node_grace_period_s: float  # until a failed node is marked unreachable and its pods get no more requests
-    toleration_s: float  # how long pods without their own tolerations stay bound to it
+    default_toleration_s: float  # how long pods without their own tolerations stay bound to a failed node
     lease_duration_s: float  # until another controller takes over
-    leader_node: str  # the node of the leading kube-controller-manager; empty if unknown
-    assumed: tuple[str, ...]
+    controller_leader_node: str  # the node of the leading kube-controller-manager; empty if unknown
+    assumptions: tuple[str, ...]
 
     def failure_detection_s(self, failed_nodes: Collection[str]) -> float:
         """Return the seconds from the failure of the nodes until they are marked unreachable.
@@ -56,7 +56,7 @@ class ClusterModel:
 
         Source: Kubernetes documentation, "Nodes" and "Leases".
         """
-        return self.node_grace_period_s + (self.lease_duration_s if self.leader_node in failed_nodes else 0)
+        return self.node_grace_period_s + (self.lease_duration_s if self.controller_leader_node in failed_nodes else 0)
 
     def eviction_delay_s(self, spec: PodSpec) -> float:
         """Return the seconds that a pod with `spec` stays bound to an unreachable node, or `math.inf` for no limit.
@@ -65,7 +65,7 @@ class ClusterModel:
         """
         live = self.snapshot.live  # the tolerations of a cluster's pods are complete
         seconds = eviction_delay_s(spec.tolerations, UNREACHABLE_TAINT, admitted=live)
-        return self.toleration_s if seconds == DEFAULT_TOLERATION_S and not live else seconds
+        return self.default_toleration_s if seconds == DEFAULT_TOLERATION_S and not live else seconds
 
 
 def build_model(snapshot: Snapshot, profile: Profile) -> ClusterModel:
@@ -93,10 +93,12 @@ def build_model(snapshot: Snapshot, profile: Profile) -> ClusterModel:
         node_grace_period_s=flag_seconds(
             CONTROLLER_MANAGER, "node-monitor-grace-period", default_node_monitor_grace_s(snapshot)
         ),
-        toleration_s=flag_seconds(API_SERVER, "default-unreachable-toleration-seconds", DEFAULT_TOLERATION_S, float),
+        default_toleration_s=flag_seconds(
+            API_SERVER, "default-unreachable-toleration-seconds", DEFAULT_TOLERATION_S, float
+        ),
         lease_duration_s=flag_seconds(CONTROLLER_MANAGER, "leader-elect-lease-duration", DEFAULT_LEASE_DURATION_S),
-        leader_node=_controller_manager_leader_node(snapshot),
-        assumed=tuple(assumed),
+        controller_leader_node=_controller_manager_leader_node(snapshot),
+        assumptions=tuple(assumed),
     )
 
 

@@ -7,12 +7,12 @@ from collections import Counter
 from evenkeel.audit.system import balancers
 from evenkeel.impact.causes import cluster_cause
 from evenkeel.impact.cluster_model import ClusterModel
-from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, stuck, worst_estimate
+from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, needs_intervention, worst_estimate
 from evenkeel.result.matrix import Cause, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Unreadable
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER, ControlPlane
 
-ETCD_ELECTION_S = 3.0
+ETCD_LEADER_ELECTION_S = 3.0
 """The assumed seconds until etcd has a new leader. Measurements ranged from 0.5 to 3.4 s."""
 
 VRRP_FAILOVER_S = 4.0
@@ -35,12 +35,12 @@ def estimate_api(scenario: Scenario, cluster: ClusterModel) -> Estimate:
     match scenario:
         case Scenario.POD:
             return (
-                full_outage(ETCD_ELECTION_S, f"Pod {servers[0].name}", _too_few_etcd_members(1))
+                full_outage(ETCD_LEADER_ELECTION_S, f"Pod {servers[0].name}", _too_few_etcd_members(1))
                 if len(servers) == 1
                 else NO_IMPACT
             )
         case Scenario.ROLLOUT:
-            raise NotApplicable("the API servers change with an upgrade")
+            raise NotApplicable("the API servers are replaced by a cluster upgrade, not by a rollout")
         case Scenario.BALANCER:
             return _estimate_load_balancer_failure(cluster)
         case Scenario.DRAIN:
@@ -65,13 +65,15 @@ def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, 
 def _estimate_etcd_failure(domain: str, failed_count: int, member_count: int) -> Estimate:
     if member_count - failed_count > member_count // 2:
         return full_outage(
-            ETCD_ELECTION_S, domain, cluster_cause("etcd", "elects another leader, and accepts no writes meanwhile")
+            ETCD_LEADER_ELECTION_S,
+            domain,
+            cluster_cause("etcd", "elects another leader, and accepts no writes meanwhile"),
         )
     if failed_count == 1:
-        return stuck(domain, _too_few_etcd_members(member_count))
+        return needs_intervention(domain, _too_few_etcd_members(member_count))
     problem = f"has most of its members in {domain}"
     remedy = "Spread the control-plane nodes over three zones"
-    return stuck(domain, cluster_cause("etcd", problem, remedy, "SYS-14"))
+    return needs_intervention(domain, cluster_cause("etcd", problem, remedy, "SYS-14"))
 
 
 def _too_few_etcd_members(member_count: int) -> Cause:
@@ -93,7 +95,7 @@ def _estimate_load_balancer_failure(cluster: ClusterModel) -> Estimate:
         return full_outage(VRRP_FAILOVER_S, f"Load balancer {smallest_group[0]}", failover)
     remedy = "Run two load balancers for the API, with a virtual IP address"
     single_balancer = cluster_cause("balancers", "in front of the API servers: there is only one", remedy, "SYS-32")
-    return stuck(f"Load balancer {', '.join(smallest_group)}".strip(), single_balancer)
+    return needs_intervention(f"Load balancer {', '.join(smallest_group)}".strip(), single_balancer)
 
 
 def estimate_controllers(scenario: Scenario, cluster: ClusterModel) -> Estimate:
@@ -117,5 +119,5 @@ def estimate_controllers(scenario: Scenario, cluster: ClusterModel) -> Estimate:
         if len(domains) < 2 and scenario not in (Scenario.POD, Scenario.DRAIN):  # after those it is back quickly
             problem = "has a single instance: while it is down, no failed pod is replaced"
             single_instance = cluster_cause(component, problem, "Run three control-plane nodes", "SYS-01", "SYS-02")
-            return stuck(f"Node {', '.join(nodes)}".strip(), single_instance)
+            return needs_intervention(f"Node {', '.join(nodes)}".strip(), single_instance)
     return NO_IMPACT

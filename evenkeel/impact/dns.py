@@ -20,9 +20,9 @@ def outage_scenarios(shared_rows: Iterable[Row]) -> frozenset[Scenario]:
     row = next((row for row in shared_rows if row.probed_as == "dns"), None)
     if row is None:
         return frozenset()
-    if row.down:
+    if row.down_reason:
         return frozenset(Scenario)
-    return _CLUSTER_WIDE_SCENARIOS & {cell.loss for cell in row.cells if cell.effect in (Effect.OUT, Effect.STUCK)}
+    return _CLUSTER_WIDE_SCENARIOS & {cell.scenario for cell in row.cells if cell.effect in (Effect.OUT, Effect.STUCK)}
 
 
 def mark_dns_dependent(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Collection[Scenario]) -> list[Cell]:
@@ -30,7 +30,8 @@ def mark_dns_dependent(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Co
     if not scenarios or not any(map(_may_use_cluster_dns, pods)):
         return cells
     return [
-        replace(cell, dns_out=True) if cell.effect is Effect.OK and cell.loss in scenarios else cell for cell in cells
+        replace(cell, dns_out=True) if cell.effect is Effect.OK and cell.scenario in scenarios else cell
+        for cell in cells
     ]
 
 

@@ -18,21 +18,21 @@ _EFFECT_RANKS = {effect: rank for rank, effect in enumerate(Effect)}
 class Estimate(Struct, frozen=True):
     """The predicted effect of one failure on a service.
 
-    `seconds` is the duration, or `INDEFINITE_S` if manual intervention is needed. `share` is the fraction of requests
-    that fail, from 0 to 1. `failed_unit` names the pod, node or zone that fails.
+    `duration_s` is `INDEFINITE_S` if manual intervention is needed. `failed_fraction` is the fraction of requests that
+    fail, from 0 to 1. `failed_unit` names the pod, node or zone that fails.
     """
 
     effect: Effect = Effect.OK
-    seconds: float = 0.0
-    share: float = 0.0
+    duration_s: float = 0.0
+    failed_fraction: float = 0.0
     failed_unit: str = ""
     causes: Sequence[Cause] = ()
-    possible: bool = False  # happens only with an unlucky pod placement, or if the leader is hit
+    worst_case_only: bool = False  # happens only with an unlucky pod placement, or if the leader is hit
 
     @property
     def sort_key(self) -> tuple[int, float, float]:
         """A key that orders estimates from the least to the most harmful."""
-        return _EFFECT_RANKS[self.effect], self.seconds, self.share
+        return _EFFECT_RANKS[self.effect], self.duration_s, self.failed_fraction
 
 
 NO_IMPACT = Estimate()
@@ -57,6 +57,6 @@ def partial_outage(seconds: float, share: float, failed_unit: str, *causes: Caus
     return Estimate(Effect.PART, seconds, share, failed_unit, causes) if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT
 
 
-def stuck(failed_unit: str, *causes: Cause) -> Estimate:
+def needs_intervention(failed_unit: str, *causes: Cause) -> Estimate:
     """Return an estimate for an outage or a blocked operation that lasts until someone intervenes."""
     return Estimate(Effect.STUCK, INDEFINITE_S, 1.0, failed_unit, causes)

@@ -48,7 +48,7 @@ class ElectionRules:
     needs_quorum: bool = True  # False if an external system chooses the leader
 
 
-PRODUCTS = (
+KNOWN_ELECTION_RULES = (
     ElectionRules("etcd", r"^etcd$", 1, "--election-timeout", _number_parser(r"election-timeout[=\s]+(\d+)", 1e-3)),
     ElectionRules("zookeeper", r"^zookeeper$", 10, "syncLimit", _zookeeper_timeout_s, crash_detection_s=1),
     ElectionRules(
@@ -92,7 +92,7 @@ PRODUCTS = (
 Source: each product's documentation for its default timeout. RabbitMQ's is the longest that was measured with quorum
 queues.
 """
-PRODUCT_NAMES = frozenset(product.name for product in PRODUCTS)
+PRODUCT_NAMES = frozenset(product.name for product in KNOWN_ELECTION_RULES)
 
 
 @dataclass(frozen=True)
@@ -124,7 +124,7 @@ class LeaderElection:
         impact = full_outage(
             seconds, failed_unit, causes.leader_election(backend_pod, seconds, self.product.timeout_setting)
         )
-        return replace(impact, possible=True) if impact.effect is Effect.OUT else impact
+        return replace(impact, worst_case_only=True) if impact.effect is Effect.OUT else impact
 
 
 def find_election(backend_pod: BackendPod, snapshot: Snapshot) -> LeaderElection | None:
@@ -137,7 +137,8 @@ def _detect_election(_: Snapshot, workload: Workload) -> LeaderElection | None:
         return None
     image_names = [image_name(container.image) for container in workload.spec.containers or ()]
     product = next(
-        (rules for rules in PRODUCTS if any(re.search(rules.image_pattern, name) for name in image_names)), None
+        (rules for rules in KNOWN_ELECTION_RULES if any(re.search(rules.image_pattern, name) for name in image_names)),
+        None,
     )
     if product is None:
         return None

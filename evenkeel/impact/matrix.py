@@ -41,7 +41,7 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
     except Unreadable as error:
         return Matrix(reason=str(error))
     rows += shared_rows
-    return Matrix(rows=rows, assumed=list(cluster.assumed), reason="" if rows else "there is no workload")
+    return Matrix(rows=rows, assumed_defaults=list(cluster.assumptions), reason="" if rows else "there is no workload")
 
 
 def _service_rows(cluster: ClusterModel, dns_out: Collection[Scenario], preferred: str) -> Iterator[Row]:
@@ -112,11 +112,11 @@ def _row(
     )
     return Row(
         name=subject.name if subject.unplaced or not subject.namespace else f"{subject.namespace}/{subject.name}",
-        about=_format_pod_count(pod_count) + note if pod_count else f"0 of {backend.desired_replicas} pods",
+        backend_summary=_format_pod_count(pod_count) + note if pod_count else f"0 of {backend.desired_replicas} pods",
         workloads=[workload.reference for workload in backend.workloads],
         owner=next(filter(None, map(owner, (subject, *backend.workloads))), ""),
         probed_as=probed_as,
-        down="" if pod_count else "no pod is Ready",
+        down_reason="" if pod_count else "no pod is Ready",
         cells=dns.mark_dns_dependent(cells, (backend_pod.spec for backend_pod in backend.pods), dns_out),
     )
 
@@ -125,27 +125,41 @@ def _shared_rows(cluster: ClusterModel) -> Iterator[Row]:
     """Yield the rows of the components that all services depend on: the API, the controllers and DNS."""
     if cluster.snapshot.namespace:
         for name in ("API", "DNS"):
-            yield Row(name=name, about="not read", shared=True, cells=_cells(_outside_namespace, cluster, name))
+            yield Row(
+                name=name, backend_summary="not read", shared=True, cells=_cells(_outside_namespace, cluster, name)
+            )
         return
     for name, description, estimate, probed_as in (
         ("API", "changes", control_plane.estimate_api, "api-write"),
         ("Controllers", "replace lost pods", control_plane.estimate_controllers, ""),
     ):
         if cells := _cells(partial(estimate, cluster=cluster), cluster, probed_as or "takeover"):
-            yield Row(name=name, about=description, shared=True, probed_as=probed_as, cells=cells)
+            yield Row(name=name, backend_summary=description, shared=True, probed_as=probed_as, cells=cells)
     with suppress(Unreadable):
         pods = ClusterDNS(cluster.snapshot, cluster.profile).pods
         backend = Backend(backend_pods([pod for pod in pods if pod.ready], cluster.snapshot))
         if backend.pods:
             cells = _cells(lambda scenario: ESTIMATORS[scenario](backend, cluster), cluster, "dns")
-            yield Row(name="DNS", about=_format_pod_count(len(backend.pods)), shared=True, probed_as="dns", cells=cells)
+            yield Row(
+                name="DNS",
+                backend_summary=_format_pod_count(len(backend.pods)),
+                shared=True,
+                probed_as="dns",
+                cells=cells,
+            )
         elif pods:
-            yield Row(name="DNS", about=f"0 of {len(pods)} pods", shared=True, probed_as="dns", down="no pod is Ready")
+            yield Row(
+                name="DNS",
+                backend_summary=f"0 of {len(pods)} pods",
+                shared=True,
+                probed_as="dns",
+                down_reason="no pod is Ready",
+            )
 
 
 def _outside_namespace(scenario: Scenario) -> Estimate:
     if scenario is Scenario.BALANCER:
-        raise NotApplicable("no service of the namespace has this column")
+        raise NotApplicable("this scenario applies to no service in the namespace")
     raise Unreadable(NEEDS_CLUSTER)
 
 
@@ -162,7 +176,7 @@ def _cells(
     cells = []
     for ok_cell in cluster.snapshot.derive(_ok_cells, cluster.profile)(target):
         try:
-            impact = estimate(ok_cell.loss)
+            impact = estimate(ok_cell.scenario)
         except NotApplicable:
             continue
         except Unreadable as error:
@@ -190,7 +204,7 @@ def _ok_cells(_: Snapshot, profile: Profile) -> Callable[[str], list[Cell]]:
     return cache(
         lambda target: [
             Cell(
-                loss=scenario,
+                scenario=scenario,
                 fault=FAULT_BY_SCENARIO[scenario],
                 effect=Effect.OK,
                 allowed_s=_recovery_objective_s(scenario, profile, target),
@@ -202,14 +216,14 @@ def _ok_cells(_: Snapshot, profile: Profile) -> Callable[[str], list[Cell]]:
 
 def _cell(ok_cell: Cell, impact: Estimate, cluster: ClusterModel) -> Cell:
     is_partial = impact.effect is Effect.PART
-    recovers = impact.effect is not Effect.OK and not isinf(impact.seconds)
+    recovers = impact.effect is not Effect.OK and not isinf(impact.duration_s)
     return replace(
         ok_cell,
         effect=impact.effect,
-        possible=impact.possible,
-        seconds=round(impact.seconds, 1) if recovers else None,
-        share=round(impact.share, 3) if is_partial else None,
-        worst=impact.failed_unit,
+        possible=impact.worst_case_only,
+        seconds=round(impact.duration_s, 1) if recovers else None,
+        share=round(impact.failed_fraction, 3) if is_partial else None,
+        worst_case_target=impact.failed_unit,
         # The time to detect a node failure is a cluster setting, which a manifest cannot change.
         allowed_s=None if is_partial and not cluster.snapshot.live else ok_cell.allowed_s,
         causes=list(impact.causes),

@@ -14,7 +14,7 @@ from evenkeel.kube.objects.base import KINDS, Object
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet, StatefulSet
 from evenkeel.result.matrix import Patch
-from evenkeel.snapshot.views.placement import HOSTNAME
+from evenkeel.snapshot.views.placement import HOSTNAME_LABEL
 from evenkeel.snapshot.views.workloads import Workload
 
 TOLERATION_SECONDS = 2
@@ -51,7 +51,7 @@ def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
     constraint = {
         "topologyKey": topology_key,
         "maxSkew": 1,
-        "whenUnsatisfiable": "DoNotSchedule" if topology_key == HOSTNAME else "ScheduleAnyway",
+        "whenUnsatisfiable": "DoNotSchedule" if topology_key == HOSTNAME_LABEL else "ScheduleAnyway",
         "nodeTaintsPolicy": "Honor",  # a failed node must not count as an empty domain
         "labelSelector": {},
         "matchLabelKeys": [REVISION_LABELS[workload.kind]],

@@ -65,12 +65,12 @@ def _estimate_once(config: pytest.Config) -> None:
     if audit.loaded_snapshot is None or getattr(config, "evenkeel_matrix", None) is not None:
         return
     try:
-        with limits.cpu_time_limit(limits.CONTROL_S, "the estimate took more than"):
+        with limits.cpu_time_limit(limits.MAX_CONTROL_CPU_S, "the estimate took more than"):
             failure_matrix = matrix.estimate_matrix(audit.loaded_snapshot, audit.profile)
             if changes := config.stash[WHAT_IF_CHANGES]:
                 arguments = list(config.getoption("evenkeel_if"))
                 failure_matrix = msgspec.structs.replace(
-                    failure_matrix, supposed=_estimate_what_if(audit.loaded_snapshot, audit.profile, changes, arguments)
+                    failure_matrix, what_if=_estimate_what_if(audit.loaded_snapshot, audit.profile, changes, arguments)
                 )
     except limits.LimitError as error:
         failure_matrix = Matrix(reason=str(error))

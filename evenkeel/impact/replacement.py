@@ -11,7 +11,7 @@ from evenkeel.audit.system.capacity import cluster_capacity, effective_requests,
 from evenkeel.audit.system.webhooks import self_blocking_webhooks
 from evenkeel.impact import causes
 from evenkeel.impact.backend import BackendPod
-from evenkeel.impact.cluster_model import FORCE_DETACH_S, ClusterModel
+from evenkeel.impact.cluster_model import VOLUME_FORCE_DETACH_DELAY_S, ClusterModel
 from evenkeel.impact.estimate import INDEFINITE_S, NO_IMPACT, Estimate, full_outage
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
@@ -19,7 +19,7 @@ from evenkeel.result.matrix import Cause
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 MULTI_NODE_ACCESS_MODES = {"ReadWriteMany", "ReadOnlyMany"}
-SLOW_START_S = 10.0  # a drain starts many pods at once, perhaps on nodes that must pull their images
+DRAIN_STARTUP_MARGIN_S = 10.0  # a drain starts many pods at once, perhaps on nodes that must pull their images
 
 
 def recovery_after_node_failure(
@@ -46,14 +46,14 @@ def recovery_after_node_failure(
     volume, node_local = single_node_volume(backend_pod, cluster.snapshot)
     if node_local:
         return INDEFINITE_S, causes.node_local_volume(backend_pod, volume)
-    # One namespace does not show free capacity. It is an outage either way, and `ClusterModel.assumed` says so.
+    # One namespace does not show free capacity. It is an outage either way, and `ClusterModel.assumptions` says so.
     if not cluster.snapshot.namespace and id(backend_pod.pod) in unschedulable_pod_ids(cluster.snapshot, failed_nodes):
         return INDEFINITE_S, causes.unschedulable_replacement(backend_pod)
     if webhook := deadlocking_webhook(backend_pod, cluster.snapshot):
         return INDEFINITE_S, causes.webhook_deadlock(webhook)
     seconds = cluster.failure_detection_s(failed_nodes) + toleration_s + backend_pod.startup_s
     if volume:
-        return seconds + FORCE_DETACH_S, causes.volume_still_attached(backend_pod, volume)
+        return seconds + VOLUME_FORCE_DETACH_DELAY_S, causes.volume_still_attached(backend_pod, volume)
     return seconds, causes.long_toleration(backend_pod, toleration_s) if toleration_s else None
 
 
@@ -65,7 +65,9 @@ def outage_after_eviction(pods: Sequence[BackendPod], failed_unit: str, cause: C
     gap = full_outage(min(backend_pod.startup_s - _overlap_s(backend_pod) for backend_pod in pods), failed_unit, cause)
     if gap is not NO_IMPACT or any(map(_outlasts_a_slow_start, pods)):
         return gap
-    return replace(full_outage(min(backend_pod.startup_s for backend_pod in pods), failed_unit, cause), possible=True)
+    return replace(
+        full_outage(min(backend_pod.startup_s for backend_pod in pods), failed_unit, cause), worst_case_only=True
+    )
 
 
 def _overlap_s(backend_pod: BackendPod) -> float:
@@ -79,7 +81,7 @@ def _overlap_s(backend_pod: BackendPod) -> float:
 
 
 def _outlasts_a_slow_start(backend_pod: BackendPod) -> bool:
-    return _overlap_s(backend_pod) >= max(2 * backend_pod.startup_s, backend_pod.startup_s + SLOW_START_S)
+    return _overlap_s(backend_pod) >= max(2 * backend_pod.startup_s, backend_pod.startup_s + DRAIN_STARTUP_MARGIN_S)
 
 
 def deadlocking_webhook(backend_pod: BackendPod, snapshot: Snapshot) -> str:

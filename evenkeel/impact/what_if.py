@@ -22,7 +22,7 @@ from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.objects.base import Object, OwnerReference
 from evenkeel.kube.objects.pod import Pod, PodStatus, Toleration
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.workloads import REPLICATED, Workload, all_workloads
+from evenkeel.snapshot.views.workloads import REPLICATED_KINDS, Workload, all_workloads
 
 Change = Mapping[str, Any]
 _INLINE_CHANGE = re.compile(r"(?P<namespace>[\w.-]+)/(?P<name>[\w.-]+)(?P<fields>( +[\w.]+=\S+)+)")
@@ -111,8 +111,11 @@ def _apply_change(change: Change, objects: dict[type[Object], list[Object]]) -> 
     if "kind" in change:
         kind = by_api(str(change.get("apiVersion", "")), str(change["kind"]))
         if kind is None:
-            raise WhatIfError(f"no failure scenario depends on a {change['kind']} of {change.get('apiVersion')}")
-    for model in [kind.model] if kind is not None else REPLICATED:
+            raise WhatIfError(
+                f"no failure scenario depends on a {change['kind']} of {change.get('apiVersion')}; "
+                "check kind and apiVersion"
+            )
+    for model in [kind.model] if kind is not None else REPLICATED_KINDS:
         for index, existing in enumerate(objects.get(model, ())):
             if existing.name == name and (existing.namespace or "default") == namespace:
                 objects[model][index] = _patched(existing, change)
@@ -135,7 +138,8 @@ def _patched(original: Object, change: Change) -> Object:
         raise WhatIfError(f"{original.reference}: {decode.format_validation_error(error)}") from error
     if msgspec.to_builtins(patched) == before:
         raise WhatIfError(
-            f"{original.reference} has that value already, or no failure scenario depends on such a field"
+            f"the change has no effect: {original.reference} has that value already, "
+            "or no failure scenario depends on such a field; check the field and the value"
         )
     return patched
 

@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import DOCUMENT_ENTRIES, FILES_MIB, MIB
+from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MAX_YAML_DOCUMENT_ENTRIES, MIB
 
 MAX_DEPTH = 200
 """The maximum nesting depth. Built-in Kubernetes objects have about 20 levels, schemas of custom resources 60."""
@@ -39,12 +39,12 @@ def check_json(text: str) -> None:
     Raises:
         YamlLimitError: The document is too long.
     """
-    _check_length(text, text.count("[") + text.count("{"), DOCUMENT_ENTRIES.value * JSON_LENGTH_FACTOR)
+    _check_length(text, text.count("[") + text.count("{"), MAX_YAML_DOCUMENT_ENTRIES.value * JSON_LENGTH_FACTOR)
 
 
 def _check_length(text: str, brackets: int, max_entries: int) -> None:
     if brackets + text.count("\n") + text.count(",") > max_entries:
-        raise YamlLimitError(str(DOCUMENT_ENTRIES.exceeded("a document of more than")))
+        raise YamlLimitError(str(MAX_YAML_DOCUMENT_ENTRIES.exceeded("a document of more than")))
 
 
 def check(text: str) -> None:
@@ -54,7 +54,7 @@ def check(text: str) -> None:
         YamlLimitError: The document is too long or too deeply nested.
     """
     brackets = text.count("[") + text.count("{")
-    _check_length(text, brackets, DOCUMENT_ENTRIES.value)
+    _check_length(text, brackets, MAX_YAML_DOCUMENT_ENTRIES.value)
     # Deep nesting needs many brackets or deep indentation; most documents have neither.
     if brackets > MAX_DEPTH or _may_be_deeply_indented(text):
         _check_depth(text)
@@ -90,7 +90,7 @@ def check_aliases(node: Any) -> None:
     sizes: dict[int, int] = {}
     expanded_size = _expanded_size(node, sizes)
     if expanded_size > MAX_ALIAS_EXPANSION * len(sizes):
-        raise YamlLimitError(f"aliases make it more than {MAX_ALIAS_EXPANSION} times as large as it is written")
+        raise YamlLimitError(f"YAML aliases make it more than {MAX_ALIAS_EXPANSION} times as large as it is written")
 
 
 def _expanded_size(node: Any, sizes: dict[int, int]) -> int:
@@ -98,7 +98,7 @@ def _expanded_size(node: Any, sizes: dict[int, int]) -> int:
     cached_size = sizes.get(id(node))
     if cached_size is not None:
         if not cached_size:
-            raise YamlLimitError("an anchor contains itself")
+            raise YamlLimitError("a YAML anchor contains itself")
         return cached_size
     sizes[id(node)] = 0
     if isinstance(node, yaml.MappingNode):
@@ -118,9 +118,9 @@ def load_file(path: Path) -> Any:
         yaml.YAMLError: The file is too large, is not UTF-8, or is rejected by `load`.
         OSError: The file can't be read.
     """
-    content = bounded_file.read(path, FILES_MIB.value * MIB)
+    content = bounded_file.read(path, MAX_MANIFESTS_MIB.value * MIB)
     if content is None:
-        raise YamlLimitError(str(FILES_MIB.exceeded("longer than")))
+        raise YamlLimitError(str(MAX_MANIFESTS_MIB.exceeded("longer than")))
     try:
         return load(content.decode())
     except UnicodeDecodeError as error:

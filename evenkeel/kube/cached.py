@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 import msgspec
 
 from evenkeel.kube.objects.base import ObjectList
-from evenkeel.kube.rest import FROM_CACHE, POLL_TIMEOUT_S, Rest, RestError
+from evenkeel.kube.rest import POLL_TIMEOUT_S, WATCH_CACHE_QUERY, Rest, RestError
 
 T = TypeVar("T")
 
@@ -34,7 +34,7 @@ class CachedList(Generic[T]):
         self._rest = rest
         self._path = path
         self._decoder: msgspec.json.Decoder[ObjectList[T]] = msgspec.json.Decoder(ObjectList[kind])  # type: ignore[valid-type]
-        self._query = {**(query or {}), **FROM_CACHE}
+        self._query = {**(query or {}), **WATCH_CACHE_QUERY}
         self._newest_version = 0  # the highest version of an object that was seen
         self._last_uids: frozenset[str] = frozenset()  # UIDs in the last response
         self._deleted_at_version: dict[str, int] = {}  # by UID: the version of the first list without it

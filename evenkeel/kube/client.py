@@ -13,7 +13,7 @@ from urllib.parse import unquote, urlsplit
 import msgspec
 import urllib3
 
-from evenkeel.inputs.limits import MIB, RESPONSE_MIB, LimitError
+from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB, LimitError
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.connection import exec_plugin, fields, proxy
@@ -79,7 +79,10 @@ class Client:
             _warn_unverified(self.host)
 
     def endpoint(self, credentials: Credentials | None = None) -> Endpoint:
-        """Return the endpoint with these credentials, by default the latest. Its files last as long as this process."""
+        """Return the API server's address, TLS settings and headers for `credentials` (default: the current ones).
+
+        The files that it refers to exist until this process exits.
+        """
         credentials = credentials or self.login.latest
         authorization = [("Authorization", credentials.authorization)] if credentials.authorization else []
         tls = msgspec.structs.replace(self.anonymous.tls, cert_file=credentials.certificate_file)
@@ -141,12 +144,12 @@ class Client:
         except CredentialsError as error:
             raise NotSentError(str(error)) from error
         except NotSentError as error:
-            self.login.rejected(str(error))
+            self.login.record_failure(str(error))
             raise
         if response.status != UNAUTHORIZED:
-            self.login.accepted()
+            self.login.record_success()
         elif not is_forwarded(path):
-            self.login.rejected()
+            self.login.record_failure()
         return response
 
     def _send(
@@ -191,18 +194,18 @@ class Client:
 
 
 def _read_body(response: urllib3.BaseHTTPResponse, path: str) -> bytes:
-    """The body, decompressed. Raises `LimitError` if it exceeds `RESPONSE_MIB`, before or after decompression."""
+    """The body, decompressed. Raises `LimitError` if it exceeds `MAX_RESPONSE_MIB`, before or after decompression."""
     raw_body = _read_raw_body(response, path)
     if not raw_body or response.headers.get("Content-Encoding") != "gzip":
         return raw_body
     decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)
-    max_bytes = RESPONSE_MIB.value * MIB
+    max_bytes = MAX_RESPONSE_MIB.value * MIB
     try:
         body = decompressor.decompress(raw_body, max_bytes + 1)
     except zlib.error as error:
         raise urllib3.exceptions.DecodeError(f"the response to {path} is not valid gzip: {error}") from error
     if len(body) > max_bytes:
-        raise RESPONSE_MIB.exceeded(f"the response to {path} unpacks to more than")
+        raise MAX_RESPONSE_MIB.exceeded(f"the response to {path} unpacks to more than")
     if not decompressor.eof:
         raise urllib3.exceptions.DecodeError(f"the response to {path} was cut off")
     return body
@@ -211,13 +214,13 @@ def _read_body(response: urllib3.BaseHTTPResponse, path: str) -> bytes:
 def _read_raw_body(response: urllib3.BaseHTTPResponse, path: str) -> bytes:
     parts = []
     size = 0
-    max_bytes = RESPONSE_MIB.value * MIB
+    max_bytes = MAX_RESPONSE_MIB.value * MIB
     if response.length_remaining is not None and response.length_remaining <= max_bytes:
         return response.read(decode_content=False)  # reads no more than Content-Length
     for part in response.stream(MIB, decode_content=False):
         size += len(part)
         if size > max_bytes:
-            raise RESPONSE_MIB.exceeded(f"the response to {path} is longer than")
+            raise MAX_RESPONSE_MIB.exceeded(f"the response to {path} is longer than")
         parts.append(part)
     return b"".join(parts)
 

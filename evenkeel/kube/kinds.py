@@ -8,13 +8,13 @@ import pkgutil
 from evenkeel.kube import objects
 from evenkeel.kube.objects.base import KINDS, Kind, Object
 
-__all__ = ["ALL", "by_api", "by_key", "by_model", "key"]
+__all__ = ["ALL_KINDS", "by_api", "by_key", "by_model", "key"]
 
 for _module in pkgutil.iter_modules(objects.__path__, f"{objects.__name__}."):
     importlib.import_module(_module.name)  # which registers the kinds that it defines
 
-ALL: tuple[Kind, ...] = tuple(KINDS.values())
-_BY_API = {(k.group, k.name): k for k in ALL}
+ALL_KINDS: tuple[Kind, ...] = tuple(KINDS.values())
+_BY_API = {(k.group, k.name): k for k in ALL_KINDS}
 
 
 def by_api(api_version: str, kind: str) -> Kind | None:
@@ -28,7 +28,7 @@ def key(kind: Kind) -> str:
     return f"{kind.name}.{kind.group}" if kind.group else kind.name
 
 
-_BY_KEY = {key(k): k for k in ALL}
+_BY_KEY = {key(k): k for k in ALL_KINDS}
 
 
 def by_key(name: str) -> Kind | None:

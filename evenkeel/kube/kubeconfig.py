@@ -93,10 +93,12 @@ def entries(location: Path, context: str | None) -> tuple[str, Entry, Entry]:
         raise ClusterError(f"kubeconfig {location}: context {name!r} has the unknown field `{unknown[0]}`; remove it")
     cluster = config.clusters.get(str(selected.get("cluster")), {})
     if not cluster.get("server"):
-        raise ClusterError(f"kubeconfig {location}: context {name!r} names no cluster with a server")
+        raise ClusterError(f"kubeconfig {location}: context {name!r} names no cluster with a server; set its `server`")
     user = str(selected.get("user", ""))
     if user and user not in config.users:
-        raise ClusterError(f"kubeconfig {location} has no user {user!r}, whom context {name!r} names")
+        raise ClusterError(
+            f"kubeconfig {location} has no user {user!r}, which context {name!r} refers to; add the user"
+        )
     return name, cluster, config.users.get(user, {})
 
 
@@ -153,11 +155,11 @@ def _read(file: Path) -> Entry:
     except OSError as e:
         raise ClusterError(f"kubeconfig {file}: {e.strerror}; name one with --kubeconfig") from e
     except bounded_yaml.YamlLimitError as e:
-        raise ClusterError(f"kubeconfig {file} is not read: {e}") from None
+        raise ClusterError(f"kubeconfig {file} can't be read: {e}") from None
     except yaml.YAMLError as e:
         raise ClusterError(f"kubeconfig {file} is not YAML: {bounded_yaml.describe_error(e)}") from None
     if not isinstance(config, dict | None):
-        raise ClusterError(f"{file} is not a kubeconfig")
+        raise ClusterError(f"{file} is not a kubeconfig; name one with --kubeconfig")
     if unknown := sorted(map(str, (config or {}).keys() - _FILE_FIELDS)):
         raise ClusterError(f"kubeconfig {file} has the unknown field `{unknown[0]}`; indent it correctly, or remove it")
     return config or {}

@@ -113,7 +113,7 @@ def _handshake(endpoint: Endpoint, url: str) -> WebSocket:
     from websocket import WebSocket
 
     headers = [f"{name}: {value}" for name, value in (*endpoint.headers, ("Sec-WebSocket-Protocol", _PROTOCOLS))]
-    stream = endpoint.secure(endpoint.dial(CONNECT_TIMEOUT_S))
+    stream = endpoint.start_tls(endpoint.dial(CONNECT_TIMEOUT_S))
     websocket = WebSocket()
     # A redirect would take the credentials to another server.
     websocket.connect(url, header=headers, socket=stream, redirect_limit=0)  # type: ignore[no-untyped-call]

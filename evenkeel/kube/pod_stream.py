@@ -55,9 +55,9 @@ def run(
         code = channel.returncode
         return code, channel.read_stdout(timeout=0) or "", channel.read_stderr(timeout=0) or ""
     except (OSError, WebSocketException) as error:  # an API server may stop while the command runs
-        raise StreamError(f"exec was cut off: {_first_line(error)}") from error
+        raise StreamError(f"the pod exec connection was cut off: {_first_line(error)}") from error
     except (LookupError, TypeError, ValueError) as error:
-        raise StreamError("exec gave no exit code: it was cut off, or nothing was run") from error
+        raise StreamError("pod exec gave no exit code: the connection was cut off, or nothing was run") from error
     finally:
         channel.close()
 

@@ -14,7 +14,7 @@ import msgspec
 from urllib3.exceptions import HTTPError
 
 from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import RESPONSE_S, SHORT_PAGES, LimitError, call_with_timeout
+from evenkeel.inputs.limits import MAX_PARTIAL_PAGES, RESPONSE_TIMEOUT_S, LimitError, call_with_timeout
 from evenkeel.kube.client import Client, Response
 from evenkeel.kube.objects.base import ListMetadata
 
@@ -67,7 +67,7 @@ def get(
     while True:
         send = partial(client.request, "GET", url, headers, SHORT_TIMEOUT_S if client.unresponsive else timeout_s)
         try:
-            response = call_with_timeout(RESPONSE_S, send, f"the response to {path} was not complete after")
+            response = call_with_timeout(RESPONSE_TIMEOUT_S, send, f"the response to {path} was not complete after")
             delay_s = _retry_after_s(response)
             if delay_s is None:
                 client.failing_since = None
@@ -108,7 +108,7 @@ def list_pages(
     """
     token = ""
     short_pages = 0
-    while short_pages <= SHORT_PAGES.value:
+    while short_pages <= MAX_PARTIAL_PAGES.value:
         page_query = {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})}
         response = get(client, path, page_query, timeout_s=timeout_s)
         yield response
@@ -119,7 +119,7 @@ def list_pages(
         if not token:
             return
         short_pages += len(page.items or ()) < PAGE_SIZE
-    raise ResponseLimitError(str(SHORT_PAGES.exceeded(f"the LIST {path} does not end after")))
+    raise ResponseLimitError(str(MAX_PARTIAL_PAGES.exceeded(f"the LIST {path} does not end after")))
 
 
 def _retry_after_s(response: Response) -> float | None:

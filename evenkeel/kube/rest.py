@@ -22,7 +22,7 @@ T = TypeVar("T")
 TIMEOUT_S = 5.0
 POLL_TIMEOUT_S = 1.0  # for callers that poll several times per second
 FAILOVER_DELAY_S = 0.2  # until a load balancer switches to another API server
-FROM_CACHE = {"resourceVersion": "0"}  # served from the watch cache, which is cheap and does not need etcd
+WATCH_CACHE_QUERY = {"resourceVersion": "0"}  # served from the watch cache, which is cheap and does not need etcd
 
 
 class RestError(ClusterError):

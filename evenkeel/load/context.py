@@ -23,7 +23,7 @@ from evenkeel.profile import Profile
 from evenkeel.safety.rollback import Rollback, rollback
 from evenkeel.timing.waiting import attempts
 
-SUBJECT = "subject"
+SERVICE_UNDER_TEST = "subject"
 
 
 class LoadTestError(ClusterError):
@@ -44,7 +44,8 @@ def node_port_url(cluster: Cluster, port_index: int = 0) -> str:
     url = cluster.node_port_url(port)
     if url is None:
         raise NotApplicableError(
-            f"no address is known for NodePort {port} of cluster {cluster.name!r}; the load test needs one"
+            f"no address is known for NodePort {port} of cluster {cluster.name!r}; "
+            "run the load test on a cluster whose NodePorts this machine can reach"
         )
     return url
 
@@ -79,7 +80,7 @@ class LoadContext:
 
     # Changes --------------------------------------------------------------------------------------------------------
 
-    def manifest(self, application: str = SUBJECT, **variables: object) -> list[dict[str, Any]]:
+    def manifest(self, application: str = SERVICE_UNDER_TEST, **variables: object) -> list[dict[str, Any]]:
         """Return a sample application's objects, rendered for the load test's namespace."""
         return manifests.manifest(application, self.namespace, **variables)
 
@@ -175,7 +176,7 @@ class LoadContext:
 
         def is_ready() -> bool:
             sample = sample_workload(self.rest, workload)
-            return sample.settled and sample.ready == sample.total == replicas
+            return sample.rollout_complete and sample.ready == sample.total == replicas
 
         self.wait(f"{workload} has {replicas} Ready pods", is_ready, within_s)
 
@@ -198,12 +199,12 @@ class LoadContext:
             service = ServiceRecording(name=track)
             if track in self.samplers:
                 service.workload = str(self.samplers[track].workload)
-                service.looks = self.samplers[track].samples
+                service.workload_samples = self.samplers[track].samples
             if track in self.traffic:
                 locust = self.traffic[track]
                 service.traffic = locust.traffic.without_secrets()
-                service.died = locust.failure
+                service.locust_failure = locust.failure
                 service.seconds = locust.seconds()
-                service.until = locust.expected_end(service.seconds[0].t) if service.seconds else None
+                service.traffic_ends_at = locust.expected_end(service.seconds[0].t) if service.seconds else None
             tracks.append(service)
         return Recording(tracks=tracks, marks=self.marks, values=self.values)

@@ -58,7 +58,7 @@ class Evaluation:
                 budget=limit,
                 unit=unit,
                 at_least=at_least,
-                never=never,
+                never_happened=never,
                 why=detail,
                 verdict=verdict,
             )
@@ -105,7 +105,7 @@ def verdict(figures: Sequence[LoadMetric]) -> tuple[Verdict, str]:
 
 def explain(figure: LoadMetric) -> str:
     """Return a one-sentence description of a figure and its limit."""
-    text = figure.what if figure.value is not None or figure.never else f"not measured: {figure.what}"
+    text = figure.what if figure.value is not None or figure.never_happened else f"not measured: {figure.what}"
     if figure.budget is not None:
         text += f" ({'at least' if figure.at_least else 'at most'} {f'{figure.budget:g} {figure.unit}'.strip()})"
     return text + (f": {figure.why}" if figure.why else "")
@@ -117,16 +117,16 @@ def result_text(result: Load) -> str:
         f"{result.verdict.upper():8} {' '.join(result.controls)} {result.name} ({result.variant}): {result.title}",
         f"  {result.reason}",
     ]
-    for figure in result.figures:
+    for figure in result.metrics:
         label = figure.verdict if figure.budget is not None else "seen"
         lines.append(f"  {label:8} {figure.control} {explain(figure)}")
-    lines += [f"  {moment.t_s:+8.2f} s {moment.kind}: {moment.what}" for moment in result.moments]
+    lines += [f"  {moment.t_s:+8.2f} s {moment.kind}: {moment.what}" for moment in result.events]
     for series in result.series:
         if series.traffic is not None:
             usage = series.generator
             lines.append(
                 f"  {series.name}: locust {series.traffic.user}, "
-                f"{usage.achieved:g} of {usage.asked:g} requests a second; "
-                f"locust used up to {usage.cpu:.2f} cores and was late in {usage.limited} of {usage.seconds} s"
+                f"{usage.achieved_rps:g} of {usage.intended_rps:g} requests a second; "
+                f"locust used up to {usage.cpu:.2f} cores and was late in {usage.saturated_s} of {usage.seconds} s"
             )
     return printable("\n".join(lines))

@@ -16,9 +16,9 @@ from evenkeel.result.loads import Generator
 # starved at a much lower use, which shows as late timers.
 MAX_CPU_CORES = 0.9
 MAX_TIMER_LAG_S = 0.25
-MAX_LIMITED_SHARE = 0.1  # of the seconds in which the generator may be limited
-MIN_SENT_SHARE = 0.5  # of the achievable request rate
-MAX_PENDING_S = 15  # the longest timeout; users may spend this long waiting at the end of a recording
+MAX_SATURATED_TIME_FRACTION = 0.1  # of the seconds in which the generator may be limited
+MIN_SENT_RATE_FRACTION = 0.5  # of the achievable request rate
+MAX_REQUEST_TIMEOUT_S = 15  # the longest timeout; users may spend this long waiting at the end of a recording
 
 
 def summarize(seconds: Sequence[TrafficStats]) -> Generator:
@@ -29,11 +29,11 @@ def summarize(seconds: Sequence[TrafficStats]) -> Generator:
     total = sum_stats(counted)
     return Generator(
         seconds=len(counted),
-        limited=sum(s.cpu >= MAX_CPU_CORES or s.lag >= MAX_TIMER_LAG_S for s in counted),
+        saturated_s=sum(s.cpu >= MAX_CPU_CORES or s.timer_lag_s >= MAX_TIMER_LAG_S for s in counted),
         cpu=round(total.cpu, 3),
-        lag_s=round(total.lag, 3),
-        asked=round(total.asked / len(counted), 1),
-        achieved=round(total.requests / len(counted), 1),
+        lag_s=round(total.timer_lag_s, 3),
+        intended_rps=round(total.planned_requests / len(counted), 1),
+        achieved_rps=round(total.requests / len(counted), 1),
     )
 
 
@@ -43,15 +43,16 @@ def bottleneck(seconds: Sequence[TrafficStats]) -> str:
     if not usage.seconds:
         return "locust recorded nothing"
     achievable = _achievable_rate(seconds[1:])
-    if usage.achieved < MIN_SENT_SHARE * achievable:
+    if usage.achieved_rps < MIN_SENT_RATE_FRACTION * achievable:
         return (
-            f"the load generator made {usage.achieved:.1f} requests a second where its users could have made "
-            f"{achievable:.1f} (asked for: {usage.asked:.1f}): see its log"
+            f"the load generator made {usage.achieved_rps:.1f} requests a second where its users could have made "
+            f"{achievable:.1f} (asked for: {usage.intended_rps:.1f}): see its log"
         )
-    if usage.limited <= MAX_LIMITED_SHARE * usage.seconds:
+    if usage.saturated_s <= MAX_SATURATED_TIME_FRACTION * usage.seconds:
         return ""
     return (
-        f"the load generator was the bottleneck in {usage.limited} of {usage.seconds} s (up to {usage.cpu:.2f} cores, "
+        f"the load generator was the bottleneck in {usage.saturated_s} of {usage.seconds} s "
+        f"(up to {usage.cpu:.2f} cores, "
         f"timers up to {usage.lag_s:.2f} s late): lower the request rate, or run it on a dedicated machine"
     )
 
@@ -62,13 +63,13 @@ def _achievable_rate(seconds: Sequence[TrafficStats]) -> float:
     Each user sends at its own pace, or as soon as the response arrives if that takes longer.
     """
     total = sum_stats(seconds)
-    if not total.requests or not total.users or not total.asked:
+    if not total.requests or not total.users or not total.planned_requests:
         return 0.0
-    pace = total.users / total.asked
-    histogram = [*total.latency.items(), *total.slow.items()]
+    pace = total.users / total.planned_requests
+    histogram = [*total.latency.items(), *total.failed_latency.items()]
     mean = sum(max(pace, BUCKET_BASE_S * BUCKET_GROWTH**bucket) * count for bucket, count in histogram) / sum(
         count for _, count in histogram
     )
     last = max(number for number, second in enumerate(seconds) if second.requests)
-    waiting = min(len(seconds) - 1 - last, MAX_PENDING_S)
+    waiting = min(len(seconds) - 1 - last, MAX_REQUEST_TIMEOUT_S)
     return sum(s.users for s in seconds[: len(seconds) - waiting]) / mean / len(seconds)

@@ -34,7 +34,9 @@ def require(context: LoadContext) -> None:
     if is_served(context.rest, _API) and is_served(context.rest, EXTERNAL_METRICS_API):
         return
     if not context.cluster.disposable:
-        raise NotApplicableError(f"cluster {context.cluster.name!r} has no KEDA (it serves no {_API})")
+        raise NotApplicableError(
+            f"cluster {context.cluster.name!r} has no KEDA (it serves no {_API}); install KEDA to run this load test"
+        )
     _install(context)
 
 

@@ -14,7 +14,7 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
 
     key: str
     acknowledged: bool
-    tries: int = 1
+    attempts: int = msgspec.field(default=1, name="tries")
     seconds: float = 0.0
 
 
@@ -49,7 +49,7 @@ def count_outcomes(operations: Sequence[Operation], stored_keys: Sequence[str]) 
     return {
         "acknowledged": len(acknowledged),
         "given-up": len(operations) - len(acknowledged),
-        "retried": sum(operation.tries > 1 for operation in operations),
+        "retried": sum(operation.attempts > 1 for operation in operations),
         "lost": sum(not copies[operation.key] for operation in acknowledged),
         "doubled": sum(count > 1 for count in copies.values()),
         "longest": max(

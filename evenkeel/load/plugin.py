@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from evenkeel.chaos.settings import Settings
     from evenkeel.result.loads import Load as Result
 
-PROPERTY = "evenkeel.load"
+RESULT_PROPERTY_NAME = "evenkeel.load"
 
 Load = Callable[..., None]
 
@@ -48,12 +48,12 @@ def load(
         if (name, variant) not in load_results:
             load_results[name, variant] = runner.run(name, disruption, variant)
         result = load_results[name, variant]
-        record_property(PROPERTY, msgspec.to_builtins(result))
+        record_property(RESULT_PROPERTY_NAME, msgspec.to_builtins(result))
         if result.verdict == NOT_APPLICABLE:
             raise NotApplicable(result.reason)
         if result.verdict == UNKNOWN:
             raise VerdictUnknown(f"{name}: {result.reason}")
-        for figure in result.figures:
+        for figure in result.metrics:
             subject = f"Load test {name}, {figure.name}"
             if figure.control != control:
                 continue

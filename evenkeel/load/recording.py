@@ -14,7 +14,7 @@ from evenkeel.load.sampler import WorkloadSample
 from evenkeel.load.seconds import TrafficStats, sum_stats
 from evenkeel.load.traffic import Traffic
 
-MAX_MISSING_S = 2  # seconds that may be missing, because the first and the last are incomplete
+MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
 END_OF_TIME = float("inf")
 
@@ -34,9 +34,10 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
     workload: str = ""
     traffic: Traffic | None = None
     seconds: list[TrafficStats] = []
-    until: float | None = None  # when its traffic was to end; None: not recorded
-    died: str = ""  # how Locust exited early, if it did
-    looks: list[WorkloadSample] = []
+    # when its traffic was to end; None: not recorded
+    traffic_ends_at: float | None = msgspec.field(default=None, name="until")
+    locust_failure: str = msgspec.field(default="", name="died")  # how Locust exited early, if it did
+    workload_samples: list[WorkloadSample] = msgspec.field(default_factory=list, name="looks")
 
     def stats_between(self, start: float = 0.0, end: float = END_OF_TIME) -> TrafficStats:
         """Return the summed traffic statistics of all seconds that overlap the period."""
@@ -44,7 +45,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
     def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
         """Return the workload samples in the period that were read without an error."""
-        return [sample for sample in self.looks if start <= sample.at < end and not sample.trouble]
+        return [sample for sample in self.workload_samples if start <= sample.at < end and not sample.read_error]
 
     def first_time(self, after: float, condition: Callable[[WorkloadSample], bool]) -> float | None:
         """Return the time of the first sample from `after` on that meets the condition, or None."""
@@ -61,30 +62,32 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
     def direction_changes(self, start: float) -> int:
         """Return how often the desired replica count changed direction after `start`."""
-        sizes = [sample.wanted for sample in self.samples_between(start) if sample.wanted is not None]
+        sizes = [
+            sample.desired_replicas for sample in self.samples_between(start) if sample.desired_replicas is not None
+        ]
         steps = [b - a for a, b in pairwise(sizes) if b != a]
         return sum((a > 0) != (b > 0) for a, b in pairwise(steps))
 
     def traffic_gap(self, ended: float = END_OF_TIME) -> str:
         """Return why the traffic record is incomplete, or an empty string if it is complete.
 
-        `ended` is the expected end for recordings that have no `until`.
+        `ended` is the expected end for recordings that have no `traffic_ends_at`.
         """
         if self.traffic is None or not self.seconds:
             return ""
-        recorded = {s.t: s.writers for s in self.seconds}
+        recorded = {s.t: s.process_count for s in self.seconds}
         first = min(recorded)
-        last = min(first + self.traffic.lasts_s, ended) if self.until is None else self.until
+        last = min(first + self.traffic.duration_s, ended) if self.traffic_ends_at is None else self.traffic_ends_at
         due = range(first, math.floor(last))
         missing = [t for t in due if t not in recorded]
-        if len(missing) > MAX_MISSING_S or (missing and self.died):
-            cause = f": {self.died}" if self.died else ""
+        if len(missing) > MAX_UNRECORDED_TRAFFIC_S or (missing and self.locust_failure):
+            cause = f": {self.locust_failure}" if self.locust_failure else ""
             since = f"the first time {missing[0] - first} s after its start"
             return f"locust recorded nothing in {len(missing)} of {len(due)} s, {since}{cause}"
-        if self.died:
-            return self.died
+        if self.locust_failure:
+            return self.locust_failure
         writers = [recorded[t] for t in due if recorded.get(t, self.traffic.processes) < self.traffic.processes]
-        if len(writers) > 2 * MAX_MISSING_S:
+        if len(writers) > 2 * MAX_UNRECORDED_TRAFFIC_S:
             processes = f"{min(writers)} of {self.traffic.processes} processes of locust"
             return f"only {processes} recorded anything in {len(writers)} s"
         return ""
@@ -95,8 +98,8 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
             return ""
         polls = PollHistory(
             kind="its pods",
-            succeeded=[sample.at for sample in self.looks if not sample.trouble],
-            failed=[(sample.at, sample.trouble) for sample in self.looks if sample.trouble],
+            succeeded=[sample.at for sample in self.workload_samples if not sample.read_error],
+            failed=[(sample.at, sample.read_error) for sample in self.workload_samples if sample.read_error],
         )
         began, ended = polls.longest_gap(start, end)
         if ended - began <= MAX_SAMPLING_GAP_S:
@@ -134,7 +137,7 @@ class Recording(msgspec.Struct, kw_only=True):
     def time_origin(self) -> float:
         """Return the origin of the report's time axis: the start of the load, or else the first recorded time."""
         times = [float(s.t) for track in self.tracks for s in track.seconds] or [
-            sample.at for track in self.tracks for sample in track.looks
+            sample.at for track in self.tracks for sample in track.workload_samples
         ]
         return self.mark_time("load") or min(times, default=0.0)
 

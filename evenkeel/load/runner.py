@@ -21,7 +21,7 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
 from evenkeel.load import catalogue
 from evenkeel.load.catalogue import UsageError
-from evenkeel.load.context import SUBJECT, LoadContext, NotApplicableError, node_port_url
+from evenkeel.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
 from evenkeel.load.evaluation import Evaluation, verdict
 from evenkeel.load.operations import LedgerError
 from evenkeel.load.recording import Recording
@@ -43,7 +43,7 @@ from evenkeel.safety.state import state_directory
 from evenkeel.timing.waiting import attempts
 
 NAMESPACE_PREFIX = "evenkeel-load-"
-HEALTHY_WITHIN_S = 30.0
+HEALTH_TIMEOUT_S = 30.0
 CLEANUP_TIMEOUT_S = 90.0
 OBSERVE_PERMISSIONS = (
     Permission("get", "deployments", "apps"),
@@ -85,7 +85,9 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     if variant not in scenario.variants:
         raise UsageError(f"{scenario.name}: unknown variant {variant!r}; choose from {', '.join(scenario.variants)}")
     if not settings.allow_disruption:
-        raise UsageError("a load test loads the cluster and changes it: permit it with --allow-disruption")
+        raise UsageError(
+            "a load test sends traffic to the cluster and changes its objects: permit it with --allow-disruption"
+        )
     if variant == OWN_SERVICE_VARIANT and not settings.app_url:
         raise UsageError("to load your own service, give --host URL and --app NAMESPACE/DEPLOYMENT")
     cluster = settings.open_cluster()
@@ -106,7 +108,9 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     cpu_usage = [cluster.cpu_usage()]
     try:
         with _load_context(cluster, settings, profile, variant) as context:
-            result.target = settings.app if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SUBJECT}"
+            result.target = (
+                settings.app if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SERVICE_UNDER_TEST}"
+            )
             began = time.monotonic()
             try:
                 scenario.run(context)
@@ -129,14 +133,14 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     contention = starvation.contention(cpu_usage)
     if result.verdict != FAIL or contention is None or not contention.starved:
         return result, False
-    result.figures = [_unless_starved(figure, contention) for figure in result.figures]
-    result.verdict, result.reason = verdict(result.figures)
+    result.metrics = [_unless_starved(figure, contention) for figure in result.metrics]
+    result.verdict, result.reason = verdict(result.metrics)
     return result, result.verdict == UNKNOWN
 
 
 def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
     missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
-    if missed_time_limit and figure.value is not None and contention.explains(figure.value, figure.budget or 0.0):
+    if missed_time_limit and figure.value is not None and contention.explains_delay(figure.value, figure.budget or 0.0):
         return msgspec.structs.replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
     return figure
 
@@ -145,19 +149,19 @@ def complete_result(result: Result, scenario: LoadScenario, recording: Recording
     """Add the recording's time series to `result` and, if the scenario ran to its end, its figures and verdict."""
     origin = recording.time_origin
     marks = recording.marks
-    result.zero = timestamp(time.time() - time.monotonic() + origin)
+    result.time_origin = timestamp(time.time() - time.monotonic() + origin)
     result.series = [to_series(track, origin) for track in recording.tracks]
     if not result.reason:
         evaluation = Evaluation(scenario.controls[0], profile.budgets)
         scenario.evaluate(recording, evaluation)
         marks = [*marks, *evaluation.marks]
         result.series[0].latency_target_s = evaluation.latency_target_s
-        result.figures = evaluation.figures
-        result.verdict, result.reason = verdict(result.figures)
+        result.metrics = evaluation.figures
+        result.verdict, result.reason = verdict(result.metrics)
         if (reason := recording.inconclusive_reason) and result.verdict in (PASS, FAIL):
             result.reason = f"{reason} (otherwise: {result.verdict}, {result.reason})"
             result.verdict = UNKNOWN
-    result.moments = [
+    result.events = [
         LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what)
         for mark in sorted(marks, key=lambda mark: mark.at)
     ]
@@ -211,8 +215,8 @@ def _preflight(
     Raises:
         RefusedError: A preflight check failed.
     """
-    refusals = not_permitted(settings, profile, cluster) + preflight.permissions(rest, needed)
-    if refusals := refusals or preflight.wait_until_healthy(rest, HEALTHY_WITHIN_S):
+    refusals = not_permitted(settings, profile, cluster) + preflight.require_permissions(rest, needed)
+    if refusals := refusals or preflight.wait_until_healthy(rest, HEALTH_TIMEOUT_S):
         raise RefusedError(refusals)
 
 
@@ -226,7 +230,7 @@ def remove_namespace(cluster: Cluster | None, namespace: str) -> None:
     """
     assert cluster is not None
     if not namespace.startswith(NAMESPACE_PREFIX):
-        raise RollbackError(f"namespace {namespace!r} was not created by a load test")
+        raise RollbackError(f"namespace {namespace!r} was not created by a load test, so it is not deleted")
     rest = Rest.for_cluster(cluster)
     path = f"/api/v1/namespaces/{quote_name(namespace)}"
     delete_options = {"gracePeriodSeconds": 0, "propagationPolicy": "Background"}

@@ -34,23 +34,26 @@ class PodSample(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     ready: bool
-    leaving: bool  # it is terminating
+    terminating: bool = msgspec.field(name="leaving")  # it is terminating
     revision: str = ""  # pod-template-hash
     cpu: float | None = None  # cores, from the metrics API
 
 
 class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
-    """The state of one Deployment at an instant of the monotonic clock. `trouble` is the error if it was unreadable."""
+    """The state of one Deployment at an instant of the monotonic clock. `read_error` is set if it was unreadable."""
 
     at: float
-    wanted: int | None = None  # spec.replicas
-    decided: int | None = None  # the autoscaler's desiredReplicas; None without one
+    desired_replicas: int | None = msgspec.field(default=None, name="wanted")  # spec.replicas
+    # the autoscaler's desiredReplicas; None without one
+    hpa_desired_replicas: int | None = msgspec.field(default=None, name="decided")
     generation: int = 0
-    settled: bool = False  # no rollout is in progress
+    rollout_complete: bool = msgspec.field(default=False, name="settled")  # no rollout is in progress
     pods: tuple[PodSample, ...] = ()
-    asked: Mapping[str, int] | None = None  # desired replicas of each ReplicaSet, by pod-template-hash
-    serving: frozenset[str] | None = None  # ready endpoints of its Service; None if they were not read
-    trouble: str = ""
+    # desired replicas of each ReplicaSet, by pod-template-hash
+    replicas_by_revision: Mapping[str, int] | None = msgspec.field(default=None, name="asked")
+    # ready endpoints of its Service; None if they were not read
+    ready_endpoints: frozenset[str] | None = msgspec.field(default=None, name="serving")
+    read_error: str = msgspec.field(default="", name="trouble")
 
     @property
     def ready(self) -> int:
@@ -60,7 +63,9 @@ class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def total(self) -> int:
         """Return the number of pods that are not terminating and not about to be scaled down."""
-        return pods_counted_for_surge(Counter(p.revision for p in self.pods if not p.leaving), self.asked or {})
+        return pods_counted_for_surge(
+            Counter(p.revision for p in self.pods if not p.terminating), self.replicas_by_revision or {}
+        )
 
     @property
     def cpu(self) -> float | None:
@@ -105,17 +110,17 @@ def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] |
         serving = frozenset().union(*(endpoint_slice.ready for endpoint_slice in slices))
     return WorkloadSample(
         at=at,
-        wanted=1 if deployment.spec.replicas is None else deployment.spec.replicas,
-        decided=hpa_replicas,
+        desired_replicas=1 if deployment.spec.replicas is None else deployment.spec.replicas,
+        hpa_desired_replicas=hpa_replicas,
         generation=deployment.metadata.generation,
-        settled=not is_rolling_out(deployment),
-        asked=replica_set_sizes,
-        serving=serving,
+        rollout_complete=not is_rolling_out(deployment),
+        replicas_by_revision=replica_set_sizes,
+        ready_endpoints=serving,
         pods=tuple(
             PodSample(
                 name=pod.name,
                 ready=pod.ready,
-                leaving=bool(pod.metadata.deletion_timestamp),
+                terminating=bool(pod.metadata.deletion_timestamp),
                 revision=pod.labels.get(REVISION_LABEL, ""),
                 cpu=(cores or {}).get(pod.name),
             )
@@ -155,7 +160,7 @@ class Sampler:
                 self.samples.append(sample_workload(self._rest, self.workload, cores))
             except Exception as error:  # an unexpected response must not end the sampling
                 logger.debug("reading %s failed", self.workload, exc_info=True)
-                self.samples.append(WorkloadSample(at=at, trouble=str(error) or type(error).__name__))
+                self.samples.append(WorkloadSample(at=at, read_error=str(error) or type(error).__name__))
             due = max(due + self._interval, time.monotonic())
             self._stopped.wait(due - time.monotonic())
 

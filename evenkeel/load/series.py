@@ -36,13 +36,13 @@ def _points(track: ServiceRecording, origin: float) -> list[Point]:
         points.append(
             Point(
                 round(t - origin, 2),
-                round(second.asked, 1),
+                round(second.planned_requests, 1),
                 second.ok,
                 second.failed,
                 p50,
                 p95,
                 p99,
-                sample.wanted if sample else None,
+                sample.desired_replicas if sample else None,
                 sample.total if sample else None,
                 sample.ready if sample else None,
                 _rounded(sample.cpu if sample else None),

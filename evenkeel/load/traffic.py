@@ -26,7 +26,7 @@ from evenkeel.load.seconds import TrafficStats
 from evenkeel.safety.rollback import rollback_action
 from evenkeel.timing.waiting import attempts
 
-LOADTESTS = content.folder("loadtests")
+LOADTESTS_DIRECTORY = content.folder("loadtests")
 LOCAL_HOSTS = ("127.0.0.1", "::1", "localhost")
 MAX_DURATION_S = 900.0
 MAX_USERS = 500.0
@@ -57,7 +57,7 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
     parameters: Mapping[str, str | int | float | bool] = {}
 
     @property
-    def lasts_s(self) -> float:
+    def duration_s(self) -> float:
         """Return the total duration in seconds, including warm-up and cooldown."""
         return self.warm + self.hold + self.cool
 
@@ -73,12 +73,14 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
                 f"host {redact.address(self.host)!r}: load is only sent to this machine, or to the --host that you name"
             )
         for unit, value, limit in (
-            ("seconds", self.lasts_s, MAX_DURATION_S),
+            ("seconds", self.duration_s, MAX_DURATION_S),
             ("users", self.peak / self.per_user, MAX_USERS),
             ("requests a second", self.peak, MAX_RATE),
         ):
             if not 0 < value <= limit:
-                raise TrafficError(f"{value:g} {unit}: choose between 0 and {limit:g}")
+                raise TrafficError(
+                    f"{value:g} {unit} is outside the limits of a load test: choose between 0 and {limit:g}"
+                )
 
     def without_secrets(self) -> Traffic:
         """Return a copy that is safe to store, without passwords or tokens in its URLs."""
@@ -96,7 +98,7 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
         command = [
             *(sys.executable, "-m", "locust", "-f", files, "--host", self.host),
             *("--headless", "--only-summary", "--loglevel", "WARNING", "--exit-code-on-error", "0"),
-            *("--run-time", f"{self.lasts_s + 30:.0f}s", "--stop-timeout", "6", "--record", str(record)),
+            *("--run-time", f"{self.duration_s + 30:.0f}s", "--stop-timeout", "6", "--record", str(record)),
             *(("--processes", str(self.processes)) if self.processes > 1 else ()),
         ]
         for name, value in {**options, **self.parameters}.items():
@@ -108,9 +110,9 @@ def _locustfile(folder: str, name: str) -> Path:
     custom_file = Path(name)
     if custom_file.suffix == ".py" and custom_file.is_file():
         return custom_file.absolute()
-    bundled_file = LOADTESTS / folder / f"{name}.py"
+    bundled_file = LOADTESTS_DIRECTORY / folder / f"{name}.py"
     if not bundled_file.is_file():
-        choices = sorted(p.stem for p in (LOADTESTS / folder).glob("[a-z]*.py"))
+        choices = sorted(p.stem for p in (LOADTESTS_DIRECTORY / folder).glob("[a-z]*.py"))
         raise TrafficError(
             f"no {name!r} in loadtests/{folder}: choose from {', '.join(choices)}, or give a file of your own"
         )
@@ -131,7 +133,7 @@ class LocustProcess:
         record.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
         # Ignore the user's locust.conf and LOCUST_* variables, so that only these settings apply.
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("LOCUST_", "LOAD_"))}
-        environment |= {"PYTHONPATH": str(LOADTESTS.parent), "HOME": str(record)}
+        environment |= {"PYTHONPATH": str(LOADTESTS_DIRECTORY.parent), "HOME": str(record)}
         with (record / "locust.log").open("ab") as log:
             self._process = subprocess.Popen(
                 traffic.command(record),
@@ -171,7 +173,7 @@ class LocustProcess:
     def wait(self) -> None:
         """Wait until Locust exits. Stop it if that takes 60 s longer than the traffic's duration."""
         try:
-            self._process.wait(self.traffic.lasts_s + 60)
+            self._process.wait(self.traffic.duration_s + 60)
         except subprocess.TimeoutExpired:
             self.stop()
 
@@ -188,7 +190,7 @@ class LocustProcess:
 
     def expected_end(self, began: float) -> float:
         """Return the expected end of traffic that started at `began`: after its duration, or when it was stopped."""
-        scheduled_end = began + self.traffic.lasts_s
+        scheduled_end = began + self.traffic.duration_s
         return scheduled_end if self._stopped is None else min(scheduled_end, self._stopped)
 
     @property

@@ -28,15 +28,15 @@ import uvloop
 
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.prober import api
-from evenkeel.prober.config import STOP, Config
+from evenkeel.prober.config import STOP_COMMAND, Config
 from evenkeel.prober.sample import Writer
 from evenkeel.prober.schedule import ProbeScheduler, prepare
 
 FLUSH_INTERVAL_S = 0.1
 OPEN_FILES_LIMIT = 10_240  # OPEN_MAX of macOS
 START_DELAY_S = 0.05  # the first probe is due this long after the start
-ENDED_EARLY = 3
-BAD_CONFIG = 4
+EXIT_ENDED_EARLY = 3
+EXIT_BAD_CONFIG = 4
 
 
 async def probe(config: Config) -> str:
@@ -89,7 +89,7 @@ def _read_commands(pending: bytearray, schedulers: list[ProbeScheduler], end: Ca
         data = os.read(0, 1 << 16)
         *lines, pending[:] = (pending + data).split(b"\n")
         for line in lines:
-            if line == STOP.strip():
+            if line == STOP_COMMAND.strip():
                 end("")
                 return
             endpoint = msgspec.json.decode(line, type=Endpoint)
@@ -127,13 +127,13 @@ def main() -> int:
             prepare(api.with_endpoint(target, config.api))
     except (msgspec.MsgspecError, ValueError) as error:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
-        return BAD_CONFIG
+        return EXIT_BAD_CONFIG
     _raise_priority()
     _raise_file_limit()
     reason = uvloop.run(probe(config))
     if reason:
         sys.stderr.write(f"{reason}\n")
-        return ENDED_EARLY
+        return EXIT_ENDED_EARLY
     return 0
 
 

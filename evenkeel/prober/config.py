@@ -10,7 +10,7 @@ from evenkeel.confidentiality.redact import address
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.tls import Tls
 
-STOP = b"stop\n"  # the last line of a prober's standard input
+STOP_COMMAND = b"stop\n"  # the last line of a prober's standard input
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
 REFERENCE = "reference"  # a kind of target that no fault affects; its failures are the measuring machine's
 OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus")  # kinds of targets without a recovery objective
@@ -32,7 +32,8 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     api: bool = False  # the URL is on the API server, and is reached with `Config.api`
     identity: tuple[tuple[str, str], ...] = ()  # headers that may repeat; the prober takes them from `Config.api`
     body: str = ""
-    numbered: bool = True  # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
+    # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
+    substitute_seq: bool = msgspec.field(default=True, name="numbered")
     reuse: bool = False  # False: a new connection for every probe
     interval_s: float = 0.05
     timeout_s: float = TIMEOUT_S  # a later response is a failure

@@ -54,7 +54,7 @@ def start_health_check(target: Target, address: Address) -> H2Connection:
 
 
 class GrpcConnection(Connection):
-    """Carries one health check, as a kubelet's connection does."""
+    """A connection that is used for a single gRPC health check, like the kubelet's."""
 
     async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
         connection = start_health_check(target, address)
@@ -79,7 +79,7 @@ class GrpcConnection(Connection):
         header = await self._reader.readexactly(9)
         length = int.from_bytes(header[:3])
         if length > connection.max_inbound_frame_size:
-            raise ProtocolError("not HTTP/2")
+            raise ProtocolError("the response is not HTTP/2")
         payload = await self._reader.readexactly(length)
         # A server that shuts down gracefully still finishes the call, but h2 accepts no frame after a GOAWAY.
         if header[3] == GOAWAY:
@@ -87,4 +87,4 @@ class GrpcConnection(Connection):
         try:
             return connection.receive_data(header + payload)
         except H2Error as error:
-            raise ProtocolError("not HTTP/2") from error
+            raise ProtocolError("the response is not HTTP/2") from error

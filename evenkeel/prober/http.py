@@ -15,7 +15,7 @@ from evenkeel.prober.transport import Address, Connection, ProtocolError, Respon
 
 USER_AGENT = "evenkeel-prober"
 MAX_HEADER_BYTES = 1 << 16  # bytes
-FROM_CACHE = re.compile(
+CACHE_HIT_HEADER_PATTERN = re.compile(
     rb"\r\n(?:age:[ \t]*0*[1-9]"
     rb"|cache-status:[^\r\n]*;[ \t]*hit(?!=\?0)"
     rb"|(?:x-cache|x-cache-status|cf-cache-status):[^\r\n]*(?<![a-z])(?:hit|stale))"
@@ -106,7 +106,9 @@ class HttpConnection(Connection):
             parser.start_next_cycle()
             self._reusable = True
         lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items())
-        return Response(response.status_code, bytes(content), cached=FROM_CACHE.search(lines.lower()) is not None)
+        return Response(
+            response.status_code, bytes(content), cached=CACHE_HIT_HEADER_PATTERN.search(lines.lower()) is not None
+        )
 
     async def _next_event(self) -> object:
         try:
@@ -115,6 +117,6 @@ class HttpConnection(Connection):
         except h11.RemoteProtocolError as error:
             _, closed = self._parser.trailing_data
             if closed:
-                raise EOFError("closed before the response was complete") from error
-            raise ProtocolError("not HTTP/1.x") from error
+                raise EOFError("the connection was closed before the response was complete") from error
+            raise ProtocolError("the response is not HTTP/1.x") from error
         return event

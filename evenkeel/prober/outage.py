@@ -25,9 +25,9 @@ SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single
 STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run
 RESOLUTION_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
 
-NOT_SENT = "no probe was sent"
+NOT_SENT_REASON = "no probe was sent"
 INCONCLUSIVE_REASONS = {
-    Outcome.SKIPPED: NOT_SENT,
+    Outcome.SKIPPED: NOT_SENT_REASON,
     Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
     Outcome.NO_PROXY: "the proxy could not be used",
     Outcome.CACHED: "responses came from a cache",
@@ -51,7 +51,7 @@ class Interval(msgspec.Struct, frozen=True):
         return self.end - self.start
 
 
-class Hole(Interval, frozen=True):
+class MeasurementGap(Interval, frozen=True):
     """A gap in the measurement, in which the target's state is unknown."""
 
     reason: str  # "no probe was sent", to be followed by "for 6.0 s"
@@ -72,9 +72,9 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
     requests: int  # conclusive probes
     failed: int
     windows: list[Window]
-    holes: list[Hole]  # longer than the measurement's resolution
+    holes: list[MeasurementGap]  # longer than the measurement's resolution
     at_most: float  # the upper bound of the longest outage, including holes
-    longest_hole: Hole | None  # the longest hole within that upper bound
+    longest_hole: MeasurementGap | None  # the longest hole within that upper bound
 
     @property
     def longest(self) -> float:
@@ -181,10 +181,10 @@ class _UnhealthyPeriod:
     def __init__(self, last_healthy: float) -> None:
         self.last_healthy = last_healthy
         self.failed: list[list[Sample]] = [[]]  # the target may have been healthy between two of these lists
-        self.holes: list[Hole] = []
+        self.holes: list[MeasurementGap] = []
         self.end = self.at_most = 0.0
 
-    def add_hole(self, hole: Hole) -> None:
+    def add_hole(self, hole: MeasurementGap) -> None:
         self.holes.append(hole)
         self.failed.append([])
 
@@ -283,11 +283,11 @@ def longest_gap(interval: float) -> float:
     return max(RESOLUTION_S, 1.5 * interval) + 1e-6
 
 
-def _hole(previous: float, following: float, interval: float, gap_reasons: Sequence[str]) -> Hole:
+def _hole(previous: float, following: float, interval: float, gap_reasons: Sequence[str]) -> MeasurementGap:
     """Return the hole between two conclusive probes. Probes that are missing from the file count as not sent."""
     reasons = Counter(gap_reasons)
-    reasons[NOT_SENT] += max(0, round((following - previous) / interval) - 1 - len(gap_reasons))
-    return Hole(previous + interval, following, reasons.most_common(1)[0][0])
+    reasons[NOT_SENT_REASON] += max(0, round((following - previous) / interval) - 1 - len(gap_reasons))
+    return MeasurementGap(previous + interval, following, reasons.most_common(1)[0][0])
 
 
 def last_healthy_interval(samples: Sequence[Sample], interval: float) -> Interval | None:

@@ -13,9 +13,9 @@ import msgspec
 from evenkeel.prober.outage import Window
 from evenkeel.result.model import EPISODE_GAP_S
 
-MIN_WINDOWS = 5  # fewer are separate events, such as the fault and its rollback, unless most requests fail
-MIN_SHARE = 0.05
-MAJORITY_SHARE = 0.5
+MIN_OUTAGE_WINDOWS = 5  # fewer are separate events, such as the fault and its rollback, unless most requests fail
+MIN_FAILED_FRACTION = 0.05
+MAJORITY_FAILED_FRACTION = 0.5
 
 
 class PartialOutage(msgspec.Struct, frozen=True):
@@ -46,7 +46,7 @@ def longest_partial_outage(windows: Sequence[Window], interval_s: float) -> Part
             failed += window.failed
             share = min(1.0, failed * interval_s / max(interval_s, window.end - start))
             candidate = PartialOutage(start, window.start + window.at_least, share)
-            required_share = MIN_SHARE if count >= MIN_WINDOWS else MAJORITY_SHARE
+            required_share = MIN_FAILED_FRACTION if count >= MIN_OUTAGE_WINDOWS else MAJORITY_FAILED_FRACTION
             if count > 1 and share >= required_share and candidate.seconds > longest.seconds:
                 longest = candidate
     return longest

@@ -16,7 +16,7 @@ import msgspec
 
 from evenkeel.confidentiality import private_files
 from evenkeel.kube.connection.endpoint import Endpoint
-from evenkeel.prober.config import STOP, Config
+from evenkeel.prober.config import STOP_COMMAND, Config
 from evenkeel.prober.sample import Recording, SamplesError, read
 
 START_TIMEOUT_S = 20.0
@@ -121,7 +121,7 @@ class Prober:
         self._endpoint = None  # no update may follow
         self._stdin_lock.release()
         try:
-            self._process.communicate(STOP if self.alive else None, timeout=timeout_s)
+            self._process.communicate(STOP_COMMAND if self.alive else None, timeout=timeout_s)
         except subprocess.TimeoutExpired:
             self._kill_reason = f"it did not stop within {timeout_s:g} s and was killed"
             self._process.kill()
@@ -136,7 +136,7 @@ class Prober:
         """
         recording = read(self.path)
         if recording.began != self._began:
-            raise SamplesError(f"{self.path}: this file was not written by this prober")
+            raise SamplesError(f"{self.path}: this file was not written by this prober; does another run use it?")
         return recording
 
     def _read_stderr(self) -> str:

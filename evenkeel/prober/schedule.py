@@ -123,7 +123,7 @@ class ProbeScheduler:
 
     def _body(self, seq: int) -> bytes:
         body = self._target.body
-        return (body.replace("{seq}", str(seq)) if self._target.numbered else body).encode()
+        return (body.replace("{seq}", str(seq)) if self._target.substitute_seq else body).encode()
 
     def _classify(self, response: transport.Response, started: float) -> Outcome:
         low, high = self._target.good_status

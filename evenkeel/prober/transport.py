@@ -159,7 +159,7 @@ class TcpConnection(Connection):
         self._writer.write(body)
         received = await self._read()
         if not received:
-            raise EOFError("closed without a response")
+            raise EOFError("the connection was closed without a response")
         while expected not in received and (more := await self._read()):
             received += more
         return Response(body=received)

@@ -135,7 +135,7 @@ class Secret(Section, frozen=True):
 
     def __post_init__(self) -> None:
         if bool(self.env) == bool(self.file):
-            raise ValueError("give either env or file")
+            raise ValueError("give either env or file as the source of the secret")
 
     def read(self) -> str:
         """Return the secret without surrounding white space.

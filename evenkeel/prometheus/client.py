@@ -150,7 +150,9 @@ class Prometheus:
                 for series in result
             ]
         except (LookupError, TypeError, ValueError, AttributeError) as error:
-            raise PrometheusError(f"{self.address}: {selector} is not a series selector") from error
+            raise PrometheusError(
+                f"{self.address}: {selector} is not a series selector, such as up{{job='name'}}"
+            ) from error
 
     def value(self, query: str, at: float) -> float | None:
         """Evaluate `query` at Unix time `at` and return its first value, or None if the result is empty.

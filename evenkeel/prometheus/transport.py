@@ -96,7 +96,10 @@ def describe(error: Exception, section: str) -> str:
 def _base_url(url: str, cluster: Client | None) -> str:
     if url.startswith("/api/"):
         if cluster is None:
-            raise ConfigError(f"{redact.address(url)} is a path on the API server, but no cluster is selected")
+            raise ConfigError(
+                f"{redact.address(url)} is a path on the API server, but no cluster is selected; "
+                "select one, or give a full URL"
+            )
         url = cluster.host + url
     address = redact.address(url).rstrip("/")
     invalid = ConfigError(f"{address!r} is not a URL: give one like http://127.0.0.1:9090")
@@ -258,7 +261,7 @@ class _ClusterAdapter(BaseAdapter):
     ) -> requests.Response:
         path = path_below(self._cluster.host, request.url)
         if path is None:
-            raise requests.ConnectionError("the URL is not below the API server's")
+            raise requests.ConnectionError("the request's URL is not below the API server's URL")
         headers = {**request.headers, "Accept-Encoding": "gzip"}  # the only encoding that `Client` decodes
         send = partial(self._cluster.request, request.method, path, headers, (timeout, timeout), request.body)
         try:

@@ -19,6 +19,7 @@ from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestR
 from attr import asdict
 
 from evenkeel.report import wording
+from evenkeel.report.html import expand_source
 from evenkeel.report.markdown import prose
 from evenkeel.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
 
@@ -104,7 +105,7 @@ def control_result(run: Run, control: Control) -> Any:
         "Why": control.why,
         "How it is checked": control.how,
         "Remedy": control.remedy,
-        "Source": control.source,
+        "Source": expand_source(control.source),
     }
     return _result(
         run,

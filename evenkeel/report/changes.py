@@ -41,7 +41,7 @@ def diff_runs(old_run: Run, new_run: Run) -> RunDiff:
     return RunDiff(
         run=old_run.id,
         started=old_run.started,
-        losses=list(matrix_changes(old_run, new_run)),
+        matrix_changes=list(matrix_changes(old_run, new_run)),
         worse=[change.control for change in control_diffs if change.kind == "worse"],
         better=[change.control for change in control_diffs if change.kind == "better"],
         failed=[
@@ -62,13 +62,15 @@ def matrix_changes(old_run: Run, new_run: Run) -> Iterator[Change]:
         before = old_rows.get(row.name)
         if before is None:
             continue
-        if bool(row.down) != bool(before.down):
-            yield Change(service=row.name, worse=bool(row.down))
+        if bool(row.down_reason) != bool(before.down_reason):
+            yield Change(service=row.name, worse=bool(row.down_reason))
             continue
-        old_ranks = {cell.loss: _impact_rank(cell) for cell in before.cells}
+        old_ranks = {cell.scenario: _impact_rank(cell) for cell in before.cells}
         for cell in row.cells:
-            if _impact_rank(cell) != old_ranks.get(cell.loss, _impact_rank(cell)):
-                yield Change(service=row.name, loss=cell.loss, worse=_impact_rank(cell) > old_ranks[cell.loss])
+            if _impact_rank(cell) != old_ranks.get(cell.scenario, _impact_rank(cell)):
+                yield Change(
+                    service=row.name, scenario=cell.scenario, worse=_impact_rank(cell) > old_ranks[cell.scenario]
+                )
 
 
 def _rows(run: Run) -> list[Row]:
@@ -77,7 +79,7 @@ def _rows(run: Run) -> list[Row]:
 
 def _impact_rank(cell: Cell) -> tuple[bool, int, bool]:
     """Return a key that sorts cells by impact, first by whether they exceed their limit."""
-    return cell.over, list(Effect).index(cell.effect), not cell.possible
+    return cell.exceeds_limit, list(Effect).index(cell.effect), not cell.possible
 
 
 def control_changes(old_run: Run, new_run: Run) -> list[ControlChange]:

@@ -11,13 +11,13 @@ import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from msgspec import Struct
+from msgspec import Struct, field
 
 from evenkeel.report import changes
 from evenkeel.report.changes import ControlChange, FindingChange
 from evenkeel.result.model import Change, Check, Experiment, Run, Verdict
 
-KINDS = ("outage", "time", "step")
+DURATION_KINDS = ("outage", "time", "step")
 NOT_RUN = "not run"
 NOT_SEEN = "not seen"
 NOT_RECORDED = "not recorded"  # by the version that made the run
@@ -31,16 +31,16 @@ class Timing(Struct, frozen=True, kw_only=True):
     budget_s: float | None = None
     verdict: Verdict | None = None  # None: there is no limit
     cut_short: bool = False  # `seconds` is a lower bound
-    missing: str = ""  # why there is no value
+    missing_reason: str = field(default="", name="missing")
 
 
 class Row(Struct, frozen=True, kw_only=True):
     """The same duration in both runs. `budget_s` is its limit in either run's profile."""
 
     kind: str  # "outage", "time", "step"
-    what: str
+    label: str = field(name="what")
     budget_s: float | None
-    figures: tuple[Timing, Timing]
+    durations: tuple[Timing, Timing] = field(name="figures")
 
 
 class FaultComparison(Struct, frozen=True, kw_only=True):
@@ -60,29 +60,31 @@ class Comparison(Struct, frozen=True, kw_only=True):
     runs: tuple[str, str]
     started: tuple[str, str]
     budget_s: float | None
-    losses: list[Change]
-    judged_controls: tuple[int, int]
+    scenario_changes: list[Change] = field(name="losses")
+    control_counts: tuple[int, int] = field(name="judged_controls")
     controls: list[ControlChange]
     findings: list[FindingChange]
     faults: list[FaultComparison]
 
     @property
-    def times(self) -> Iterator[tuple[FaultComparison, Row]]:
+    def all_durations(self) -> Iterator[tuple[FaultComparison, Row]]:
         """Every compared duration, with its fault."""
         return ((fault, row) for fault in self.faults for row in fault.rows)
 
     def evaluated(self, side: int) -> list[tuple[FaultComparison, Row]]:
         """Return the durations that passed or failed their limit in run `side` (0 or 1)."""
-        return [pair for pair in self.times if pair[1].figures[side].verdict in (Verdict.PASS, Verdict.FAIL)]
+        return [pair for pair in self.all_durations if pair[1].durations[side].verdict in (Verdict.PASS, Verdict.FAIL)]
 
-    def missed(self, side: int) -> list[tuple[FaultComparison, Row]]:
+    def over_limit(self, side: int) -> list[tuple[FaultComparison, Row]]:
         """Return the durations that exceeded their limit in run `side` (0 or 1)."""
-        return [(fault, row) for fault, row in self.evaluated(side) if row.figures[side].verdict is Verdict.FAIL]
+        return [(fault, row) for fault, row in self.evaluated(side) if row.durations[side].verdict is Verdict.FAIL]
 
     def over_default_limit(self) -> list[tuple[FaultComparison, Row]]:
         """Return the durations that exceed `budget_s` in either run, regardless of their own limit."""
         limit = math.inf if self.budget_s is None else self.budget_s
-        return [pair for pair in self.times if any((f.seconds or 0) - f.error_s > limit for f in pair[1].figures)]
+        return [
+            pair for pair in self.all_durations if any((f.seconds or 0) - f.error_s > limit for f in pair[1].durations)
+        ]
 
 
 def compare(old_run: Run, new_run: Run) -> Comparison:
@@ -95,8 +97,8 @@ def compare(old_run: Run, new_run: Run) -> Comparison:
         runs=(old_run.id, new_run.id),
         started=(old_run.started, new_run.started),
         budget_s=None if limit_s is None else float(limit_s),
-        losses=list(changes.matrix_changes(old_run, new_run)),
-        judged_controls=(len(old_run.controls), len(new_run.controls)),
+        scenario_changes=list(changes.matrix_changes(old_run, new_run)),
+        control_counts=(len(old_run.controls), len(new_run.controls)),
         controls=changes.control_changes(old_run, new_run),
         findings=changes.finding_changes(old_run, new_run),
         faults=[_compare_fault(pair, (old_run, new_run)) for pair in pairs],
@@ -127,12 +129,12 @@ def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
     experiment = next(e for e in pair if e is not None)
     old_timings, new_timings = ({} if e is None else timings(e, run) for e, run in zip(pair, runs, strict=True))
     unseen = NOT_SEEN if all(phase.event for e in pair if e is not None for phase in e.phases) else NOT_RECORDED
-    missing = [Timing(missing=NOT_RUN if e is None else unseen) for e in pair]
+    missing = [Timing(missing_reason=NOT_RUN if e is None else unseen) for e in pair]
     rows = []
-    for kind, label in sorted(old_timings | new_timings, key=lambda key: KINDS.index(key[0])):
+    for kind, label in sorted(old_timings | new_timings, key=lambda key: DURATION_KINDS.index(key[0])):
         both = old_timings.get((kind, label), missing[0]), new_timings.get((kind, label), missing[1])
         limit_s = both[0].budget_s if both[1].budget_s is None else both[1].budget_s
-        rows.append(Row(kind=kind, what=label, budget_s=limit_s, figures=both))
+        rows.append(Row(kind=kind, label=label, budget_s=limit_s, durations=both))
     return FaultComparison(
         fault=experiment.fault,
         name=experiment.name,
@@ -163,7 +165,7 @@ def timings(experiment: Experiment, run: Run) -> dict[tuple[str, str], Timing]:
                 seconds=check.seconds,
                 budget_s=check.budget_s,
                 verdict=check.verdict if check.budget_s is not None else None,
-                missing="" if check.seconds is not None else NOT_SEEN,
+                missing_reason="" if check.seconds is not None else NOT_SEEN,
             )
     steps = sorted(_steps(experiment, run).items(), key=lambda item: item[1])
     return by_key | {("step", label): Timing(seconds=offset_s) for label, offset_s in steps}

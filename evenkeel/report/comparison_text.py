@@ -22,9 +22,9 @@ class Syntax(NamedTuple):
     """The escaping and the markup for emphasis, headings and tables in one output format."""
 
     escape: Callable[[str], str]
-    strong: str
-    heading: str
-    fault: str
+    bold_format: str
+    heading_format: str
+    fault_heading_format: str
     table: Callable[[Sequence[str], Sequence[Sequence[str]], int], str]
 
 
@@ -58,14 +58,14 @@ def _blocks(comparison: Comparison, syntax: Syntax) -> list[str]:
 
     def add(title: str, header: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int) -> None:
         if rows:
-            blocks.extend((syntax.heading.format(title), syntax.table(header, rows, text_columns)))
+            blocks.extend((syntax.heading_format.format(title), syntax.table(header, rows, text_columns)))
 
     matrix_rows = [
-        [escape(item.service), item.loss.value if item.loss else "down", "worse" if item.worse else "better"]
-        for item in comparison.losses
+        [escape(item.service), item.scenario.value if item.scenario else "down", "worse" if item.worse else "better"]
+        for item in comparison.scenario_changes
     ]
     add("Failure matrix", ["Service", "Scenario", new_label], matrix_rows, 3)
-    if any(comparison.judged_controls):
+    if any(comparison.control_counts):
         blocks.append(describe_control_changes(comparison, escape))
     for kind in CHANGE_KINDS:
         controls = [c for c in comparison.controls if c.kind == kind]
@@ -82,15 +82,19 @@ def _blocks(comparison: Comparison, syntax: Syntax) -> list[str]:
     blocks += [summary(comparison, side, escape) for side in (0, 1)]
     limit = comparison.budget_s or 0.0
     rows = [
-        [escape(fault.fault), escape(row.what), *(_cell_with_excess(timing, limit, syntax) for timing in row.figures)]
+        [
+            escape(fault.fault),
+            escape(row.label),
+            *(_cell_with_excess(timing, limit, syntax) for timing in row.durations),
+        ]
         for fault, row in comparison.over_default_limit()
     ]
     add(f"Longer than {duration(limit)}", ["Fault", "What", old_label, new_label], rows, 2)
-    blocks.append(syntax.heading.format("Fault by fault"))
+    blocks.append(syntax.heading_format.format("Fault by fault"))
     for fault in comparison.faults:
         verdicts = [verdict.value if verdict else "not run" for verdict in fault.verdicts]
         title = f"{escape(fault.fault)} {escape(fault.title)} ({old_label} {verdicts[0]}, {new_label} {verdicts[1]})"
-        blocks.append(syntax.fault.format(title))
+        blocks.append(syntax.fault_heading_format.format(title))
         for kind, heading in HEADINGS.items():
             rows = [_cells(row, syntax) for row in fault.rows if row.kind == kind]
             header = [heading, *(["allowed"] if kind != "step" else []), old_label, new_label]
@@ -115,14 +119,14 @@ def summary(comparison: Comparison, side: int, escape: Callable[[str], str] = pr
     """Return a sentence on the limits that run `side` (0 or 1) missed, and by how much."""
     label = escape(comparison.labels[side])
     evaluated = comparison.evaluated(side)
-    missed = comparison.missed(side)
+    missed = comparison.over_limit(side)
     if not evaluated:
         return f"{label}: no limit was evaluated."
     limits = count(len(evaluated), "limit")
     if not missed:
         return f"{label} meets all of its {limits}."
     details = [
-        f"{escape(fault.fault)} {escape(row.what)} ({_describe_excess(row.figures[side], row)})"
+        f"{escape(fault.fault)} {escape(row.label)} ({_describe_excess(row.durations[side], row)})"
         for fault, row in missed
     ]
     return f"{label} misses {len(missed)} of {limits}: {'; '.join(details)}."
@@ -130,27 +134,27 @@ def summary(comparison: Comparison, side: int, escape: Callable[[str], str] = pr
 
 def _describe_excess(timing: Timing, row: Row) -> str:
     if timing.seconds is None or row.budget_s is None:
-        return timing.missing or "not seen"
+        return timing.missing_reason or "not seen"
     return f"{duration(timing.seconds)}, by {duration(timing.seconds - row.budget_s)}"
 
 
 def _cells(row: Row, syntax: Syntax) -> list[str]:
     allowed = [] if row.kind == "step" else [duration(row.budget_s)]
-    return [syntax.escape(row.what), *allowed, *(_cell(timing, syntax) for timing in row.figures)]
+    return [syntax.escape(row.label), *allowed, *(_cell(timing, syntax) for timing in row.durations)]
 
 
 def _cell(timing: Timing, syntax: Syntax) -> str:
-    formatted = timing.missing or duration(timing.seconds)
+    formatted = timing.missing_reason or duration(timing.seconds)
     if timing.cut_short:
         formatted = f"at least {formatted}"
     elif timing.error_s and timing.seconds:
         formatted += f" ± {duration(timing.error_s)}"
-    return syntax.strong.format(formatted) if timing.verdict is Verdict.FAIL else formatted
+    return syntax.bold_format.format(formatted) if timing.verdict is Verdict.FAIL else formatted
 
 
 def _cell_with_excess(timing: Timing, limit: float, syntax: Syntax) -> str:
     if timing.seconds is None:
-        return timing.missing or "–"
+        return timing.missing_reason or "–"
     excess_s = timing.seconds - limit
     formatted = duration(timing.seconds)
-    return syntax.strong.format(f"{formatted} (+{duration(excess_s)})") if excess_s > timing.error_s else formatted
+    return syntax.bold_format.format(f"{formatted} (+{duration(excess_s)})") if excess_s > timing.error_s else formatted

@@ -10,6 +10,7 @@ import re
 import tomllib
 from collections.abc import Sequence
 from datetime import timedelta
+from functools import cache
 from typing import Any
 
 import msgspec
@@ -20,22 +21,16 @@ from evenkeel.result.model import Control, Proof, Run, Verdict, VerdictCounts, p
 
 STYLES = ("colours.css", "timeline.css", "curves.css", "report.css", "matrix.css")
 SCRIPTS = ("matrix.js", "report.js")
-INLINE_FINDINGS = 25  # per control; the script renders further findings on demand
+MAX_INLINE_FINDINGS = 25  # per control; the script renders further findings on demand
 MAX_LISTED_PASSES = 12  # if more faults passed, the summary collapses them
-INITIAL_SERVICES = 12  # rows of the matrix that are visible before it is expanded
+INITIALLY_VISIBLE_SERVICES = 12  # rows of the matrix that are visible before it is expanded
 REQUIREMENT_ID = re.compile(r"\b(S\d)-(\d+)\b")
 MAX_VALUE_LENGTH = 300  # characters; run.json has a finding's complete value
 
 
 def render(run: Run, digest: str = "") -> str:
     """Return the HTML page. The output is deterministic. `digest` is the SHA-256 of the run's run.json."""
-    statements = tomllib.loads((page.TEMPLATES / "statements.toml").read_text("utf-8"))
     controls = sorted(run.controls, key=wording.worst_first)
-
-    def expand_source(source: str) -> str:
-        """Add the text of each requirement to its id, such as `S0-11`."""
-        return REQUIREMENT_ID.sub(lambda match: _expand_requirement(match, statements), source)
-
     faults = list(enumerate(run.experiments, 1))
     passed = [(number, experiment) for number, experiment in faults if experiment.verdict is Verdict.PASS]
     folded = passed if len(passed) > MAX_LISTED_PASSES else []  # keeps the few failures visible
@@ -54,14 +49,14 @@ def render(run: Run, digest: str = "") -> str:
         folded=folded,
         loads=[(load, load_chart.draw(load)) for load in run.loads],
         overview=overview.build(run),
-        initial_services=INITIAL_SERVICES,
+        initial_services=INITIALLY_VISIBLE_SERVICES,
         digest=digest,
         fixed=_count_fixed(run),
         due=_next_test_date(run),
         findings=_findings_json(controls),
         profile=_flatten(run.profile.values),
-        inline_findings=INLINE_FINDINGS,
-        documents=statements["documents"],
+        inline_findings=MAX_INLINE_FINDINGS,
+        documents=_statements()["documents"],
         severities=[s for s in wording.SEVERITIES if any(c.severity == s for c in run.controls)],
         expand_source=expand_source,
         display_value=display_value,
@@ -71,15 +66,25 @@ def render(run: Run, digest: str = "") -> str:
     )
 
 
-def _expand_requirement(match: re.Match[str], statements: dict[str, dict[str, str]]) -> str:
-    text = statements.get(match[1], {}).get(match[2])
+def expand_source(source: str) -> str:
+    """Return `source` with the text of each requirement added to its id, such as `S0-11`."""
+    return REQUIREMENT_ID.sub(_expand_requirement, source)
+
+
+@cache
+def _statements() -> dict[str, dict[str, str]]:
+    return tomllib.loads((page.TEMPLATES / "statements.toml").read_text("utf-8"))
+
+
+def _expand_requirement(match: re.Match[str]) -> str:
+    text = _statements().get(match[1], {}).get(match[2])
     return f"{text} ({match[0]})" if text else match[0]
 
 
 def _count_fixed(run: Run) -> int:
     """Return the number of controls that failed in the earlier run and pass now."""
     passed = {control.id for control in run.controls if control.verdict is Verdict.PASS}
-    return len(passed.intersection(run.earlier.failed)) if run.earlier is not None else 0
+    return len(passed.intersection(run.diff_from_earlier.failed)) if run.diff_from_earlier is not None else 0
 
 
 def _next_test_date(run: Run) -> str:
@@ -137,7 +142,7 @@ def _findings_json(controls: Sequence[Control]) -> Markup:
             for f in control.findings
         ]
         for n, control in enumerate(controls)
-        if len(control.findings) > INLINE_FINDINGS
+        if len(control.findings) > MAX_INLINE_FINDINGS
     }
     raw = msgspec.json.encode({"texts": list(texts), "rows": rows}).decode()
     for character in "<>&\u2028\u2029":

@@ -64,7 +64,7 @@ def _experiment_case(experiment: Experiment) -> Case:
         f" {wording.duration(t.budget_s)}, {t.failed} of {t.requests} requests failed"
         for t in e.targets
     ]
-    lines += [f"{c.name}: {c.verdict.value if c.judged else 'not evaluated'}: {c.message}" for c in e.checks]
+    lines += [f"{c.name}: {c.verdict.value if c.affects_verdict else 'not evaluated'}: {c.message}" for c in e.checks]
     name = " ".join(filter(None, (e.fault, e.name, e.target)))
     seconds = wording.elapsed(e.started, e.finished) or 0.0
     return _case(name, seconds, e.verdict, wording.outcome(e), lines, failed=e.verdict is Verdict.FAIL)

@@ -13,8 +13,8 @@ from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction, tic
 from evenkeel.report.page import render_fragment
 from evenkeel.result.loads import Load, Point, Series
 
-LEFT = 118.0
-RIGHT = 880.0  # edges of the plot area; the scale is on its left, the totals on its right
+PLOT_LEFT_X = 118.0
+PLOT_RIGHT_X = 880.0  # edges of the plot area; the scale is on its left, the totals on its right
 TOP_MARGIN = 46.0
 PANEL_GAP = 26.0
 HEADING_HEIGHT = 34.0  # above each service, if there are several
@@ -58,7 +58,7 @@ def draw(load: Load) -> Markup:
     shown = [series for series in load.series if series.points]
     if not shown:
         return Markup()
-    x = Linear(min(s.points[0].t_s for s in shown), max(s.points[-1].t_s for s in shown) + 1, LEFT, RIGHT)
+    x = Linear(min(s.points[0].t_s for s in shown), max(s.points[-1].t_s for s in shown) + 1, PLOT_LEFT_X, PLOT_RIGHT_X)
     top = TOP_MARGIN
     heads = []
     panels = []
@@ -75,7 +75,7 @@ def draw(load: Load) -> Markup:
 
 def _requests_panel(series: Series, x: Linear) -> Panel | None:
     points = series.points
-    y_max = max(max(p.asked, p.ok + p.failed) for p in points)
+    y_max = max(max(p.intended_rps, p.ok + p.failed) for p in points)
     if not y_max:
         return None
     failed = sum(p.failed for p in points)
@@ -88,7 +88,7 @@ def _requests_panel(series: Series, x: Linear) -> Panel | None:
         boxes = [(x.at(p.t_s), x.at(p.t_s + 1), panel.y(p.ok + p.failed), panel.y(p.ok)) for p in points if p.failed]
         path = bars_path((left, right, min(top, bottom - 3), bottom) for left, right, top, bottom in boxes)
         panel.shapes.append(("t-failed", path, wording.count(failed, "failed request")))
-    panel.draw("c-intended", lambda p: p.asked)
+    panel.draw("c-intended", lambda p: p.intended_rps)
     return panel
 
 
@@ -112,17 +112,17 @@ def _latency_panel(series: Series, x: Linear) -> Panel | None:
 
 
 def _pods_panel(series: Series, x: Linear) -> Panel | None:
-    with_replicas = [p for p in series.points if p.wanted is not None]
+    with_replicas = [p for p in series.points if p.desired_replicas is not None]
     if not with_replicas:
         return None
-    y_max = max(max(p.wanted or 0, p.pods or 0, p.ready or 0) for p in with_replicas) + 1.0
+    y_max = max(max(p.desired_replicas or 0, p.pods or 0, p.ready or 0) for p in with_replicas) + 1.0
     ready = [p.ready for p in with_replicas if p.ready is not None]
     results = [f"{min(ready)} to {max(ready)}", "pods Ready"]
     tick_values = [t for t in ticks(0, y_max, 4) if t == round(t)]
     panel = Panel(series.points, x, "pods", 76.0, y_max, tick_values, results)
     panel.draw("c-ready", lambda p: p.ready, filled=True)
     panel.draw("c-pods", lambda p: p.pods)
-    panel.draw("c-desired", lambda p: p.wanted)
+    panel.draw("c-desired", lambda p: p.desired_replicas)
     return panel
 
 
@@ -134,7 +134,7 @@ def _cpu_panel(series: Series, x: Linear) -> Panel | None:
     results = [f"{used * 1000:.0f} m", "all pods"]
     panel = Panel(series.points, x, "CPU, millicores", 56.0, y_max, ticks(0, y_max, 3), results)
     panel.draw("c-cores", lambda p: p.cores and p.cores * 1000, filled=True)
-    panel.draw("c-busiest", lambda p: p.busiest and p.busiest * 1000)
+    panel.draw("c-busiest", lambda p: p.busiest_pod_cores and p.busiest_pod_cores * 1000)
     return panel
 
 

@@ -80,5 +80,5 @@ def escape_markdown(text: str) -> str:
 
 
 def prose(text: str) -> Markup:
-    """Escape `text` and render its backticks as inline code. Escaping comes first, so no name can close the element."""
+    """Escape `text` and render its backticks as inline code. Escaping comes first, so names cannot inject HTML."""
     return Markup(_ESCAPED_CODE.sub(r"<code>\1</code>", escape_markdown(text)))

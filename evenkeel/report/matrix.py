@@ -56,13 +56,13 @@ _PLANNED = (Scenario.DRAIN, Scenario.ROLLOUT, Scenario.UPGRADE)
 
 def columns(rows: Iterable[Row]) -> list[Scenario]:
     """Return the scenarios that apply to at least one of the rows."""
-    present = {cell.loss for row in rows for cell in row.cells}
+    present = {cell.scenario for row in rows for cell in row.cells}
     return [scenario for scenario in Scenario if scenario in present]
 
 
 def cells(row: Row, scenarios: Iterable[Scenario]) -> list[Cell | None]:
     """Return the row's cell for each scenario, or None where the scenario does not apply."""
-    by_scenario = {cell.loss: cell for cell in row.cells}
+    by_scenario = {cell.scenario: cell for cell in row.cells}
     return [by_scenario.get(scenario) for scenario in scenarios]
 
 
@@ -93,12 +93,12 @@ def format_duration(cell: Cell) -> str:
 def describe_cell(cell: Cell) -> str:
     """Describe the impact on the service, as a sentence without a subject."""
     if cell.dns_out:
-        return f"serves if {_CONDITIONS[cell.loss]}, but cluster DNS may be down then"
+        return f"serves if {_CONDITIONS[cell.scenario]}, but cluster DNS may be down then"
     return _EFFECT_TEMPLATES[cell.effect][1].format(
         share=fraction(cell.share or 0),
         may="may be" if cell.possible else "is",
         lasts=format_estimate(cell.seconds),
-        when=f"if {_CONDITIONS[cell.loss]}",
+        when=f"if {_CONDITIONS[cell.scenario]}",
         allowed="" if cell.allowed_s is None else f" ({wording.duration(cell.allowed_s)} allowed)",
     )
 
@@ -124,7 +124,9 @@ def common_namespace(rows: Iterable[Row]) -> str:
 
 def worst_first(rows: Sequence[Row]) -> list[Row]:
     """Sort rows: services that are down first, then by their cells over the limit. Shared services are last."""
-    return sorted(rows, key=lambda row: (row.shared, not row.down, -sum(c.over for c in row.cells), row.name))
+    return sorted(
+        rows, key=lambda row: (row.shared, not row.down_reason, -sum(c.exceeds_limit for c in row.cells), row.name)
+    )
 
 
 def headline(matrix: Matrix) -> str:
@@ -132,10 +134,10 @@ def headline(matrix: Matrix) -> str:
     rows = [row for row in matrix.rows if not row.shared]
     if not rows:
         return f"The impact of failures is unknown: {matrix.reason}." if matrix.reason else ""
-    down = sum(bool(row.down) for row in rows)
+    down = sum(bool(row.down_reason) for row in rows)
     down_prefix = f"{_services_phrase(down, len(rows))} {'is' if down == 1 else 'are'} down now. " if down else ""
     outage_counts = Counter(
-        (c.loss, c.possible) for row in rows for c in row.cells if c.effect in _OUTAGE_EFFECTS and c.over
+        (c.scenario, c.possible) for row in rows for c in row.cells if c.effect in _OUTAGE_EFFECTS and c.exceeds_limit
     )
     for possible in (False, True):
         for scenario in _HEADLINE_PRIORITY:
@@ -153,7 +155,7 @@ def headline(matrix: Matrix) -> str:
 
 def _takes_dns_down(matrix: Matrix, scenario: Scenario) -> bool:
     cells = [cell for row in matrix.rows if row.shared and row.probed_as == "dns" for cell in row.cells]
-    return any(cell.loss is scenario and cell.effect in _OUTAGE_EFFECTS and cell.over for cell in cells)
+    return any(cell.scenario is scenario and cell.effect in _OUTAGE_EFFECTS and cell.exceeds_limit for cell in cells)
 
 
 def _services_phrase(count: int, total: int) -> str:
@@ -164,16 +166,16 @@ def _services_phrase(count: int, total: int) -> str:
 
 def what_if_changes(matrix: Matrix) -> list[str]:
     """Return one line for each cell that the what-if change would alter."""
-    if matrix.supposed is None:
+    if matrix.what_if is None:
         return []
-    if matrix.supposed.reason:
-        return [matrix.supposed.reason]
+    if matrix.what_if.reason:
+        return [matrix.what_if.reason]
     before = {row.name: row for row in matrix.rows}
     lines = []
-    for after in matrix.supposed.rows:
+    for after in matrix.what_if.rows:
         old_row = before.pop(after.name, None)
-        if old_row is None or old_row.down != after.down:
-            lines.append(f"{after.name}: {after.down or 'serves'}")
+        if old_row is None or old_row.down_reason != after.down_reason:
+            lines.append(f"{after.name}: {after.down_reason or 'serves'}")
             continue
         for scenario in columns([old_row, after]):
             [old] = cells(old_row, [scenario])
@@ -190,10 +192,10 @@ class Fix:
     remedy: str
     objects: list[str] = field(default_factory=list)
     controls: list[str] = field(default_factory=list)
-    patched: list[str] = field(default_factory=list)  # objects for which the report has a patch
-    clears: int = 0  # number of cells over their limit that it fixes
-    outages: int = 0  # how many of those are certain total outages
-    risks: int = 0  # how many are possible outages or blocked maintenance
+    patchable_objects: list[str] = field(default_factory=list)  # objects for which the report has a patch
+    fixed_cell_count: int = 0  # number of cells over their limit that it fixes
+    outage_cell_count: int = 0  # how many of those are certain total outages
+    risk_cell_count: int = 0  # how many are possible outages or blocked maintenance
 
     def __str__(self) -> str:
         return f"{self.remedy}: {format_names(self.objects)}" + (
@@ -211,22 +213,25 @@ def fixes(rows: Iterable[Row], controls: Iterable[Control]) -> list[Fix]:
     by_remedy: dict[str, Fix] = {}
     for row in rows:
         for cell in row.cells:
-            cause = cell.causes[0] if cell.over and cell.causes else None
+            cause = cell.causes[0] if cell.exceeds_limit and cell.causes else None
             if cause is not None and cause.remedy:
                 _add_to_fix(by_remedy.setdefault(cause.remedy, Fix(cause.remedy)), cell, cause, failed)
-    return sorted(by_remedy.values(), key=lambda fix: (-fix.outages, -fix.risks, -fix.clears, fix.remedy))
+    return sorted(
+        by_remedy.values(),
+        key=lambda fix: (-fix.outage_cell_count, -fix.risk_cell_count, -fix.fixed_cell_count, fix.remedy),
+    )
 
 
 def _add_to_fix(fix: Fix, cleared: Cell, cause: Cause, failed: Collection[str]) -> None:
-    fix.clears += 1
+    fix.fixed_cell_count += 1
     if cleared.effect in _OUTAGE_EFFECTS:
-        if cleared.possible or (cleared.effect is Effect.STUCK and cleared.loss in _PLANNED):
-            fix.risks += 1
+        if cleared.possible or (cleared.effect is Effect.STUCK and cleared.scenario in _PLANNED):
+            fix.risk_cell_count += 1
         else:
-            fix.outages += 1
+            fix.outage_cell_count += 1
     if cause.object not in fix.objects:
         fix.objects.append(cause.object)
-        fix.patched += [cause.object] if cause.patch else []
+        fix.patchable_objects += [cause.object] if cause.patch else []
     fix.controls += [control for control in cause.controls if control in failed and control not in fix.controls]
 
 

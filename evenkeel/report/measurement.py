@@ -12,11 +12,11 @@ from evenkeel.result.matrix import LEADER_FAULTS, Cell, Effect, Row
 from evenkeel.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Experiment, Target, Verdict
 
 NEGLIGIBLE_OUTAGE_S = 1.0  # the matrix calls a disturbance of this length `ok`
-MIN_FAILURES = 3  # fewer have no meaningful share or duration
+MIN_FAILED_REQUESTS = 3  # fewer have no meaningful share or duration
 TOTAL_OUTAGE_SHARE = 0.9  # the first and last bucket of a total outage contain successes too
 TOTAL_OUTAGE_S = 5.0  # partial failures do not produce so long a time without a success by chance
-DURATION_FACTOR = 1.5
-DURATION_SLACK_S = 3.0
+DURATION_TOLERANCE_FACTOR = 1.5
+DURATION_TOLERANCE_S = 3.0
 SHARE_TOLERANCE = 0.15
 _SEVERITY = {Effect.OK: 0, Effect.PART: 1, Effect.OUT: 2, Effect.STUCK: 2}
 
@@ -60,7 +60,7 @@ class Measurement:
     reason: str  # why the estimate is not confirmed
     probes: Sequence[str]  # what was sent
     functional: bool  # False if the probes only show that the service is reachable
-    number: int  # of the experiment in the report, from 1
+    experiment_number: int  # its position in the report, from 1
 
     @property
     def refuted(self) -> bool:
@@ -96,17 +96,17 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
     """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`."""
     if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
         return row.shared or (target.application or experiment.application) in row.workloads
-    hit_leader = experiment.fault == LEADER_FAULTS.get(cell.loss) and target.kind != row.probed_as
+    hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and target.kind != row.probed_as
     return hit_leader and target.application in row.workloads
 
 
 def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str:
     """Return why the real impact may be worse than the measured one, or an empty string."""
-    if experiment.stopped:
+    if experiment.stop_reason:
         return "a stop condition ended the fault"
     if any(target.cut_short for target in targets):
         return "requests still failed when the fault ended"
-    if any(target.holes or target.verdict is Verdict.UNKNOWN for target in targets):
+    if any(target.probe_gaps or target.verdict is Verdict.UNKNOWN for target in targets):
         return "the probes have gaps"
     return ""
 
@@ -114,7 +114,7 @@ def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str
 def measure_impact(target: Target, experiment: Experiment) -> Impact:
     """Return the worst episode of failed requests in the timeline of `target`."""
     buckets = target.timeline
-    for hole in target.holes:  # failures in a probe gap may be the prober's own
+    for hole in target.probe_gaps:  # failures in a probe gap may be the prober's own
         start = wording.elapsed(experiment.injected, hole.start) or 0.0
         end = wording.elapsed(experiment.injected, hole.end) or 0.0
         buckets = [bucket for bucket in buckets if not start <= bucket.t_s < end]
@@ -137,7 +137,7 @@ def _classify(episode: Sequence[Bucket]) -> Impact:
     failed = sum(bucket.failed for bucket in episode)
     share = failed / (failed + sum(bucket.ok for bucket in episode))
     seconds = _length_s(episode)
-    if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILURES:
+    if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILED_REQUESTS:
         return Impact(Effect.OK, seconds, share)
     runs = [list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served]
     total_s = max(map(_length_s, runs), default=0.0)
@@ -166,7 +166,10 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str) -> 
     aspect = _worse_aspect(estimated, observed)
     if not aspect:
         return Agreement.CONFIRMED, ""
-    other_target = cell.worst.startswith(("Node ", "Zone ")) and experiment.target.partition(" (")[0] != cell.worst
+    other_target = (
+        cell.worst_case_target.startswith(("Node ", "Zone "))
+        and experiment.target.partition(" (")[0] != cell.worst_case_target
+    )
     if cell.possible or other_target:
         return Agreement.INCONCLUSIVE, "the estimate is for a worst case, which this fault may not have hit"
     return Agreement.REFUTED, f"the {aspect} is better than estimated"
@@ -180,6 +183,6 @@ def _worse_aspect(first: Impact, second: Impact) -> str:
         return ""
     if first.effect is Effect.PART and first.share > second.share + SHARE_TOLERANCE:
         return "share of failed requests"
-    if first.seconds > max(second.seconds * DURATION_FACTOR, second.seconds + DURATION_SLACK_S):
+    if first.seconds > max(second.seconds * DURATION_TOLERANCE_FACTOR, second.seconds + DURATION_TOLERANCE_S):
         return "duration"
     return ""

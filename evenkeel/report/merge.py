@@ -46,7 +46,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         experiments=[result for part in parts for result in part.experiments],
         loads=[result for part in parts for result in part.loads],
         matrix=_merge_matrices([part.matrix for part in parts if part.matrix is not None]),
-        earlier=None,
+        diff_from_earlier=None,
         problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),
     )
     run.summarize(_worst_exit_code([part.summary.exit_code for part in parts]))
@@ -76,8 +76,8 @@ def _merge_matrices(parts: Sequence[Matrix]) -> Matrix | None:
     if not parts:
         return None
     rows = {row.name: row for part in parts for row in part.rows}
-    assumed = dict.fromkeys(assumption for part in parts for assumption in part.assumed)
-    return Matrix(rows=list(rows.values()), assumed=list(assumed), reason="" if rows else parts[-1].reason)
+    assumed = dict.fromkeys(assumption for part in parts for assumption in part.assumed_defaults)
+    return Matrix(rows=list(rows.values()), assumed_defaults=list(assumed), reason="" if rows else parts[-1].reason)
 
 
 def _worst_exit_code(codes: Sequence[int | None]) -> int | None:

@@ -39,13 +39,13 @@ class Overview:
     @property
     def fixed_cells(self) -> int:
         """The number of cells that the listed fixes bring within their limit."""
-        return sum(fix.clears for fix in self.fixes)
+        return sum(fix.fixed_cell_count for fix in self.fixes)
 
     @property
-    def effort(self) -> str:
+    def effort_summary(self) -> str:
         """A phrase that counts the objects to edit for the listed fixes, and the available patches."""
         objects = sum(len(fix.objects) for fix in self.fixes)
-        patched = sum(len(fix.patched) for fix in self.fixes)
+        patched = sum(len(fix.patchable_objects) for fix in self.fixes)
         ready = "all" if patched == objects > 1 else patched or "none"
         return f"{wording.count(objects, 'object')} to edit, with a patch ready for {ready}"
 
@@ -55,11 +55,11 @@ class Overview:
 
     def events(self, measurement: Measurement) -> list[timeline.Event]:
         """Return the events of the experiment that produced a measurement."""
-        return timeline.events(self.run.experiments[measurement.number - 1])
+        return timeline.events(self.run.experiments[measurement.experiment_number - 1])
 
     def fix_number(self, cell: Cell) -> int:
         """Return the position, from 1, of the fix for `cell` in `fixes`, or 0 if none is listed."""
-        remedy = cell.causes[0].remedy if cell.over and cell.causes else ""
+        remedy = cell.causes[0].remedy if cell.exceeds_limit and cell.causes else ""
         return next((number for number, fix in enumerate(self.fixes, 1) if fix.remedy == remedy), 0)
 
     def change(self, row: Row, scenario: Scenario | None = None) -> str:
@@ -67,8 +67,8 @@ class Overview:
 
         Without a scenario, the result says whether the whole service went down or recovered.
         """
-        for change in self.run.earlier.losses if self.run.earlier is not None else ():
-            if (change.service, change.loss) == (row.name, scenario):
+        for change in self.run.diff_from_earlier.matrix_changes if self.run.diff_from_earlier is not None else ():
+            if (change.service, change.scenario) == (row.name, scenario):
                 return "worse" if change.worse else "better"
         return ""
 
@@ -92,11 +92,13 @@ class Overview:
             cluster_options += f" -n {shlex.quote(cluster.namespace)}"
         if row.shared:
             return f"evenkeel chaos run {cell.fault}{cluster_options} --allow-disruption"
-        supported_kinds = ["Deployment"] if cell.loss is Scenario.ROLLOUT else ["Deployment", "StatefulSet"]
+        supported_kinds = ["Deployment"] if cell.scenario is Scenario.ROLLOUT else ["Deployment", "StatefulSet"]
         if len(row.workloads) != 1 or row.workloads[0].partition(" ")[0] not in supported_kinds:
             return ""  # faults are aimed at one workload
         name = row.name if "/" in row.name else f"NAMESPACE/{row.name}"
-        return f"evenkeel prove {shlex.quote(name)} --loss {cell.loss.value}{cluster_options} --allow-disruption"
+        return (
+            f"evenkeel prove {shlex.quote(name)} --scenario {cell.scenario.value}{cluster_options} --allow-disruption"
+        )
 
 
 def build(run: Run) -> Overview:
@@ -111,7 +113,7 @@ def build(run: Run) -> Overview:
         rows=applications[:MAX_SERVICES] + shared,  # shared services are always shown
         omitted_services=len(applications[MAX_SERVICES:]),
         fixes=matrix.fixes(rows, run.controls)[:MAX_FIXES],
-        cells_over_limit=sum(cell.over for cell in cells),
+        cells_over_limit=sum(cell.exceeds_limit for cell in cells),
         cell_count=len(cells),
     )
 

@@ -14,13 +14,13 @@ from evenkeel.report.wording import VERDICTS
 from evenkeel.result.matrix import Cell, Effect, Scenario
 from evenkeel.result.model import Control, Experiment, Finding, Run, Verdict
 
-NOW = "now"  # a pseudo-scenario: whether the service is down without any disruption
+DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 
 
 class Kind(StrEnum):
     """The kind of result that is tracked across runs."""
 
-    LOSS = "loss"
+    SCENARIO = "loss"
     FAULT = "fault"
     RECOVERY = "recovery"
     CONTROL = "control"
@@ -39,7 +39,7 @@ class Subject(Struct, frozen=True, order=True):
     part: str = ""
 
 
-class Point(Struct, frozen=True, kw_only=True):
+class SubjectResult(Struct, frozen=True, kw_only=True):
     """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
 
     subject: Subject
@@ -49,9 +49,9 @@ class Point(Struct, frozen=True, kw_only=True):
     title: str = ""
 
 
-def extract(run: Run) -> list[Point]:
+def extract(run: Run) -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
-    by_subject: dict[Subject, Point] = {}
+    by_subject: dict[Subject, SubjectResult] = {}
     for point in (*_matrix_points(run), *_fault_points(run), *_control_points(run.controls)):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
@@ -59,9 +59,9 @@ def extract(run: Run) -> list[Point]:
     return list(by_subject.values())
 
 
-def merge(runs: Iterable[Sequence[Point]]) -> list[Point]:
+def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
     """Merge the points of several runs, given oldest first: the latest of each subject, with mean recovery times."""
-    by_subject: dict[Subject, Point] = {}
+    by_subject: dict[Subject, SubjectResult] = {}
     times: dict[Subject, list[float]] = defaultdict(list)
     for run in runs:
         evaluated_controls = {
@@ -80,13 +80,15 @@ def merge(runs: Iterable[Sequence[Point]]) -> list[Point]:
     return list(by_subject.values())
 
 
-def _matrix_points(run: Run) -> Iterator[Point]:
+def _matrix_points(run: Run) -> Iterator[SubjectResult]:
     for row in run.matrix.rows if run.matrix else ():
-        down = Verdict.FAIL if row.down else Verdict.PASS
-        yield Point(subject=Subject(Kind.LOSS, row.name, NOW), verdict=down, title=row.down)
+        down = Verdict.FAIL if row.down_reason else Verdict.PASS
+        yield SubjectResult(
+            subject=Subject(Kind.SCENARIO, row.name, DOWN_NOW_SCENARIO), verdict=down, title=row.down_reason
+        )
         for cell in row.cells:
-            subject = Subject(Kind.LOSS, row.name, cell.loss.value)
-            yield Point(
+            subject = Subject(Kind.SCENARIO, row.name, cell.scenario.value)
+            yield SubjectResult(
                 subject=subject, verdict=_cell_verdict(cell), seconds=cell.seconds, title=matrix.format_cell(cell)
             )
 
@@ -94,7 +96,7 @@ def _matrix_points(run: Run) -> Iterator[Point]:
 def _cell_verdict(cell: Cell) -> Verdict:
     if cell.effect is Effect.UNKNOWN:
         return Verdict.UNKNOWN
-    return Verdict.FAIL if cell.over else Verdict.PASS
+    return Verdict.FAIL if cell.exceeds_limit else Verdict.PASS
 
 
 def fault_name(experiment: Experiment) -> str:
@@ -102,12 +104,12 @@ def fault_name(experiment: Experiment) -> str:
     return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant)))
 
 
-def _fault_points(run: Run) -> Iterator[Point]:
+def _fault_points(run: Run) -> Iterator[SubjectResult]:
     times: dict[Subject, list[float]] = defaultdict(list)
     limits_s: dict[Subject, float | None] = {}
     for experiment in run.experiments:
         name = fault_name(experiment)
-        yield Point(subject=Subject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
+        yield SubjectResult(subject=Subject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
         for (kind, label), timing in comparison.timings(experiment, run).items():
@@ -118,17 +120,17 @@ def _fault_points(run: Run) -> Iterator[Point]:
                 times[subject].append(timing.seconds)
                 limits_s[subject] = timing.budget_s
     for subject, seconds in times.items():
-        yield Point(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
+        yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
 
 
-def _control_points(controls: Iterable[Control]) -> Iterator[Point]:
+def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
     for control in controls:
-        yield Point(subject=Subject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title)
+        yield SubjectResult(subject=Subject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title)
         if control.verdict is Verdict.UNKNOWN:
             continue
         for finding in control.findings:
             if not finding.advice:
-                yield Point(
+                yield SubjectResult(
                     subject=_finding_subject(control, finding),
                     verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
                     title=finding.message,
@@ -172,5 +174,5 @@ def owners(run: Run) -> dict[Subject, str]:
         _finding_subject(control, finding): finding.owner for control in run.controls for finding in control.findings
     }
     for row in run.matrix.rows if run.matrix else ():
-        by_subject |= {Subject(Kind.LOSS, row.name, part): row.owner for part in (NOW, *Scenario)}
+        by_subject |= {Subject(Kind.SCENARIO, row.name, part): row.owner for part in (DOWN_NOW_SCENARIO, *Scenario)}
     return by_subject

@@ -198,7 +198,7 @@ class Recorder:
             if self.directory is not None and runs.is_run_directory(self.directory):
                 earlier = runs.find_previous_run(self.directory / runs.RUN_FILE, self.run)
         if earlier is not None:
-            self.run.earlier = changes.diff_runs(earlier, self.run)
+            self.run.diff_from_earlier = changes.diff_runs(earlier, self.run)
 
     def _save(self, exit_code: int | None = None, *, durable: bool = False) -> str:
         """Write the current state to run.json, if there is a run directory.

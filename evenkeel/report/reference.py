@@ -30,7 +30,7 @@ so it is never half written. A selected control that has not been evaluated yet 
 
 `evenkeel report schema` prints the JSON Schema. The tables below are generated from `evenkeel/result/model.py`.
 """
-TYPES = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
+JSON_TYPE_LABELS = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
 
 
 def json_schema() -> str:
@@ -56,7 +56,7 @@ def _section(name: str, schema: dict[str, Any]) -> str:
     if "prefixItems" in schema:
         fields = msgspec.structs.fields(getattr(model, name, None) or getattr(loads, name))
         first_column = "position"
-        rows = [_row(f"{n}: `{field.name}`", schema["prefixItems"][n]) for n, field in enumerate(fields)]
+        rows = [_row(f"{n}: `{field.encode_name}`", schema["prefixItems"][n]) for n, field in enumerate(fields)]
     else:
         first_column = "field"
         rows = [_row(f"`{field}`", part) for field, part in schema["properties"].items()]
@@ -82,7 +82,7 @@ def _type(schema: dict[str, Any]) -> str:
     if schema.get("type") == "array":
         return f"list of {_type(schema.get('items') or {})}"
     kind: str = schema.get("type", "")
-    return TYPES.get(kind, kind)
+    return JSON_TYPE_LABELS.get(kind, kind)
 
 
 if __name__ == "__main__":

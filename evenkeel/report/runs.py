@@ -21,11 +21,11 @@ import msgspec
 from evenkeel.confidentiality.private_files import DIRECTORY_MODE as DIRECTORY_MODE
 from evenkeel.confidentiality.private_files import FILE_MODE
 from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MIB, RESPONSE_MIB
+from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.result.model import Cluster, Matrix, Run, State, Summary, encode
 
-BASE_VARIABLE = "EVENKEEL_RUNS"
-LATEST = "latest"
+RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
+LATEST_LINK_NAME = "latest"
 RUN_FILE = "run.json"
 MAX_RUNS_SEARCHED = 200  # how many sibling runs are searched for a comparable one
 _ID = re.compile(r"\d{8}T\d{6}Z-[0-9a-f]{4}")
@@ -37,7 +37,7 @@ class NoRunError(Exception):
 
 def base_directory() -> Path:
     """Return the directory in which new runs are created."""
-    if configured := os.environ.get(BASE_VARIABLE):
+    if configured := os.environ.get(RUNS_DIRECTORY_ENV_VAR):
         return Path(configured).expanduser().absolute()
     checkout = Path(__file__).resolve().parents[2]
     if (checkout / "pyproject.toml").is_file() and os.access(checkout, os.W_OK):
@@ -80,10 +80,10 @@ def update_latest_link(directory: Path) -> None:
     Nothing happens if the user chose the directory's name, or if `latest` exists and is not a symlink.
     """
     directory = directory.absolute()
-    latest = directory.parent / LATEST
+    latest = directory.parent / LATEST_LINK_NAME
     if not is_run_directory(directory) or (latest.exists() and not latest.is_symlink()):
         return
-    temporary_link = directory.parent / f".{LATEST}-{secrets.token_hex(4)}"
+    temporary_link = directory.parent / f".{LATEST_LINK_NAME}-{secrets.token_hex(4)}"
     temporary_link.symlink_to(directory.name)
     temporary_link.replace(latest)
 
@@ -124,7 +124,7 @@ def find_run_file(location: Path | None = None) -> Path:
         NoRunError: There is no run.json at that location.
     """
     location = location or base_directory()
-    for candidate in (location, location / RUN_FILE, location / LATEST / RUN_FILE):
+    for candidate in (location, location / RUN_FILE, location / LATEST_LINK_NAME / RUN_FILE):
         if candidate.is_file():
             return candidate.resolve()
     raise NoRunError(f"{location}: no {RUN_FILE} found; give a run's directory or its {RUN_FILE}")
@@ -169,11 +169,11 @@ def read_file(file: Path) -> bytes:
         NoRunError: The file cannot be read or is too large.
     """
     try:
-        raw = bounded_file.read_regular_file(file, RESPONSE_MIB.value * MIB)
+        raw = bounded_file.read_regular_file(file, MAX_RESPONSE_MIB.value * MIB)
     except OSError as error:
         raise NoRunError(f"{file}: {error.strerror or error}") from error
     if raw is None:
-        raise NoRunError(str(RESPONSE_MIB.exceeded(f"{file} is larger than")))
+        raise NoRunError(str(MAX_RESPONSE_MIB.exceeded(f"{file} is larger than")))
     return raw
 
 
@@ -188,7 +188,7 @@ def decode_run(content: bytes, name: object, kind: type[T]) -> T:
     except msgspec.ValidationError as error:
         raise NoRunError(f"{name}: not an evenkeel.run/v1 file: {error}") from error
     except msgspec.DecodeError as error:
-        raise NoRunError(f"{name}: not JSON: {error}") from error
+        raise NoRunError(f"{name}: not JSON: {error}; check that the file is complete") from error
 
 
 def sample_files(run: Run, directory: Path) -> list[str]:

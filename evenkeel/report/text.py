@@ -71,8 +71,8 @@ def render(run: Run, *, width: int = 100, color: bool = False, advice: bool = Fa
         _print_matrix(console, run.matrix, run.controls, narrow=width < WIDE_TERMINAL_COLUMNS)
     elif run.matrix is not None and run.matrix.reason:
         console.print("", matrix.headline(run.matrix), sep="\n")
-    if run.earlier is not None:
-        console.print("", wording.describe_diff(run.earlier), sep="\n")
+    if run.diff_from_earlier is not None:
+        console.print("", wording.describe_diff(run.diff_from_earlier), sep="\n")
     if not brief:
         _print_controls(console, run, advice=advice)
         _print_faults(console, run)
@@ -121,7 +121,9 @@ def _print_matrix(console: BufferedConsole, estimates: Matrix, controls: Sequenc
     lines: list[tuple[str, Cells]] = []
     for row in rows[:MAX_SERVICES]:
         cells = [(matrix.format_cell(cell), _style(cell)) for cell in matrix.cells(row, scenarios)]
-        lines.append((row.name.removeprefix(prefix), [(f"DOWN: {row.down}", "bold red")] if row.down else cells))
+        lines.append(
+            (row.name.removeprefix(prefix), [(f"DOWN: {row.down_reason}", "bold red")] if row.down_reason else cells)
+        )
     console.print()
     console.print(matrix.headline(estimates), style="bold")
     console.print()
@@ -142,9 +144,9 @@ def _print_matrix(console: BufferedConsole, estimates: Matrix, controls: Sequenc
         console.print(footnote, style="yellow")
     for number, fix in enumerate(matrix.fixes(rows, controls)[:MAX_FIXES], 1):
         console.print(*(["", "Fix first"] if number == 1 else []), f"{number}. {fix}", sep="\n")
-    if estimates.supposed is not None:
+    if estimates.what_if is not None:
         console.print()
-        console.print(f"If {' and '.join(estimates.supposed.changes)}", style="bold")
+        console.print(f"If {' and '.join(estimates.what_if.changes)}", style="bold")
         console.print(*matrix.what_if_changes(estimates), sep="\n")
 
 
@@ -161,7 +163,7 @@ def _print_names_above(console: BufferedConsole, headers: Sequence[str], lines: 
 def _style(cell: Cell | None) -> str:
     if cell is None:
         return "dim"
-    if cell.over:
+    if cell.exceeds_limit:
         return "yellow" if cell.possible else "bold red"
     if cell.dns_out:
         return "yellow"

@@ -12,13 +12,13 @@ from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction
 from evenkeel.report.page import concatenate_assets, render_fragment
 from evenkeel.result.model import Experiment, Run, Target
 
-LEFT = 150.0
-RIGHT = 862.0  # edges of the plot area; names are on its left, results on its right
+PLOT_LEFT_X = 150.0
+PLOT_RIGHT_X = 862.0  # edges of the plot area; names are on its left, results on its right
 LANE_HEIGHT = 34.0
 MIN_LATENCY_S = 0.001  # the ends of the latency scale
 MAX_LATENCY_S = 10.0
 BUCKET_S = 0.25
-MARGIN_S = 5.0  # the most that is shown before the injection and after the last event
+MAX_TIME_MARGIN_S = 5.0  # the most that is shown before the injection and after the last event
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
@@ -53,9 +53,9 @@ def draw(experiment: Experiment) -> Markup:
     if experiment.injected is None or not lanes:
         return Markup()
     timeline_events = events(experiment)
-    first = max(min(target.timeline[0].t_s for target in lanes), -MARGIN_S)
-    last = min(max(target.timeline[-1].t_s for target in lanes) + BUCKET_S, timeline_events[-1].t_s + MARGIN_S)
-    x = Linear(first, max(last, first + 1.0), LEFT, RIGHT)
+    first = max(min(target.timeline[0].t_s for target in lanes), -MAX_TIME_MARGIN_S)
+    last = min(max(target.timeline[-1].t_s for target in lanes) + BUCKET_S, timeline_events[-1].t_s + MAX_TIME_MARGIN_S)
+    x = Linear(first, max(last, first + 1.0), PLOT_LEFT_X, PLOT_RIGHT_X)
     drawn = [(target, _latency_path(target, x), _failures_path(target, x)) for target in lanes]
     return render_fragment("_timeline.svg.j2", e=experiment, lanes=drawn, events=timeline_events, x=x)
 

@@ -217,7 +217,7 @@ def headline(run: Run) -> str:
 
 def describe_diff(earlier: RunDiff) -> str:
     """Summarize the changes since an earlier run in one sentence."""
-    cell_changes = earlier.losses
+    cell_changes = earlier.matrix_changes
     started = format_time(earlier.started)[:16]
     worse = counts({"cell": sum(change.worse for change in cell_changes), "control": len(earlier.worse)})
     better = counts({"cell": sum(not change.worse for change in cell_changes), "control": len(earlier.better)})
@@ -231,7 +231,7 @@ def worst_outage(experiment: Experiment) -> str:
     if not limited:
         return "no target with a limit"
     worst = max(limited, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
-    if not worst.longest_outage_s and not worst.holes:
+    if not worst.longest_outage_s and not worst.probe_gaps:
         return "no outage" if len(limited) > 1 else f"{printable(worst.name)}: no outage"
     error_bar = "" if worst.cut_short or worst.partial_outage_s else f" (± {duration(worst.error_bar_s)})"
     return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{limit_suffix(worst)}"
@@ -251,7 +251,7 @@ def outcome(experiment: Experiment) -> str:
 
 def deciding_reason(experiment: Experiment) -> str:
     """Return what decided the verdict: the longest outage, or the experiment's reason if no outage did."""
-    if experiment.stopped:
+    if experiment.stop_reason:
         return experiment.reason
     has_verdict = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
     failed_otherwise = experiment.verdict is Verdict.FAIL and all(
@@ -284,7 +284,7 @@ def within_error_bar(target: Target) -> bool:
 
 def metric_value(metric: LoadMetric) -> str:
     """Format the value of a load test metric, such as "12.3 s", "0.1 %" or "3 pods"."""
-    if metric.never:
+    if metric.never_happened:
         return "never"
     return _quantity(metric.value, metric)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 
 from evenkeel.result.base_types import Seconds, Timestamp, Verdict
 
@@ -20,7 +20,9 @@ class LoadMetric(Struct, kw_only=True, frozen=True):
     unit: Annotated[str, Meta(description="s; empty for counts and ratios")] = "s"
     at_least: Annotated[bool, Meta(description="true: the limit is a minimum")] = False
     why: Annotated[str, Meta(description="evidence, such as the most frequent errors")] = ""
-    never: Annotated[bool, Meta(description="true: the expected event was watched for and never happened")] = False
+    never_happened: Annotated[bool, Meta(description="true: the expected event was watched for and never happened")] = (
+        field(default=False, name="never")
+    )
     verdict: Verdict = Verdict.UNKNOWN
 
 
@@ -46,28 +48,36 @@ class Generator(Struct, kw_only=True, frozen=True):
     """The load generator's health. If Locust was saturated for over a tenth of the time, the test has no verdict."""
 
     seconds: int = 0
-    limited: Annotated[int, Meta(description="seconds in which it used a whole core, or its timers were late")] = 0
+    saturated_s: Annotated[int, Meta(description="seconds in which it used a whole core, or its timers were late")] = (
+        field(default=0, name="limited")
+    )
     cpu: Annotated[float, Meta(description="cores of the busiest process in its busiest second")] = 0.0
     lag_s: Annotated[float, Meta(description="the largest timer delay")] = 0.0
-    asked: Annotated[float, Meta(description="intended requests per second, on average")] = 0.0
-    achieved: Annotated[float, Meta(description="achieved requests per second, on average")] = 0.0
+    intended_rps: Annotated[float, Meta(description="intended requests per second, on average")] = field(
+        default=0.0, name="asked"
+    )
+    achieved_rps: Annotated[float, Meta(description="achieved requests per second, on average")] = field(
+        default=0.0, name="achieved"
+    )
 
 
 class Point(Struct, frozen=True, array_like=True):
     """One second of one service, encoded as an array. A request counts in the second in which it ended."""
 
     t_s: Annotated[float, Meta(description="start of the second, seconds since the load test's `zero`")]
-    asked: Annotated[float, Meta(description="intended requests per second")]
+    intended_rps: Annotated[float, Meta(description="intended requests per second")] = field(name="asked")
     ok: Annotated[int, Meta(ge=0, description="successful requests")]
     failed: Annotated[int, Meta(ge=0, description="failed requests")]
     p50_s: float | None
     p95_s: float | None
     p99_s: Annotated[float | None, Meta(description="latency of successful requests")]
-    wanted: Annotated[int | None, Meta(description="desired replicas; null when the API did not report them")]
+    desired_replicas: Annotated[
+        int | None, Meta(description="desired replicas; null when the API did not report them")
+    ] = field(name="wanted")
     pods: Annotated[int | None, Meta(description="pods that are not terminating")]
     ready: Annotated[int | None, Meta(description="pods that are Ready")]
     cores: Annotated[float | None, Meta(description="CPU of all its pods, from the metrics API")]
-    busiest: Annotated[float | None, Meta(description="CPU of the busiest pod")]
+    busiest_pod_cores: Annotated[float | None, Meta(description="CPU of the busiest pod")] = field(name="busiest")
 
 
 class Series(Struct, kw_only=True):
@@ -93,10 +103,12 @@ class Load(Struct, kw_only=True):
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
     started: Timestamp | None = None
-    zero: Annotated[Timestamp | None, Meta(description="the time from which `t_s` is counted")] = None
+    time_origin: Annotated[Timestamp | None, Meta(description="the time from which `t_s` is counted")] = field(
+        default=None, name="zero"
+    )
     finished: Timestamp | None = None
-    moments: list[LoadEvent] = []
-    figures: list[LoadMetric] = []
+    events: list[LoadEvent] = field(default_factory=list, name="moments")
+    metrics: list[LoadMetric] = field(default_factory=list, name="figures")
     series: list[Series] = []
 
     @property

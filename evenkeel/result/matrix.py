@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 from typing import Annotated, Any
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 
 from evenkeel.result.base_types import Seconds
 
@@ -61,7 +61,7 @@ class Cause(Struct, kw_only=True, frozen=True):
 class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     """The worst-case impact of one scenario on one service, over all pods, nodes or zones that could fail."""
 
-    loss: Scenario
+    scenario: Scenario = field(name="loss")
     effect: Effect
     possible: Annotated[
         bool,
@@ -69,7 +69,9 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     ] = False
     seconds: Annotated[float | None, Meta(description="estimated duration; null: until manual intervention")] = None
     share: Annotated[float | None, Meta(description="fraction of requests that fail, for `part`")] = None
-    worst: Annotated[str, Meta(description="what fails in the worst case", examples=["Node worker-2"])] = ""
+    worst_case_target: Annotated[str, Meta(description="what fails in the worst case", examples=["Node worker-2"])] = (
+        field(default="", name="worst")
+    )
     allowed_s: Annotated[
         Seconds | None, Meta(description="the longest outage that the profile allows; null: no limit")
     ] = None
@@ -81,7 +83,7 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     ] = False
 
     @property
-    def over(self) -> bool:
+    def exceeds_limit(self) -> bool:
         """Whether the impact exceeds the profile's limit."""
         if self.effect in (Effect.OK, Effect.UNKNOWN) or self.allowed_s is None:
             return False
@@ -92,7 +94,9 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
     """The impact of all scenarios on one service, as seen by its clients."""
 
     name: Annotated[str, Meta(examples=["shop/cart"])]
-    about: Annotated[str, Meta(description="a summary of its backends", examples=["3 pods"])] = ""
+    backend_summary: Annotated[str, Meta(description="a summary of its backends", examples=["3 pods"])] = field(
+        default="", name="about"
+    )
     workloads: Annotated[
         list[str], Meta(description="the workloads that own its pods", examples=[["Deployment shop/cart"]])
     ] = []
@@ -100,7 +104,9 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
         "app"
     )
     owner: Annotated[str, Meta(description="the owner, from the labels or annotations of its workloads")] = ""
-    down: Annotated[str, Meta(description="why it is down now; if set, there are no cells")] = ""
+    down_reason: Annotated[str, Meta(description="why it is down now; if set, there are no cells")] = field(
+        default="", name="down"
+    )
     shared: Annotated[bool, Meta(description="true: all other services depend on it, like the API and DNS")] = False
     cells: Annotated[
         list[Cell], Meta(description="scenarios that do not apply or cannot be observed have no cell")
@@ -119,8 +125,10 @@ class Matrix(Struct, kw_only=True, frozen=True):
     """The estimated impact of each scenario on each service."""
 
     rows: list[Row] = []
-    assumed: Annotated[
+    assumed_defaults: Annotated[
         list[str], Meta(description="settings that could not be read, for which Kubernetes defaults were assumed")
-    ] = []
+    ] = field(default_factory=list, name="assumed")
     reason: Annotated[str, Meta(description="why there are no rows")] = ""
-    supposed: Annotated[WhatIf | None, Meta(description="the what-if matrix, if a change was given")] = None
+    what_if: Annotated[WhatIf | None, Meta(description="the what-if matrix, if a change was given")] = field(
+        default=None, name="supposed"
+    )

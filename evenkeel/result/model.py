@@ -251,9 +251,9 @@ class Target(Struct, kw_only=True, frozen=True):
     longest_outage_s: Annotated[float, Meta(description="the longest window")] = 0.0
     total_outage_s: Annotated[float, Meta(description="all windows together")] = 0.0
     error_bar_s: Annotated[float, Meta(description="the longest outage is within ± this many seconds")] = 0.0
-    at_least_s: Annotated[
+    outage_lower_bound_s: Annotated[
         float | None, Meta(description="lower bound of the outage; above the limit the verdict is `fail`")
-    ] = None
+    ] = field(default=None, name="at_least_s")
     partial_outage_s: Annotated[
         float,
         Meta(description="the longest time in which requests kept failing between successes; it has the same limit"),
@@ -263,8 +263,10 @@ class Target(Struct, kw_only=True, frozen=True):
         bool,
         Meta(description="true: requests still failed at the rollback or at the end, so the outage is a lower bound"),
     ] = False
-    windows: list[Window] = []
-    holes: Annotated[list[ProbeGap], Meta(description="periods without measurements; part of the error bar")] = []
+    outage_windows: list[Window] = field(default_factory=list, name="windows")
+    probe_gaps: Annotated[list[ProbeGap], Meta(description="periods without measurements; part of the error bar")] = (
+        field(default_factory=list, name="holes")
+    )
     latency: Latency = Latency()
     samples: Annotated[str | None, Meta(description="file with one record per probe, relative to run.json")] = None
     timeline: list[Bucket] = []
@@ -284,9 +286,9 @@ class Check(Struct, kw_only=True, frozen=True):
     ] = ""
     verdict: Verdict
     message: str = ""
-    judged: Annotated[bool, Meta(description="false: informational; it does not affect the experiment's verdict")] = (
-        True
-    )
+    affects_verdict: Annotated[
+        bool, Meta(description="false: informational; it does not affect the experiment's verdict")
+    ] = field(default=True, name="judged")
     seconds: Annotated[float | None, Meta(description="time since the injection, if the check measures one")] = None
     budget_s: Annotated[float | None, Meta(description="the limit for `seconds`; null: no limit")] = None
 
@@ -299,7 +301,9 @@ class Leadership(Struct, kw_only=True):
     after: str = ""
     takeover_s: Annotated[float | None, Meta(description="when a new leader was observed; null: there was none")] = None
     error_bar_s: Annotated[float, Meta(description="the time since the previous poll")] = 0.0
-    ran_out_s: Annotated[float | None, Meta(description="when the previous leader's Lease expired")] = None
+    lease_expired_s: Annotated[float | None, Meta(description="when the previous leader's Lease expired")] = field(
+        default=None, name="ran_out_s"
+    )
     lease_s: Annotated[float | None, Meta(description="the Lease's duration")] = None
     transitions: Annotated[
         int | None, Meta(description="leader transitions that the Lease counted during the fault")
@@ -318,10 +322,12 @@ class PrometheusObservation(Struct, kw_only=True, frozen=True):
     resolution_s: Annotated[
         float | None, Meta(description="twice the time between two scrapes, as measured; null: too few samples")
     ] = None
-    lost_s: Annotated[float | None, Meta(description="when it was first missing or failing; null: never")] = None
-    back_s: Annotated[
+    first_failure_s: Annotated[float | None, Meta(description="when it was first missing or failing; null: never")] = (
+        field(default=None, name="lost_s")
+    )
+    recovered_s: Annotated[
         float | None, Meta(description="when it had recovered; null: it never failed, or did not recover")
-    ] = None
+    ] = field(default=None, name="back_s")
 
 
 class Corroboration(Struct, kw_only=True, frozen=True):
@@ -329,7 +335,7 @@ class Corroboration(Struct, kw_only=True, frozen=True):
 
     source: Annotated[str, Meta(description="the server's address; empty: none was queried")] = ""
     reason: Annotated[str, Meta(description="why there are no observations")] = ""
-    statements: list[PrometheusObservation] = []
+    observations: list[PrometheusObservation] = field(default_factory=list, name="statements")
 
 
 class Experiment(Struct, kw_only=True):
@@ -355,7 +361,9 @@ class Experiment(Struct, kw_only=True):
         bool, Meta(description="true: the fault was injected into a substitute for the real component")
     ] = False
     blast_radius: Annotated[list[str], Meta(description="the services whose last Ready pod was hit, with consent")] = []
-    stopped: Annotated[str, Meta(description="the stop condition that ended the fault early, if one did")] = ""
+    stop_reason: Annotated[str, Meta(description="the stop condition that ended the fault early, if one did")] = field(
+        default="", name="stopped"
+    )
     starvation: Annotated[str, Meta(description="how other processes starved the nodes' host, if they did")] = ""
     proof: Proof = Proof()
     started: Annotated[Timestamp | None, Meta(description="preflight began")] = None
@@ -376,7 +384,9 @@ class Change(Struct, kw_only=True, frozen=True):
     """A change in the impact of a scenario on a service between two runs."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
-    loss: Annotated[Scenario | None, Meta(description="null: the whole service went down, or recovered")] = None
+    scenario: Annotated[Scenario | None, Meta(description="null: the whole service went down, or recovered")] = field(
+        default=None, name="loss"
+    )
     worse: Annotated[bool, Meta(description="false: it is better now")]
 
 
@@ -385,7 +395,7 @@ class RunDiff(Struct, kw_only=True, frozen=True):
 
     run: Annotated[str, Meta(description="the id of the earlier run")]
     started: Timestamp
-    losses: list[Change] = []
+    matrix_changes: list[Change] = field(default_factory=list, name="losses")
     worse: Annotated[list[str], Meta(description="controls with a worse verdict now")] = []
     better: Annotated[list[str], Meta(description="controls with a better verdict now")] = []
     failed: Annotated[
@@ -449,7 +459,9 @@ class Run(Struct, kw_only=True):
     experiments: list[Experiment] = []
     loads: list[Load] = []
     matrix: Annotated[Matrix | None, Meta(description="the failure matrix; null: nothing was read")] = None
-    earlier: Annotated[RunDiff | None, Meta(description="what changed since an earlier run")] = None
+    diff_from_earlier: Annotated[RunDiff | None, Meta(description="what changed since an earlier run")] = field(
+        default=None, name="earlier"
+    )
     problems: Annotated[
         list[str],
         Meta(description="what could not be read at all, such as a broken manifest; then nothing is a `pass`"),

@@ -24,8 +24,8 @@ PERMISSIONS = (Permission("list", "pods"), Permission("list", "endpointslices", 
 """The permissions needed for a fault that reaches beyond the application's namespace."""
 
 LIST_TIMEOUT_S = 60.0
-SERVICE_NAME = "kubernetes.io/service-name"
-NOT_SERVICES = ("DaemonSet", "Node", "Job")  # owners whose pods belong to a node, or run to completion
+SERVICE_NAME_LABEL = "kubernetes.io/service-name"
+NON_SERVICE_OWNER_KINDS = ("DaemonSet", "Node", "Job")  # owners whose pods belong to a node, or run to completion
 
 
 class Footprint(msgspec.Struct, frozen=True, kw_only=True):
@@ -112,7 +112,7 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
     by_address = {pod.status.pod_ip: pod for pod in ready}
     groups: dict[tuple[_Key, str], dict[str, Pod]] = defaultdict(dict)
     for endpoint_slice in slices:
-        service = endpoint_slice.labels.get(SERVICE_NAME)
+        service = endpoint_slice.labels.get(SERVICE_NAME_LABEL)
         ports = [port.name or "" for port in endpoint_slice.ports or ()] or [""]
         for endpoint in endpoint_slice.endpoints or ():
             if endpoint.target_ref is None:  # it was written by hand
@@ -136,7 +136,7 @@ def _pods_by_workload(ready: Sequence[Pod]) -> _Groups:
                 groups[pod.namespace, pod.name, "Pod"].append(pod)
         elif owner.kind == "ReplicaSet" and revision:
             groups[pod.namespace, owner.name.removesuffix(f"-{revision}"), "Deployment"].append(pod)
-        elif owner.kind not in NOT_SERVICES:
+        elif owner.kind not in NON_SERVICE_OWNER_KINDS:
             groups[pod.namespace, owner.name, owner.kind].append(pod)
     return groups
 

@@ -13,10 +13,15 @@ from types import TracebackType
 
 from evenkeel.kube.connection import exec_plugin
 from evenkeel.safety.journal import Journal
-from evenkeel.safety.watchdog import ALIVE, BEGIN, BYE, MAY
+from evenkeel.safety.watchdog import (
+    BEGIN_EXPERIMENT_MESSAGE,
+    HEARTBEAT_MESSAGE,
+    PERMISSION_REQUEST_MESSAGE,
+    SHUTDOWN_MESSAGE,
+)
 from evenkeel.timing.clock import since_boot_s
 
-HEARTBEAT_S = 1.0
+HEARTBEAT_INTERVAL_S = 1.0
 TIMEOUT_VARIABLE = "EVENKEEL_WATCHDOG_S"  # seconds without a heartbeat until the watchdog rolls back
 DEFAULT_TIMEOUT_S = "30"
 START_TIMEOUT_S = 20.0
@@ -67,10 +72,10 @@ class Guard:
                 stdout=subprocess.PIPE,
                 stderr=log,
                 cwd=Path(__file__).resolve().parents[2],
-                env={**os.environ, exec_plugin.DIRECTORY_VARIABLE: str(Path.cwd())},
+                env={**os.environ, exec_plugin.WORKING_DIRECTORY_ENV_VAR: str(Path.cwd())},
                 start_new_session=True,
             )
-        threading.Thread(target=self._listen, args=[self._process], name="watchdog-answers", daemon=True).start()
+        threading.Thread(target=self._listen, args=[self._process], name="watchdog-responses", daemon=True).start()
         try:
             self._next_response(START_TIMEOUT_S)  # its first line reports that it is ready
         except GuardError as error:
@@ -81,7 +86,7 @@ class Guard:
 
     def begin(self) -> None:
         """Announce a new experiment, so that earlier interventions no longer block changes. Raises `GuardError`."""
-        self._send(BEGIN)
+        self._send(BEGIN_EXPERIMENT_MESSAGE)
 
     def check(self) -> None:
         """Confirm that the watchdog can roll back the journal's entries. Call this immediately before every change.
@@ -95,7 +100,7 @@ class Guard:
                 self._request_count += 1
                 number = b"%d" % self._request_count
                 sent = since_boot_s()
-                self._send(MAY + b" " + number)
+                self._send(PERMISSION_REQUEST_MESSAGE + b" " + number)
                 response = self._next_response(deadline - since_boot_s())
                 while not response.endswith(b" " + number):  # it belongs to an earlier request
                     response = self._next_response(deadline - since_boot_s())
@@ -113,7 +118,7 @@ class Guard:
             return
         self._ended.set()
         with contextlib.suppress(GuardError, OSError):  # it may be gone, or dismissed already
-            self._send(BYE)
+            self._send(SHUTDOWN_MESSAGE)
             self._process.stdin.close()
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(wait_s)
@@ -130,7 +135,7 @@ class Guard:
         try:
             line = self._responses.get(timeout=max(0.0, within_s))
         except Empty:
-            raise self._lost_error("does not answer") from None
+            raise self._lost_error("does not respond") from None
         if not line:
             self._responses.put(line)  # later callers must get the same error
             raise self._lost_error("is gone")
@@ -149,8 +154,8 @@ class Guard:
 
     def _send_heartbeats(self) -> None:
         with contextlib.suppress(GuardError):
-            while not self._ended.wait(HEARTBEAT_S):
-                self._send(ALIVE)
+            while not self._ended.wait(HEARTBEAT_INTERVAL_S):
+                self._send(HEARTBEAT_MESSAGE)
 
     def __enter__(self) -> Guard:
         self.start()

@@ -28,16 +28,16 @@ from evenkeel.safety.state import refuse_foreign
 
 logger = logging.getLogger("evenkeel.journal")
 
-RUNNER = "runner"
-WATCHDOG = "watchdog"
-HEAL = "heal"
-UNDOING = "undoing"  # the watchdog, once the runner is gone
+RUNNER_ROLE = "runner"
+WATCHDOG_ROLE = "watchdog"
+HEAL_ROLE = "heal"
+WATCHDOG_ROLLBACK_ROLE = "undoing"  # the watchdog, once the runner is gone
 
 
 class Opened(msgspec.Struct, frozen=True, kw_only=True, tag="opened"):
     """A record of a process that may roll back this journal's entries. The runner's record also names the cluster."""
 
-    role: str  # RUNNER, WATCHDOG, UNDOING or HEAL
+    role: str  # RUNNER_ROLE, WATCHDOG_ROLE, WATCHDOG_ROLLBACK_ROLE or HEAL_ROLE
     process: Process
     at: str
     cluster: dict[str, str] = {}  # `Cluster.reference()`
@@ -65,7 +65,7 @@ class Dismissed(msgspec.Struct, frozen=True, kw_only=True, tag="dismissed"):
     """A change that a person gave up rolling back. It may still be in place."""
 
     id: int
-    uid: int  # of the user who dismissed it
+    user_id: int = msgspec.field(name="uid")  # of the user who dismissed it
     host: str
     at: str
     reason: str = ""
@@ -108,7 +108,7 @@ class Journal:
 
     def dismiss(self, entry_id: int, reason: str) -> None:
         """Record that nobody is to roll this change back any more. Raises `JournalError`."""
-        self._append(Dismissed(id=entry_id, uid=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
+        self._append(Dismissed(id=entry_id, user_id=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
 
     def opened(self) -> list[Opened]:
         """Return the records of the processes that opened the journal, oldest first."""

@@ -23,11 +23,11 @@ from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.lease")
 
-NAME = "evenkeel-run"
+LEASE_NAME = "evenkeel-run"
 DURATION_S = 60
-RENEW_S = 10.0
-STALE_CHECK_S = 1.5 * RENEW_S  # how long an expired Lease is watched, since either clock may be wrong
-POLL_S = 0.5
+RENEW_INTERVAL_S = 10.0
+EXPIRY_CONFIRMATION_S = 1.5 * RENEW_INTERVAL_S  # how long an expired Lease is watched, since either clock may be wrong
+POLL_INTERVAL_S = 0.5
 CLEANUP_HOLDER_PREFIX = "leaving-"  # marks the holder that deletes the namespace after the last experiment
 _LEASES = "coordination.k8s.io/v1/leases"
 
@@ -42,7 +42,7 @@ class RunLease:
     def __init__(self, rest: Rest, holder: str, namespace: str = NAMESPACE) -> None:
         self._rest = rest
         self._namespace = namespace
-        self._path = resource_path(_LEASES, namespace, NAME)
+        self._path = resource_path(_LEASES, namespace, LEASE_NAME)
         self._holder = holder
         self._acquire_time = _now()
         self._ended = threading.Event()
@@ -84,7 +84,7 @@ class RunLease:
         try:
             lease = self._rest.get(self._path, VersionedLease, timeout_s=2.0)
             if lease.spec.holder_identity != self._holder:
-                logger.warning("%s/%s is held by %s now", self._namespace, NAME, lease.spec.holder_identity)
+                logger.warning("%s/%s is held by %s now", self._namespace, LEASE_NAME, lease.spec.holder_identity)
                 return False  # this process was paused for longer than its Lease lasts
             self._write("PUT", self._path, lease.metadata.resource_version, timeout_s=2.0)
         except RestError as error:
@@ -92,7 +92,7 @@ class RunLease:
         return True
 
     def _renew(self) -> None:
-        while not self._ended.wait(RENEW_S) and self.renew():
+        while not self._ended.wait(RENEW_INTERVAL_S) and self.renew():
             pass
 
     def _write(self, method: str, path: str, version: str = "", *, timeout_s: float = TIMEOUT_S) -> None:
@@ -103,13 +103,19 @@ class RunLease:
             "acquireTime": self._acquire_time,
             "renewTime": _now(),
         }
-        metadata = {"name": NAME, "namespace": self._namespace, **({"resourceVersion": version} if version else {})}
+        metadata = {
+            "name": LEASE_NAME,
+            "namespace": self._namespace,
+            **({"resourceVersion": version} if version else {}),
+        }
         body = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
         self._rest.request(method, path, body=body, timeout_s=timeout_s)
 
 
 def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
-    """Raise `LeaseBusyError` if the Lease's holder is alive. If it looks expired, this takes up to `STALE_CHECK_S`.
+    """Raise `LeaseBusyError` if the Lease's holder is alive.
+
+    If the Lease looks expired, this takes up to `EXPIRY_CONFIRMATION_S`.
 
     Raises:
         LeaseBusyError: The Lease is current, or was renewed while it was watched.
@@ -117,9 +123,11 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
     """
     duration = lease.spec.lease_duration_seconds or DURATION_S
     if abs(_age_s(lease)) >= duration:
-        for _ in attempts(STALE_CHECK_S, POLL_S):
+        for _ in attempts(EXPIRY_CONFIRMATION_S, POLL_INTERVAL_S):
             if (
-                rest.get(resource_path(_LEASES, lease.namespace or NAMESPACE, NAME), VersionedLease).spec.renew_time
+                rest.get(
+                    resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME), VersionedLease
+                ).spec.renew_time
                 != lease.spec.renew_time
             ):
                 break
@@ -149,14 +157,14 @@ def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
         RestError: The API failed for another reason than missing rights.
     """
     try:
-        leases = rest.items(f"/apis/{_LEASES}", VersionedLease, {"fieldSelector": f"metadata.name={NAME}"})
+        leases = rest.items(f"/apis/{_LEASES}", VersionedLease, {"fieldSelector": f"metadata.name={LEASE_NAME}"})
     except RestError as error:
         if error.status in (403, 404):
             return
         raise
     for lease in leases:
         overlaps = lease.namespace != namespace and NAMESPACE in (lease.namespace, namespace)
-        if lease.name == NAME and overlaps and lease.spec.holder_identity and not _is_cleaning_up(lease):
+        if lease.name == LEASE_NAME and overlaps and lease.spec.holder_identity and not _is_cleaning_up(lease):
             refuse_if_held(rest, lease)
 
 
@@ -176,7 +184,7 @@ def is_held_by(rest: Rest, holder: str) -> bool:
 
 def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
     """Return the Lease, or None if it does not exist or has no holder."""
-    lease = rest.find(resource_path(_LEASES, namespace, NAME), VersionedLease)
+    lease = rest.find(resource_path(_LEASES, namespace, LEASE_NAME), VersionedLease)
     return lease if lease is not None and lease.spec.holder_identity else None
 
 
@@ -202,7 +210,7 @@ def release(cluster: Cluster, holder: str) -> None:
     namespace = run_namespace.namespace(cluster)
     lease = _read_held(rest, namespace)
     if lease is not None and lease.spec.holder_identity == holder:
-        rest.delete_by_uid(resource_path(_LEASES, namespace, NAME), lease.metadata.uid)
+        rest.delete_by_uid(resource_path(_LEASES, namespace, LEASE_NAME), lease.metadata.uid)
 
 
 @rollback_action("delete-run-namespace")

@@ -13,11 +13,19 @@ import msgspec
 
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import HEAL, RUNNER, UNDOING, WATCHDOG, Entry, Journal, Opened
+from evenkeel.safety.journal import (
+    HEAL_ROLE,
+    RUNNER_ROLE,
+    WATCHDOG_ROLE,
+    WATCHDOG_ROLLBACK_ROLE,
+    Entry,
+    Journal,
+    Opened,
+)
 from evenkeel.safety.process import await_end
 from evenkeel.timing.waiting import attempts
 
-POLL_S = 0.1
+POLL_INTERVAL_S = 0.1
 
 
 class State(StrEnum):
@@ -39,12 +47,12 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def state(self) -> State:
-        """Which process is responsible for the pending rollbacks."""
+        """Who must roll the changes back: the live runner, its watchdog, a process on another host, or nobody."""
         if self.owner is None:
             return State.DEAD
         if not self.owner.process.on_this_host:
             return State.ELSEWHERE
-        return State.RUNNING if self.owner.role == RUNNER else State.UNDOING
+        return State.RUNNING if self.owner.role == RUNNER_ROLE else State.UNDOING
 
     @property
     def run(self) -> str:
@@ -52,7 +60,7 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
         return self.journal.stem
 
     @property
-    def where(self) -> str:
+    def cluster_name(self) -> str:
         """The cluster's name for messages."""
         return self.cluster.get("context") or self.cluster.get("provider") or "an unknown cluster"
 
@@ -82,7 +90,10 @@ def find(paths: Iterable[Path]) -> list[Leftover]:
                     journal=journal.path,
                     changes=[entry.rollback.text for entry in pending],
                     cluster=next(filter(None, clusters), {}),
-                    owner=alive.get(RUNNER) or alive.get(UNDOING) or alive.get(WATCHDOG) or next(iter(elsewhere), None),
+                    owner=alive.get(RUNNER_ROLE)
+                    or alive.get(WATCHDOG_ROLLBACK_ROLE)
+                    or alive.get(WATCHDOG_ROLE)
+                    or next(iter(elsewhere), None),
                 )
             )
     return leftovers
@@ -119,7 +130,7 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
             advice = f"{leftover.run} has been running since {owner.at} and undoes its own changes. To stop it: "
             return Outcome(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
         if not take_over:
-            if any(not journal.pending() for _ in attempts(timeout_s, POLL_S)):
+            if any(not journal.pending() for _ in attempts(timeout_s, POLL_INTERVAL_S)):
                 return Outcome(run=leftover.run, state=leftover.state, undone=leftover.changes)
             log = leftover.journal.with_suffix(".watchdog.log")
             advice = (
@@ -131,8 +142,8 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
         if owner.process.alive:
             os.kill(owner.process.pid, signal.SIGKILL)  # it ignores every signal that could end it by accident
             await_end(owner.process)
-    journal.open(HEAL)
-    result = heal(journal, HEAL, timeout_s=max(0.0, deadline - time.monotonic()))
+    journal.open(HEAL_ROLE)
+    result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()))
     return Outcome(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed)
 
 

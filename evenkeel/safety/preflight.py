@@ -17,18 +17,18 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.timing.waiting import attempts
 
-CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
 
 class Refusal(msgspec.Struct, frozen=True):
     """A reason not to start an experiment: the object, the observed value and the next step for the user."""
 
     object: str
-    value: str
-    next: str
+    observed: str = msgspec.field(name="value")
+    remedy: str = msgspec.field(name="next")
 
     def __str__(self) -> str:
-        return f"{self.object}: {self.value}; {self.next}"
+        return f"{self.object}: {self.observed}; {self.remedy}"
 
 
 class RefusedError(Exception):
@@ -37,13 +37,13 @@ class RefusedError(Exception):
     def __init__(self, refusals: Sequence[Refusal]) -> None:
         values: dict[tuple[str, str], list[str]] = {}
         for refusal in refusals:  # a dozen missing permissions have one remedy
-            values.setdefault((refusal.object, refusal.next), []).append(refusal.value)
+            values.setdefault((refusal.object, refusal.remedy), []).append(refusal.observed)
         merged = [Refusal(subject, ", ".join(observed), remedy) for (subject, remedy), observed in values.items()]
         super().__init__("refused: " + " | ".join(map(str, merged)))
         self.refusals = list(refusals)
 
 
-APP = "{app}"
+APP_NAMESPACE = "{app}"
 """A placeholder for the namespace of the application under test, which is only known when a run starts."""
 
 
@@ -53,12 +53,12 @@ class Permission(msgspec.Struct, frozen=True):
     verb: str
     resource: str  # "pods", "pods/exec"
     group: str = ""
-    namespace: str = ""  # a name, or APP; empty for all namespaces or a cluster-scoped resource
+    namespace: str = ""  # a name, or APP_NAMESPACE; empty for all namespaces or a cluster-scoped resource
     name: str = ""  # restricts the permission to one object; empty for all
 
     def within(self, app_namespace: str) -> Permission:
-        """Return the permission with the placeholder `APP` replaced by `app_namespace`."""
-        return msgspec.structs.replace(self, namespace=app_namespace) if self.namespace == APP else self
+        """Return the permission with the placeholder `APP_NAMESPACE` replaced by `app_namespace`."""
+        return msgspec.structs.replace(self, namespace=app_namespace) if self.namespace == APP_NAMESPACE else self
 
     def __str__(self) -> str:
         scope = f" in namespace {self.namespace}" if self.namespace else ""
@@ -80,7 +80,7 @@ class ClusterState(msgspec.Struct, kw_only=True):
     @classmethod
     def read(cls, rest: Rest) -> ClusterState:
         """Read the state from the API. Raises `RestError` if a request fails."""
-        selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE)})"
+        selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE_COMPONENTS)})"
         return cls(
             nodes=rest.items("/api/v1/nodes", Node),
             control_plane=rest.items("/api/v1/namespaces/kube-system/pods", Pod, {"labelSelector": selector}),
@@ -91,7 +91,7 @@ class ClusterState(msgspec.Struct, kw_only=True):
         return [p for p in self.control_plane if p.labels.get("component") == name]
 
 
-def health(cluster_state: ClusterState) -> list[Refusal]:
+def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
     """Return a refusal for each node that is not Ready or is cordoned, and each control-plane pod that is not Ready."""
     node_advice = "repair it before running experiments; if an earlier run left it so, run `evenkeel chaos heal`"
     pod_advice = "wait until the control plane is complete, or see the pod's log"
@@ -115,7 +115,7 @@ def wait_until_healthy(rest: Rest, timeout_s: float) -> list[Refusal]:
     """
     refusals: list[Refusal] = []
     for _ in attempts(timeout_s, every_s=0.5):
-        refusals = health(ClusterState.read(rest))
+        refusals = require_healthy(ClusterState.read(rest))
         if not refusals:
             break
     return refusals
@@ -127,7 +127,7 @@ def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
     return f"not Ready since {since}" if since else "not Ready"
 
 
-def quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
+def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
     """Return a refusal if etcd would lose its quorum without the nodes in `lost`."""
     members = cluster_state.component("etcd")
     gone = set(lost)
@@ -140,7 +140,7 @@ def quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
     return [Refusal(f"etcd ({len(members)} members)", observed, advice)]
 
 
-def survivors(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
+def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
     """Return a refusal for each affected node role that would keep fewer than `least` Ready nodes without `lost`."""
     gone = set(lost)
     refusals: list[Refusal] = []
@@ -180,7 +180,7 @@ class _Review(msgspec.Struct):
     status: _Allowed = msgspec.field(default_factory=_Allowed)
 
 
-def permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
+def require_permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
     """Return a refusal for each missing permission, by SelfSubjectAccessReview, so that no run fails halfway."""
     refusals: list[Refusal] = []
     for permission in dict.fromkeys(needed):

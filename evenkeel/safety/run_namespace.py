@@ -17,7 +17,7 @@ from evenkeel.safety.rollback import rollback_action
 
 NAMESPACE = "evenkeel"
 RUN_LABEL = "evenkeel.dev/run"
-CONFIG_MAPS = resource_path("configmaps", NAMESPACE)
+CONFIG_MAPS_PATH = resource_path("configmaps", NAMESPACE)
 DELETE_BATCH_SIZE = 500  # objects deleted by one request
 MAX_DELETE_BATCHES = 1_000
 
@@ -54,11 +54,15 @@ def created_by_a_run(rest: Rest) -> bool:
 
 @rollback_action("delete-probe-config-maps")
 def remove_writes(cluster: Cluster, run: str) -> None:
-    """Delete the ConfigMaps that a run's prober wrote, in batches: thousands can't be deleted in one request."""
+    """Delete the ConfigMaps that a run's prober wrote, in batches: thousands can't be deleted in one request.
+
+    Raises:
+        RestError: A request failed, or ConfigMaps remain after the last batch.
+    """
     query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": DELETE_BATCH_SIZE}
     for _ in range(MAX_DELETE_BATCHES):
         try:
-            response = Rest.for_cluster(cluster).request("DELETE", CONFIG_MAPS, query, timeout_s=30.0)
+            response = Rest.for_cluster(cluster).request("DELETE", CONFIG_MAPS_PATH, query, timeout_s=30.0)
         except RestError as error:
             if error.status != 404:
                 raise
@@ -66,5 +70,6 @@ def remove_writes(cluster: Cluster, run: str) -> None:
         if not msgspec.json.decode(response, type=Page).metadata.continue_:
             return
     raise RestError(
-        f"DELETE {CONFIG_MAPS}: objects were left after {MAX_DELETE_BATCHES} batches of {DELETE_BATCH_SIZE}"
+        f"DELETE {CONFIG_MAPS_PATH}: objects were left after {MAX_DELETE_BATCHES} batches of {DELETE_BATCH_SIZE}; "
+        "run `evenkeel chaos heal` to delete the rest"
     )

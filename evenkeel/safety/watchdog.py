@@ -30,7 +30,7 @@ import time
 from pathlib import Path
 
 from evenkeel.safety.heal import heal, preload
-from evenkeel.safety.journal import UNDOING, WATCHDOG, Journal, JournalError
+from evenkeel.safety.journal import WATCHDOG_ROLE, WATCHDOG_ROLLBACK_ROLE, Journal, JournalError
 from evenkeel.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.safety.process import Process, context_switches
 from evenkeel.timing.clock import since_boot_s
@@ -39,12 +39,12 @@ logger = logging.getLogger("evenkeel.watchdog")
 
 ROLLBACK_TIMEOUT_S = 900.0  # how long a failing rollback is retried
 PAUSED_ROLLBACK_TIMEOUT_S = 5.0  # the same while the runner is paused, as it may resume and need a response
-POLL_S = 0.2
-OWN_PAUSE_S = 5.0  # a longer gap between two polls means that the watchdog itself was paused
-ALIVE = b"alive"
-BEGIN = b"begin"
-MAY = b"may"
-BYE = b"bye"
+POLL_INTERVAL_S = 0.2
+SELF_PAUSE_THRESHOLD_S = 5.0  # a longer gap between two polls means that the watchdog itself was paused
+HEARTBEAT_MESSAGE = b"alive"
+BEGIN_EXPERIMENT_MESSAGE = b"begin"
+PERMISSION_REQUEST_MESSAGE = b"may"
+SHUTDOWN_MESSAGE = b"bye"
 RUNNER_ENDED = "the runner has ended"
 RUNNER_DIED = "the runner died"
 
@@ -73,10 +73,10 @@ class Watchdog:
         except ProcessLookupError:
             return RUNNER_DIED
         while True:
-            readable, _, _ = select.select([0], [], [], POLL_S)
+            readable, _, _ = select.select([0], [], [], POLL_INTERVAL_S)
             previous_poll = self._last_poll
             self._last_poll = time.monotonic()
-            if self._last_poll - previous_poll > OWN_PAUSE_S:
+            if self._last_poll - previous_poll > SELF_PAUSE_THRESHOLD_S:
                 # The watchdog itself was stopped, so the missing heartbeats are not the runner's fault. A suspended
                 # machine must still trigger a rollback, and does, because the monotonic clock stops meanwhile.
                 self._last_heartbeat = since_boot_s()
@@ -97,15 +97,15 @@ class Watchdog:
         *lines, self._partial_line = (self._partial_line + data).split(b"\n")
         for line in lines:
             command, _, number = line.partition(b" ")
-            if command == BYE:
+            if command == SHUTDOWN_MESSAGE:
                 return RUNNER_ENDED
-            if command == BEGIN:
+            if command == BEGIN_EXPERIMENT_MESSAGE:
                 self._intervened = False
             self._switches = None
             new = [entry for entry in self._journal.pending() if entry.id not in self._preloaded]
             self._preloaded.update(entry.id for entry in new)
             preload(new, self.open_cluster)
-            if command == MAY:
+            if command == PERMISSION_REQUEST_MESSAGE:
                 _respond((b"no " if self._intervened else b"yes ") + number)
         return ""
 
@@ -125,7 +125,7 @@ class Watchdog:
             logger.warning("no sign of life from the runner for %.0f s, %d change(s) not undone yet", silence, faults)
             result = heal(
                 self._journal,
-                WATCHDOG,
+                WATCHDOG_ROLE,
                 timeout_s=PAUSED_ROLLBACK_TIMEOUT_S,
                 keep=own,
                 paused=True,
@@ -146,7 +146,7 @@ def main() -> int:
     log_format = "%(asctime)s.%(msecs)03dZ %(message)s"
     logging.basicConfig(level=logging.INFO, format=log_format, datefmt="%Y-%m-%dT%H:%M:%S")
     journal = Journal(Path(path))
-    journal.open(WATCHDOG)
+    journal.open(WATCHDOG_ROLE)
     watchdog = Watchdog(journal, int(pid), float(timeout_s))
     logger.info("watching process %s, journal %s", pid, path)
     _respond(b"watching")
@@ -157,9 +157,9 @@ def main() -> int:
         return 0
     logger.warning("%s, %d change(s) not undone yet: undoing them", reason, len(pending))
     with contextlib.suppress(JournalError):  # this record is only informational
-        journal.open(UNDOING)
+        journal.open(WATCHDOG_ROLLBACK_ROLE)
     started = time.monotonic()
-    result = heal(journal, WATCHDOG, timeout_s=ROLLBACK_TIMEOUT_S, open_cluster=watchdog.open_cluster)
+    result = heal(journal, WATCHDOG_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, open_cluster=watchdog.open_cluster)
     logger.info("%d undone in %.1f s", len(result.undone), time.monotonic() - started)
     for text in result.failed:
         logger.error("NOT undone: %s. Run `evenkeel chaos heal`", text)
@@ -171,7 +171,7 @@ def _respond(line: bytes) -> None:
     try:
         os.write(1, line + b"\n")
     except BrokenPipeError:
-        logger.info("the runner no longer reads the watchdog's answers")
+        logger.info("the runner no longer reads the watchdog's responses")
 
 
 if __name__ == "__main__":

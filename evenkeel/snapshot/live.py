@@ -12,19 +12,19 @@ import msgspec
 from urllib3.exceptions import HTTPError
 
 from evenkeel.inputs.limits import (
-    CLUSTER_MIB,
-    CLUSTER_S,
-    EVIDENCE_S,
+    EVIDENCE_TIMEOUT_S,
+    MAX_OBJECTS,
+    MAX_PARTIAL_PAGES,
+    MAX_SNAPSHOT_MIB,
     MIB,
-    OBJECTS,
-    SHORT_PAGES,
+    SNAPSHOT_TIMEOUT_S,
     LimitError,
     call_with_timeout,
 )
 from evenkeel.kube import decode, raw
 from evenkeel.kube.client import Client
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.kinds import ALL
+from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Kind, Object
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.result.model import NEEDS_CLUSTER
@@ -59,12 +59,12 @@ class ReadLimiter:
             self._bytes += size
         activity = "reading the cluster" if self._parent is None else "reading them"
         divisor = 1 if self._parent is None else 2
-        if self._objects > OBJECTS.value // divisor:
-            raise OBJECTS.exceeded(f"{activity} gave more than", divisor)
-        if self._bytes > CLUSTER_MIB.value * MIB // divisor:
-            raise CLUSTER_MIB.exceeded(f"{activity} gave more than", divisor)
-        if time.monotonic() - self._started > CLUSTER_S.value / divisor:
-            raise CLUSTER_S.exceeded(f"{activity} took longer than", divisor)
+        if self._objects > MAX_OBJECTS.value // divisor:
+            raise MAX_OBJECTS.exceeded(f"{activity} returned more than", divisor)
+        if self._bytes > MAX_SNAPSHOT_MIB.value * MIB // divisor:
+            raise MAX_SNAPSHOT_MIB.exceeded(f"{activity} returned more than", divisor)
+        if time.monotonic() - self._started > SNAPSHOT_TIMEOUT_S.value / divisor:
+            raise SNAPSHOT_TIMEOUT_S.exceeded(f"{activity} took longer than", divisor)
         if self._parent is not None:
             self._parent.add(objects, size)
 
@@ -90,7 +90,7 @@ def read(
     A kind that can't be listed is marked with the reason and does not affect the others. If `evidence` is false,
     controls get no evidence, as on manifests. If `facts` has a "namespace", namespaced kinds are listed only there.
     """
-    listable = [kind for kind in ALL if not kind.manifests_only]
+    listable = [kind for kind in ALL_KINDS if not kind.manifests_only]
     wanted = [kind for kind in listable if kinds is None or kind.model in kinds]
     groups = _served_versions(client) if wanted else None
     total_limiter = ReadLimiter()
@@ -117,7 +117,9 @@ def read(
 def _collect_evidence(client: Client, name: str, *arguments: object) -> Any:
     try:
         return call_with_timeout(
-            EVIDENCE_S, lambda: collectors.collect(name, client, *arguments), f"{name} evidence was not complete after"
+            EVIDENCE_TIMEOUT_S,
+            lambda: collectors.collect(name, client, *arguments),
+            f"{name} evidence was not complete after",
         )
     except LimitError as error:
         raise Unreadable(str(error)) from error
@@ -207,5 +209,5 @@ def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter
         if not token:
             return listing
         short_pages += item_count < raw.PAGE_SIZE
-        if short_pages > SHORT_PAGES.value:
-            raise SHORT_PAGES.exceeded("there are still more of them after")
+        if short_pages > MAX_PARTIAL_PAGES.value:
+            raise MAX_PARTIAL_PAGES.exceeded("there are still more of them after")

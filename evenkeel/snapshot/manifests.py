@@ -12,7 +12,7 @@ import msgspec
 import yaml
 
 from evenkeel.inputs import bounded_file, bounded_yaml
-from evenkeel.inputs.limits import FILES_MIB, MIB, OBJECTS
+from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MAX_OBJECTS, MIB
 from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_api, by_key, by_model, key
@@ -21,9 +21,9 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.snapshot import field_lines, gc_pause, kustomize, processes
 from evenkeel.snapshot.snapshot import Snapshot
 
-SUFFIXES = (".yaml", ".yml", ".json")
-STDIN = "-"
-BATCH_CHARACTERS = 1_000_000
+FILE_SUFFIXES = (".yaml", ".yml", ".json")
+STDIN_PATH = "-"
+CHARACTERS_PER_BATCH = 1_000_000
 """The amount of text that justifies a worker process. Parsing it takes about a fifth of a second."""
 
 SourceText = tuple[str, str, int]  # the text, its file name, and its first line number
@@ -36,9 +36,9 @@ class Reader:
         self.objects: dict[type[Object], list[Object]] = {}
         self.other_objects: list[Object] = []
         self.problems: list[Problem] = []
-        self._remaining_bytes = FILES_MIB.value * MIB
+        self._remaining_bytes = MAX_MANIFESTS_MIB.value * MIB
 
-    def file(self, path: Path) -> str | None:
+    def read_file(self, path: Path) -> str | None:
         """Return a file's text, or record a problem and return None if it can't be read.
 
         Raises:
@@ -52,7 +52,7 @@ class Reader:
             self.problems.append(Problem(file=str(path), message=f"could not be read: {error}"))
             return None
 
-    def stream(self, source: TextIO) -> str:
+    def read_stream(self, source: TextIO) -> str:
         """Return all text of a stream.
 
         Raises:
@@ -65,7 +65,7 @@ class Reader:
     def _count_bytes(self, size: int) -> None:
         self._remaining_bytes -= size
         if self._remaining_bytes < 0:
-            raise FILES_MIB.exceeded("the manifests together have more than")
+            raise MAX_MANIFESTS_MIB.exceeded("the manifests together have more than")
 
     def check_object_limit(self) -> None:
         """Check the number of objects and problems collected so far.
@@ -74,20 +74,20 @@ class Reader:
             LimitError: There are too many.
         """
         count = sum(len(objects) for objects in self.objects.values()) + len(self.other_objects) + len(self.problems)
-        if count > OBJECTS.value:
-            raise OBJECTS.exceeded("the manifests together have more than")
+        if count > MAX_OBJECTS.value:
+            raise MAX_OBJECTS.exceeded("the manifests together have more than")
 
-    def texts(self, batch: list[SourceText]) -> None:
+    def add_texts(self, batch: list[SourceText]) -> None:
         """Add the objects of each text in a batch."""
         for text, name, first in batch:
-            self.text(text, name, first)
+            self.add_text(text, name, first)
 
-    def text(self, text: str, name: str, first: int = 1) -> None:
+    def add_text(self, text: str, name: str, first: int = 1) -> None:
         """Add the objects in `text`, which starts at line `first` of the file `name`. Invalid documents are skipped."""
         if name.endswith(".json"):
             try:
                 bounded_yaml.check_json(text)
-                self.document(msgspec.json.decode(text), name, 1)
+                self.add_document(msgspec.json.decode(text), name, 1)
                 return
             except bounded_yaml.YamlLimitError as error:
                 self.problems.append(_yaml_problem(error, name, text, first))
@@ -97,13 +97,13 @@ class Reader:
         for piece, line in split_documents(text, first):
             try:
                 for raw, start_line in load_documents(piece, line):
-                    self.document(raw, name, start_line)
+                    self.add_document(raw, name, start_line)
             except yaml.YAMLError as error:
                 self.problems.append(_yaml_problem(error, name, piece, line))
             except RecursionError:
                 self.problems.append(Problem(file=name, line=line, message="nested too deeply to be read"))
 
-    def document(self, raw: Any, file: str, line: int) -> None:
+    def add_document(self, raw: Any, file: str, line: int) -> None:
         """Add one object, or the items of a List. Other documents, such as Helm values, are ignored."""
         api_version = unstructured.get_nested(raw, "apiVersion")
         name = unstructured.get_nested(raw, "kind")
@@ -113,7 +113,7 @@ class Reader:
             type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
             for entry in raw["items"]:
                 if isinstance(entry, dict):
-                    self.document({**type_fields, **entry}, file, line)
+                    self.add_document({**type_fields, **entry}, file, line)
             return
         kind = by_api(api_version, name)
         try:
@@ -141,7 +141,7 @@ def _manifest_files(path: Path) -> Iterator[Path]:
             folders[:] = sorted(name for name in folders if not name.startswith("."))
             for name in sorted(names):
                 file = Path(root, name)
-                if file.suffix in SUFFIXES and not name.startswith(".") and file.is_file():
+                if file.suffix in FILE_SUFFIXES and not name.startswith(".") and file.is_file():
                     yield file
 
 
@@ -166,16 +166,16 @@ def read(paths: Iterable[str | Path], stdin: TextIO | None = None) -> Snapshot:
         reader = Reader()
         texts: list[SourceText] = []
         for path in paths:
-            if str(path) == STDIN:
-                text = reader.stream(stdin or sys.stdin)
+            if str(path) == STDIN_PATH:
+                text = reader.read_stream(stdin or sys.stdin)
                 field_lines.register_text("standard input", text)
                 texts.append((text, "standard input", 1))
             else:
-                contents = ((reader.file(file), str(file)) for file in _manifest_files(Path(path)))
+                contents = ((reader.read_file(file), str(file)) for file in _manifest_files(Path(path)))
                 texts.extend((text, name, 1) for text, name in contents if text is not None)
         batches = list(_batches(texts))
         if len(batches) == 1:
-            reader.texts(batches[0])
+            reader.add_texts(batches[0])
         for packed in processes.parallel_map(_pack, batches) if len(batches) > 1 else ():
             _unpack(reader, packed)
             reader.check_object_limit()
@@ -189,17 +189,19 @@ def snapshot(reader: Reader) -> Snapshot:
 
 
 def _batches(texts: Iterable[SourceText]) -> Iterator[list[SourceText]]:
-    """Group texts into batches of about `BATCH_CHARACTERS`, splitting large ones between documents."""
+    """Group texts into batches of about `CHARACTERS_PER_BATCH`, splitting large ones between documents."""
     batch: list[SourceText] = []
     size = 0
     for text, name, first in texts:
         parts = (
-            [(text, first)] if len(text) < BATCH_CHARACTERS or name.endswith(".json") else split_documents(text, first)
+            [(text, first)]
+            if len(text) < CHARACTERS_PER_BATCH or name.endswith(".json")
+            else split_documents(text, first)
         )
         for part, line in parts:
             batch.append((part, name, line))
             size += len(part)
-            if size >= BATCH_CHARACTERS:
+            if size >= CHARACTERS_PER_BATCH:
                 yield batch
                 batch = []
                 size = 0
@@ -218,7 +220,7 @@ class _Packed(msgspec.Struct):
 def _pack(batch: list[SourceText]) -> _Packed:
     reader = Reader()
     with gc_pause.paused():
-        reader.texts(batch)
+        reader.add_texts(batch)
     encode = msgspec.msgpack.Encoder().encode
     objects = {key(by_model(model)): encode(items) for model, items in reader.objects.items()}
     return _Packed(objects, encode(reader.other_objects), reader.problems)

@@ -20,10 +20,10 @@ from evenkeel.kube.objects.base import FreeText, ImageReference, Object
 
 CREDENTIAL_PLACEHOLDER = "(not saved)"
 """Replaces every value whose field or variable is named like a credential."""
-TOKEN_PREFIX = "hidden"
+REDACTED_WORD_PREFIX = "hidden"
 MAX_CACHED_TEXT_LENGTH = 1_000
 """Shorter texts are cached, because all pods of a workload repeat them."""
-WORD = re.compile(r"[^\s\"'`=:,;/@()\[\]{}<>|&?!\\.#$]+")
+WORD_PATTERN = re.compile(r"[^\s\"'`=:,;/@()\[\]{}<>|&?!\\.#$]+")
 _CREDENTIAL = re.compile(
     r"pass(?:w|phrase|$)|pwd|secret(?!s)|token|credential|api[_-]?key|private[_-]?key|[_-]key$|dsn$|connection_?string"
     r"|authorization$",
@@ -73,12 +73,12 @@ class Redaction:
             parts = []
             after_keyword = False  # the previous word was one like `password`
             in_secret_value = False
-            for match in WORD.finditer(text):
+            for match in WORD_PATTERN.finditer(text):
                 separator = text[end : match.start()]
                 in_secret_value = "\n" not in separator and (
                     after_keyword or (in_secret_value and not _WHITESPACE.search(separator))
                 )
-                parts += [separator, TOKEN_PREFIX if in_secret_value else self._redact_word(match[0])]
+                parts += [separator, REDACTED_WORD_PREFIX if in_secret_value else self._redact_word(match[0])]
                 after_keyword = not in_secret_value and _CREDENTIAL.search(match[0]) is not None
                 end = match.end()
             redacted = "".join([*parts, text[end:]])
@@ -89,7 +89,7 @@ class Redaction:
     def _redact_word(self, word: str) -> str:
         if word not in self._word_cache:
             token = hashlib.blake2s(word.encode(), key=self._key, digest_size=5).hexdigest()
-            self._word_cache[word] = word if self._is_harmless(word) else f"{TOKEN_PREFIX}{token}"
+            self._word_cache[word] = word if self._is_harmless(word) else f"{REDACTED_WORD_PREFIX}{token}"
         return self._word_cache[word]
 
     def _is_harmless(self, word: str) -> bool:
@@ -119,7 +119,7 @@ def _object_names(objects: Iterable[Object]) -> set[str]:
         if not obj.metadata.owner_references:
             names.update((obj.name.lower(), obj.namespace.lower()))
             for key, value in obj.labels.items():
-                names.update((value.lower(), *map(str.lower, WORD.findall(key))))
+                names.update((value.lower(), *map(str.lower, WORD_PATTERN.findall(key))))
     return names
 
 

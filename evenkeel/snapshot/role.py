@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from pathlib import Path
 
-from evenkeel.kube.kinds import ALL
+from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.cluster import Secret
 
 NAME = "evenkeel-auditor"
@@ -18,7 +18,7 @@ def render() -> str:
     import jinja2  # slow to import, and audits need only `ALLOWED_BY`
 
     groups: dict[str, set[str]] = defaultdict(set)
-    for kind in ALL:
+    for kind in ALL_KINDS:
         if kind.model is not Secret:
             groups[kind.group].add(kind.plural)
     template = jinja2.Template(TEMPLATE.read_text(), trim_blocks=True, keep_trailing_newline=True)

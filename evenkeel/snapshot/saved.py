@@ -14,10 +14,10 @@ import msgspec
 
 from evenkeel.confidentiality import private_files, redact
 from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import CLUSTER_MIB, MIB, OBJECTS
+from evenkeel.inputs.limits import MAX_OBJECTS, MAX_SNAPSHOT_MIB, MIB
 from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.kinds import ALL, by_key, key
+from evenkeel.kube.kinds import ALL_KINDS, by_key, key
 from evenkeel.kube.objects.base import Object
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.redaction import Redaction
@@ -26,9 +26,9 @@ from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 SCHEMA: Literal["evenkeel.snapshot/v1"] = "evenkeel.snapshot/v1"
 NAMESPACE_SCHEMA = "evenkeel.namespace-snapshot/v1"  # so that no older version takes it for a whole cluster
 GZIP_MAGIC = b"\x1f\x8b"
-ALWAYS_ALLOWED_MIB = 16
+RATIO_CHECK_THRESHOLD_MIB = 16
 MAX_COMPRESSION_RATIO = 100
-"""The limit for files that decompress to more than `ALWAYS_ALLOWED_MIB`. Snapshots of the clusters in
+"""The limit for files that decompress to more than `RATIO_CHECK_THRESHOLD_MIB`. Snapshots of the clusters in
 benchmarks/replay.py have a ratio of 32 to 37, and a decompression bomb about 1,000.
 """
 
@@ -70,7 +70,7 @@ def save(snapshot: Snapshot, path: Path, evidence: tuple[str, ...] = (), known: 
         key(kind): [
             msgspec.Raw(msgspec.json.encode(redaction.redact_object(obj))) for obj in snapshot.objects[kind.model]
         ]
-        for kind in ALL
+        for kind in ALL_KINDS
         if snapshot.objects.get(kind.model)
     }
     content = SnapshotFile(
@@ -78,7 +78,9 @@ def save(snapshot: Snapshot, path: Path, evidence: tuple[str, ...] = (), known: 
         taken=snapshot.taken,
         cluster=snapshot.cluster,
         objects=objects,
-        unreadable={key(kind): snapshot.unreadable[kind.model] for kind in ALL if kind.model in snapshot.unreadable},
+        unreadable={
+            key(kind): snapshot.unreadable[kind.model] for kind in ALL_KINDS if kind.model in snapshot.unreadable
+        },
         problems=snapshot.problems,
         evidence=recorded,
     )
@@ -116,9 +118,11 @@ def load(path: Path) -> Snapshot:
     except (msgspec.DecodeError, RecursionError) as error:
         raise SnapshotFileError(f"{path}: not a snapshot made by `evenkeel snapshot save`: {error}") from error
     if saved.schema not in (SCHEMA, NAMESPACE_SCHEMA):
-        raise SnapshotFileError(f"{path}: schema {saved.schema!r}; this version reads {SCHEMA!r}")
-    if sum(map(len, saved.objects.values())) > OBJECTS.value:
-        raise SnapshotFileError(str(OBJECTS.exceeded(f"{path}: it holds more than")))
+        raise SnapshotFileError(
+            f"{path}: schema {saved.schema!r}; this version reads {SCHEMA!r}; save the snapshot again"
+        )
+    if sum(map(len, saved.objects.values())) > MAX_OBJECTS.value:
+        raise SnapshotFileError(str(MAX_OBJECTS.exceeded(f"{path}: it holds more than")))
     problems = list(saved.problems)
     objects: dict[type[Object], list[Object]] = {}
     with gc_pause.paused():
@@ -140,10 +144,10 @@ def load(path: Path) -> Snapshot:
 
 def _read_decompressed(path: Path) -> bytes:
     """Return the file's content, decompressed if it is gzip. Raises the same errors as `load`."""
-    max_bytes = CLUSTER_MIB.value * MIB
+    max_bytes = MAX_SNAPSHOT_MIB.value * MIB
     compressed = bounded_file.read(path, max_bytes)
     if compressed is None:
-        raise SnapshotFileError(str(CLUSTER_MIB.exceeded(f"{path}: longer than")))
+        raise SnapshotFileError(str(MAX_SNAPSHOT_MIB.exceeded(f"{path}: longer than")))
     if compressed[:2] != GZIP_MAGIC:
         return compressed
     parts: list[bytes] = []
@@ -155,18 +159,21 @@ def _read_decompressed(path: Path) -> bytes:
                 parts.append(part)
                 size += len(part)
                 if size > max_bytes:
-                    raise SnapshotFileError(str(CLUSTER_MIB.exceeded(f"{path}: unpacked it is longer than")))
-                if size > ALWAYS_ALLOWED_MIB * MIB and size > MAX_COMPRESSION_RATIO * source.tell():
+                    raise SnapshotFileError(str(MAX_SNAPSHOT_MIB.exceeded(f"{path}: unpacked it is longer than")))
+                if size > RATIO_CHECK_THRESHOLD_MIB * MIB and size > MAX_COMPRESSION_RATIO * source.tell():
                     raise SnapshotFileError(
                         f"{path}: unpacked it is more than {MAX_COMPRESSION_RATIO} times as long: not a snapshot"
                     )
     except (OSError, EOFError, zlib.error) as error:
-        raise SnapshotFileError(f"{path}: damaged: {error}") from error
+        raise SnapshotFileError(f"{path}: damaged: {error}; copy or save the snapshot again") from error
     return b"".join(parts)
 
 
 def replay_evidence(evidence: dict[str, RecordedEvidence]) -> Any:
-    """Return an evidence source for `Snapshot` that serves only the recorded evidence."""
+    """Return an evidence source for `Snapshot` that serves only the recorded evidence.
+
+    The source raises `Unreadable` for evidence that was not recorded, or was unreadable when it was saved.
+    """
 
     def fetch(name: str) -> Any:
         recorded = evidence.get(name)

@@ -1,7 +1,7 @@
 title: Several nodes fail, at once or in turn
 description: >-
-  Target pair cuts the power of the control-plane node of etcd's leader and of the busiest worker together. Target
-  rolling reboots every worker, one after another, each when the cluster is healthy again.
+  The target `pair` powers off two nodes together: the control-plane node of etcd's leader and the busiest worker.
+  The target `rolling` reboots every worker, one after another, each when the cluster is healthy again.
 tags: [F-29]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

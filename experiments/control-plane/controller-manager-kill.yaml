@@ -1,6 +1,7 @@
 title: The leading controller-manager is killed
 description: >-
-  Another instance acquires the Lease once it has expired. Target scheduler kills the leading scheduler instead.
+  Another instance acquires the Lease once it has expired. The target `scheduler` kills the leading scheduler
+  instead.
 tags: [F-12]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

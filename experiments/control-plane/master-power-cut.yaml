@@ -1,7 +1,7 @@
 title: A control-plane node loses power
 description: >-
-  Target leader is the node of etcd's leader, with any other leaders on it. Target follower is another control-plane
-  node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
+  The target `leader` is the node of etcd's leader, with any other leaders on it. The target `follower` is another
+  control-plane node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
 tags: [F-10]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

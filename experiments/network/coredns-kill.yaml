@@ -1,7 +1,7 @@
 title: CoreDNS is killed
 description: >-
-  Target one kills one of its pods, and target all kills all at once. DNS is probed from inside the cluster
-  meanwhile.
+  The target `one` kills one of its pods, and the target `all` kills all at once. DNS is probed from inside the
+  cluster meanwhile.
 tags: [F-19]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

@@ -1,7 +1,7 @@
 title: A worker's kubelet or container runtime stops
 description: >-
-  Its containers keep running, and clients must not be affected. Target kubelet stops the kubelet, and target
-  runtime the container runtime.
+  Its containers keep running, and clients must not be affected. The target `kubelet` stops the kubelet, and the
+  target `runtime` stops the container runtime.
 tags: [F-06]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

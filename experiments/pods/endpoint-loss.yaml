@@ -1,7 +1,7 @@
 title: A Service loses one of its endpoints
 description: >-
-  One of the three pods of a test Service is deleted (target deleted) or stops being ready (target unready). The
-  Service must go from three endpoints to two and back, and traffic must follow.
+  The target `deleted` deletes one of the three pods of a test Service, and the target `unready` makes it stop being
+  ready. The Service must go from three endpoints to two and back, and traffic must follow.
 tags: [F-44]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

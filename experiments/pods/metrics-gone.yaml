@@ -1,8 +1,8 @@
 title: Metrics become unavailable
 description: >-
-  Target metrics-server stops the metrics API while an autoscaler depends on it. The workload must keep its
-  replicas, and the autoscaler must report that it cannot scale. Target prometheus stops the Prometheus beside the
-  cluster, which must affect nothing.
+  The target `metrics-server` stops the metrics API while an autoscaler depends on it. The workload must keep its
+  replicas, and the autoscaler must report that it cannot scale. The target `prometheus` stops the Prometheus beside
+  the cluster, which must affect nothing.
 tags: [F-25]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

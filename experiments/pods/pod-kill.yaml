@@ -1,7 +1,7 @@
 title: A pod of the application is killed
 description: >-
-  The other pods must keep serving, and a replacement must be Ready soon. Target kill deletes the pod without a
-  grace period, and target delete deletes it as a rolling update would.
+  The other pods must keep serving, and a replacement must be Ready soon. The target `kill` deletes the pod without
+  a grace period, and the target `delete` deletes it as a rolling update would.
 tags: [F-01]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

@@ -45,7 +45,7 @@ def test_only_the_gateway_is_exposed(entries: EntryPoints, expect: Expect) -> No
     exposed object is accepted as the entry point. If there are several, all are findings, because the audit can't tell
     which one is intended. Metrics ports and DaemonSets on the host network (node agents) are skipped.
     """
-    exposed = list(entries.exposed())
+    exposed = list(entries.bypassing_gateways())
     gateways = entries.gateways()
     names = {subject.reference for subject, _, _ in exposed}
     for gateway in gateways:

@@ -36,7 +36,7 @@ def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, e
     )
     for component in installed:
         _check_component(component, profile, expect)
-    if not istiods and not installed and snapshot.live and mesh.present:
+    if not istiods and not installed and snapshot.live and mesh.is_in_use:
         expect.unknown("found objects of a mesh, but no istiod: its control plane runs outside this cluster")
 
 

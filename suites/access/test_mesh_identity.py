@@ -33,7 +33,7 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
     workload or a port is always a finding. The result is unknown for manifests that contain neither the root namespace
     nor any STRICT PeerAuthentication.
     """
-    if not mesh.present:
+    if not mesh.is_in_use:
         expect.not_applicable("no service mesh was found")
     policies = snapshot.list_objects(PeerAuthentication)
     root = profile.mesh.root_namespace

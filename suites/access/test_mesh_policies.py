@@ -69,7 +69,7 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
     an endpoint (5 by default) must be reached within `recovery_budget_s`.
     """
     for service in mesh.routed_services():
-        policies = list(mesh.policies(service))
+        policies = list(mesh.effective_policies(service))
         expect(service, policies, "has no DestinationRule, so no outlier detection", path="metadata.name")
         for policy in policies:
             path = f"{policy.path}.outlierDetection"
@@ -147,7 +147,7 @@ def test_connection_limits(mesh: Mesh, expect: Expect) -> None:
     how long a connection is used, not how many requests wait.
     """
     for service in mesh.routed_services():
-        policies = list(mesh.policies(service))
+        policies = list(mesh.effective_policies(service))
         expect(service, policies, "has no DestinationRule, so no limits", path="metadata.name")
         for policy in policies:
             pool = policy.connection_pool

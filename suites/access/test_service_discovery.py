@@ -36,12 +36,16 @@ def test_dns_pods_respond_correctly_and_in_time(
     lookups = dns.lookup_results
     expected = services.get_or_empty("default", "kubernetes").addresses
     path = f"dns[{lookups.name}]"
-    for response in lookups.answers:
+    for response in lookups.pod_results:
         pod = f"Pod kube-system/{response.pod}"
-        if response.refused:
-            expect.uncertain(pod, response.refused)
+        if response.not_queried_reason:
+            expect.uncertain(pod, response.not_queried_reason)
         elif expect(pod, not response.error, response.error, path=path):
-            code = DNS_RESPONSE_CODES.get(response.code, str(response.code)) if response.code else "no address"
+            code = (
+                DNS_RESPONSE_CODES.get(response.response_code, str(response.response_code))
+                if response.response_code
+                else "no address"
+            )
             resolved = ", ".join(response.addresses) or code
             message = f"returns {resolved} instead of {', '.join(sorted(expected))}"
             if expect(pod, set(expected).intersection(response.addresses), message, path=path, value=resolved):

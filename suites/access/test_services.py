@@ -108,7 +108,7 @@ def test_endpoints_are_the_ready_pods(services: Services, expect: Expect) -> Non
     for service in services.with_selector():
         pods = services.pods(service)
         ready = {pod.name for pod in pods if pod.ready}
-        targets = services.targets(service)
+        targets = services.ready_endpoint_names(service)
         if ready == targets:
             expect(service, True)
             continue
@@ -209,7 +209,7 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
     name, and may select only StatefulSets. In manifests, a missing Service is unknown if an operator may create it.
     """
     path = "spec.serviceName"
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         name = workload.object.spec.service_name if isinstance(workload.object, StatefulSet) else ""
         service = snapshot.get_object(Service, workload.namespace, name)
         if service is not None:

@@ -9,7 +9,7 @@ from evenkeel.audit.application.autoscaling import Autoscaler
 from evenkeel.audit.fixtures import Autoscalers, Expect, Profile, Snapshot, Workload, control
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.kube.unstructured import text
-from evenkeel.snapshot.views.workloads import REPLICATED
+from evenkeel.snapshot.views.workloads import REPLICATED_KINDS
 
 
 @control(
@@ -75,7 +75,7 @@ def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) 
 def _fixed_replicas(workload: Workload) -> int | None:
     """Return the spec.replicas that the next apply would set, from the manifest or the last-applied configuration."""
     if not workload.snapshot.live:
-        return workload.object.spec.replicas if isinstance(workload.object, REPLICATED) else None
+        return workload.object.spec.replicas if isinstance(workload.object, REPLICATED_KINDS) else None
     applied = workload.object.metadata.applied
     return applied.replicas if applied is not None else None
 
@@ -86,7 +86,9 @@ def _missing_requests(scaler: Autoscaler, workload: Workload) -> list[str]:
         return []
     # Without spec.metrics, an autoscaler uses the CPU utilization of all containers.
     default_metric = {"resource": {"name": "cpu", "target": {"type": "Utilization"}}}
-    defaults = workload.snapshot.derive(resources.limit_range_defaults).get(workload.namespace, resources.NO_AMOUNTS)
+    defaults = workload.snapshot.derive(resources.limit_range_defaults).get(
+        workload.namespace, resources.NO_RESOURCE_AMOUNTS
+    )
     missing = []
     for metric in scaler.spec.metrics or [default_metric]:
         source = metric.get("resource") or metric.get("containerResource")

@@ -24,7 +24,7 @@ def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -
     """For every workload with at least two pods, a PodDisruptionBudget in its namespace must select the labels of its
     pod template. An absent selector selects nothing, and an empty one selects the whole namespace.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if workload.effective_replicas >= 2:
             redundancy.check_disruption_budget(workload, expect)
 

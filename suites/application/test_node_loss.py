@@ -35,7 +35,7 @@ def test_node_failure_tolerations_are_short(
     """
     limit_s = profile.application.max_toleration_s
     limit_s = profile.recovery_budget_s if limit_s is None else limit_s
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         specs = [pod.spec for pod in workload.pods] if snapshot.live else [workload.spec]
         if not specs:
             expect.uncertain(workload, "it has no pods, which would show the tolerations that admission adds")

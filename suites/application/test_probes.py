@@ -61,8 +61,8 @@ def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Ex
             ):
                 expect(workload, True)
             else:
-                liveness_s = probes.detection_s(liveness)
-                readiness_s = probes.detection_s(readiness)
+                liveness_s = probes.failure_detection_s(liveness)
+                readiness_s = probes.failure_detection_s(readiness)
                 detail = f"liveness fails after {liveness_s} s, readiness after {readiness_s} s"
                 message = f"{name}: makes the same liveness and readiness check, but {detail}"
                 acceptable = liveness_s > readiness_s or controllers.permissions(workload).is_controller
@@ -120,7 +120,7 @@ def test_readiness_probe_detects_failure_in_time(workloads: Workloads, profile: 
     for workload in workloads.long_running():
         for container_path, container in serving_containers(workload):
             if container.readiness_probe is not None:
-                seconds = probes.detection_s(container.readiness_probe)
+                seconds = probes.failure_detection_s(container.readiness_probe)
                 detail = f"container {container.name}: a failure is noticed after up to {seconds} s"
                 path = f"{container_path}.readinessProbe"
                 expect(

@@ -26,7 +26,7 @@ def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) ->
     replica would do harm, the finding says what to do first. That applies to a controller without leader election, a
     claim that only one node can mount, and other software that does not share its data.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         count = workload.effective_replicas
         enough = count >= profile.min_replicas
         if not enough and (other_control := singletons.responsible_control(workload)):
@@ -55,7 +55,7 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
     controller whose bindings are not in the manifests, and for a controller without leader election that serves
     webhooks. Waive this control for a controller that shards its work among its replicas.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if not isinstance(workload.object, Deployment | StatefulSet) or workload.effective_replicas < 2:
             continue
         account = workload.spec.effective_service_account

@@ -38,7 +38,7 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
     """
     defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
     for workload in workloads.long_running():
-        defaults = defaults_by_namespace.get(workload.namespace, resources.NO_AMOUNTS)
+        defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
         for container_path, container in workload.containers:
             amounts = resources.effective_amounts(container, defaults)
             missing = resources.missing_resources(amounts, workload.spec)
@@ -52,7 +52,7 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
                 limit = amounts.get(f"limits.{setting.resource}")
                 message = f"{source} sets {setting.text}, but the limit of container {container.name} is {limit}"
                 path = f"{container_path}.resources.limits.{setting.resource}"
-                expect(workload, setting.is_within(limit), message, path=path, value=limit)
+                expect(workload, setting.fits_limit(limit), message, path=path, value=limit)
 
 
 def _missing_in_pods(workload: Workload, name: str) -> list[str]:

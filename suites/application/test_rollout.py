@@ -30,7 +30,7 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
     never updated. A StatefulSet of one pod can't be updated without an outage, nor can a Deployment of one pod that a
     second pod would harm; APP-01 reports them.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         try:
             rollout = rollout_bounds(workload)
         except InvalidValueError as error:
@@ -65,7 +65,7 @@ def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets,
     minimum replicas, all Ready. APP-13 reports budgets that allow no eviction, and APP-09 reports strategies that leave
     no pod.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if not isinstance(workload.object, Deployment | StatefulSet):
             continue
         field = "strategy"
@@ -104,7 +104,7 @@ def test_min_ready_seconds_and_progress_deadline(workloads: Workloads, profile: 
     probe's initialDelay.
     """
     required_s = profile.application.min_ready_s
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         resource = workload.object
         if isinstance(resource, Deployment | StatefulSet):
             min_ready_s = resource.spec.min_ready_seconds
@@ -182,22 +182,27 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
             shutdown = shutdown_config(container)
             name = container.name
             if container_path not in serving_paths:
-                message = (
-                    f"is killed after {grace_s} s, but the preStop hook of {name} sleeps for {shutdown.hook_s:g} s"
-                )
+                sleep_s = shutdown.pre_stop_sleep_s
+                message = f"is killed after {grace_s} s, but the preStop hook of {name} sleeps for {sleep_s:g} s"
                 if shutdown.has_pre_stop_hook or grace_s == 0:
-                    expect(workload, grace_s > shutdown.hook_s, message, path=path, value=grace_s)
+                    expect(workload, grace_s > sleep_s, message, path=path, value=grace_s)
                 continue
-            serving_s = shutdown.keeps_serving_s
-            needed_s = serving_s + (shutdown.drain_s or limits.drain_s)
+            serving_s = shutdown.serves_after_deletion_s
+            needed_s = serving_s + (shutdown.drain_timeout_s or limits.drain_s)
             message = f"is killed after {grace_s} s, but {name} needs more than {needed_s:g} s to shut down"
             if not expect(workload, grace_s > needed_s, message, path=path, value=grace_s):
                 continue
-            if not shutdown.has_pre_stop_hook and shutdown.delay_s is None and shutdown.drain_s is None:
+            if (
+                not shutdown.has_pre_stop_hook
+                and shutdown.shutdown_delay_s is None
+                and shutdown.drain_timeout_s is None
+            ):
                 detail = "it has no preStop hook and no flag for a graceful shutdown"
                 expect.uncertain(workload, f"can't tell what {name} does on SIGTERM: {detail}")
                 continue
-            measurable = shutdown.drain_s is None and (shutdown.delay_s is not None or shutdown.hook_s > 0)
+            measurable = shutdown.drain_timeout_s is None and (
+                shutdown.shutdown_delay_s is not None or shutdown.pre_stop_sleep_s > 0
+            )
             message = f"{name} stops serving {serving_s:g} s after SIGTERM, wanted at least {limits.deregister_s:g} s"
             enough = not measurable or serving_s >= limits.deregister_s
             expect(workload, enough, message, path=f"{container_path}.lifecycle.preStop", value=serving_s)

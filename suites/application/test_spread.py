@@ -25,7 +25,7 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, profile: Profile,
     """For every workload with two or more desired replicas, its Ready pods (found through their owner references) must
     run on at least the profile's `min_nodes_per_service` nodes. APP-02 reports workloads without any Ready pod.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if workload.replicas >= 2 and workload.ready_pods:
             redundancy.check_node_spread(workload, workload.ready_pods, profile, expect)
 
@@ -51,7 +51,7 @@ def test_ready_replicas_are_in_two_zones(workloads: Workloads, nodes: Nodes, pro
     required = min(profile.min_zones, len(zones))
     if required < 2:
         expect.not_applicable(f"the nodes are in {len(zones)} zone(s), wanted {profile.min_zones}: see SYS-20")
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         ready = workload.ready_pods
         if workload.replicas >= 2 and ready:
             pod_zones = {zone_by_node.get(pod.spec.node_name, "") for pod in ready}
@@ -84,7 +84,7 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
     Deployment with maxUnavailable 0 must be able to schedule one more pod than it has replicas. Node selectors and
     affinity must allow at least two nodes.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if workload.effective_replicas < 2:
             continue
         rules = list(spread_rules(workload))
@@ -103,7 +103,7 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
                 expect.uncertain(workload, str(error))
                 continue
             if restricts_nodes and len(node_placement.nodes) > 1:
-                names = [node.name for node in node_placement.usable(workload.spec)]
+                names = [node.name for node in node_placement.eligible_nodes(workload.spec)]
                 detail = f"only {len(names)} Ready node(s): {', '.join(names) or 'none'}"
                 message = f"its node selector and affinity allow {detail}"
                 expect(workload, len(names) >= 2, message, path="spec.template.spec.nodeSelector", value=names)
@@ -114,7 +114,7 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
 
 def _spread_problem(rule: SpreadRule, workload: Workload, node_placement: Placement) -> str:
     """Return why a required rule leaves pods Pending after a node failure or during an update, or "" if it doesn't."""
-    capacity = rule.capacity(workload, node_placement)
+    capacity = rule.max_schedulable_pods(workload, node_placement)
     replicas = max(workload.effective_replicas, workload.replicas)
     needed = replicas // 2 + 1 if workload.kind == "StatefulSet" else replicas
     if capacity.after_node_failure is not None and capacity.after_node_failure < needed:

@@ -28,7 +28,7 @@ def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snaps
     container may write to a hostPath, except devices, sockets, /dev, /sys, /proc and /run. No database, queue or
     registry (recognised by its image) may keep its files in an emptyDir or in the container's file system.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         if isinstance(workload.object, StatefulSet):
             continue
         expect(workload, True)
@@ -90,7 +90,7 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
     quorum (recognised by its image: etcd, ZooKeeper, Consul, RabbitMQ, Nacos, CockroachDB) must have an odd number of
     at least three members. For StatefulSets that an operator owns, only the quorum is checked.
     """
-    for workload in workloads.serving():
+    for workload in workloads.replicated_nonzero():
         stateful_set = workload.object
         if not isinstance(stateful_set, StatefulSet):
             continue

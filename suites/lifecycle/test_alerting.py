@@ -42,17 +42,17 @@ def test_alert_rules(view: View, expect: Expect) -> None:
     required = _required_subjects(view)
     if not rules and not required:
         expect.not_applicable("there are no alert rules and no Prometheus")
-    recorded = {rule.record: rule.tree for rule in rules if rule.record and rule.tree is not None}
+    recorded = {rule.record: rule.syntax_tree for rule in rules if rule.record and rule.syntax_tree is not None}
     covered: set[str] = set()
     for rule in rules:
         if isinstance(rule.error, Unreadable):
             expect.uncertain(rule.object, f"{rule.name}: {rule.error}")
             continue
         expect(rule.object, rule.error is None, f"{rule.name}: {rule.error}", path=rule.path, value=rule.text)
-        if rule.tree is None or not rule.alert:
+        if rule.syntax_tree is None or not rule.alert:
             continue
-        covered |= watched_metrics.alert_subjects(rule.tree, recorded)
-        for comparison in watched_metrics.absolute_error_thresholds(rule.tree, recorded):
+        covered |= watched_metrics.alert_subjects(rule.syntax_tree, recorded)
+        for comparison in watched_metrics.absolute_error_thresholds(rule.syntax_tree, recorded):
             message = f"{rule.name} compares errors per second; divide them by all requests: {comparison}"
             expect(rule.object, False, message, path=rule.path, value=rule.text)
     if any(isinstance(rule.error, Unreadable) for rule in rules):
@@ -71,7 +71,7 @@ def test_alert_rules(view: View, expect: Expect) -> None:
             value=subject,
         )
     if rules and snapshot.live:
-        alerts = [rule for rule in rules if rule.tree is not None and rule.alert]
+        alerts = [rule for rule in rules if rule.syntax_tree is not None and rule.alert]
         _check_metrics_exist(alerts, recorded.keys() | alerting.SYNTHETIC_METRICS, view, expect)
     elif rules:
         expect.note("manifests don't show whether the metrics exist")
@@ -104,6 +104,6 @@ def _check_metrics_exist(alerts: list[alerting.ParsedRule], generated: Set[str],
         expect.uncertain("alert rules", f"can't tell whether the metrics exist: {error}")
         return
     for rule in alerts:
-        missing = sorted(watched_metrics.required_metrics(rule.tree) - available) if rule.tree else []
+        missing = sorted(watched_metrics.required_metrics(rule.syntax_tree) - available) if rule.syntax_tree else []
         message = f"{rule.name} uses metrics that Prometheus does not have: {', '.join(missing)}"
         expect(rule.object, not missing, message, path=rule.path, value=rule.text)

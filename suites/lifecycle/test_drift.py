@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from evenkeel.audit.fixtures import Expect, Snapshot, View, control
-from evenkeel.kube.kinds import ALL
+from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace, Secret
 from evenkeel.snapshot.snapshot import Unreadable
@@ -50,7 +50,7 @@ def test_no_drift(view: View, expect: Expect) -> None:
 
 
 def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
-    for kind in ALL:
+    for kind in ALL_KINDS:
         try:
             yield from view.list_objects(kind.model)
         except Unreadable as error:

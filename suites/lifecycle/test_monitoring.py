@@ -207,7 +207,7 @@ def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane
         else:
             expect(name, target.health == "up", f"is down: {target.error}", path="health", value=target.health)
     for component in limits.monitored:
-        if component == "kubelet" or not control_plane.hidden:
+        if component == "kubelet" or not control_plane.provider_managed:
             _check_component_is_scraped(component, targets, control_plane, expect)
     for monitor in monitoring.all_monitors(workloads):
         if monitoring.is_selected(snapshot, monitor):
@@ -227,7 +227,7 @@ def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane
 def _check_component_is_scraped(
     component: str, targets: Sequence[monitoring.ScrapeTarget], control_plane: ControlPlane, expect: Expect
 ) -> None:
-    jobs = monitoring.JOB_NAMES[component]
+    jobs = monitoring.SCRAPE_JOBS_BY_COMPONENT[component]
     try:
         required = len(
             control_plane.snapshot.list_objects(Node) if component == "kubelet" else control_plane.pods(jobs[0])

@@ -51,7 +51,7 @@ def test_system_survives_node_failure_and_loss_of_all_members(run: Run, workload
 
 
 def _installed_systems(workloads: Workloads, expect: Expect) -> list[str]:
-    labels = {workload.pod_labels.get("app.kubernetes.io/name") for workload in workloads.serving()}
+    labels = {workload.pod_labels.get("app.kubernetes.io/name") for workload in workloads.replicated_nonzero()}
     installed = [system for system in fault("F-27").targets if system in labels]
     if not installed:
         expect.not_applicable("none of the systems that Evenkeel knows runs here: `evenkeel lab systems` shows them")

@@ -46,7 +46,7 @@ def test_control_plane_nodes_run_every_component(control_plane: ControlPlane, ex
     node if one runs on any of them, or if an API server uses an etcd at its own node's address. The result is unknown
     if no component runs as a pod, as in k3s.
     """
-    required = [API_SERVER, CONTROLLER_MANAGER, SCHEDULER, *([ETCD] if control_plane.stacked else [])]
+    required = [API_SERVER, CONTROLLER_MANAGER, SCHEDULER, *([ETCD] if control_plane.has_stacked_etcd else [])]
     for node in control_plane.nodes:
         for component in required:
             pods = [pod for pod in control_plane.pods(component) if pod.spec.node_name == node.name]
@@ -71,7 +71,7 @@ def test_two_api_servers(control_plane: ControlPlane, services: Services, profil
     """
     service = services.get_or_empty("default", "kubernetes")
     addresses = sorted(services.ready_endpoints(service))
-    if control_plane.hidden and len(addresses) == 1:
+    if control_plane.provider_managed and len(addresses) == 1:
         expect.unknown(f"one address, {addresses[0]}: either the provider's load balancer or its only API server")
     expect.at_least(
         service, len(addresses), profile.min_api_servers, "API server(s)", path="endpoints", value=addresses

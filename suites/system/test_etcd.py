@@ -51,7 +51,7 @@ def test_members_agree_on_leader_and_term(etcd: Etcd, profile: Profile, expect: 
     the same leader, which must be a member. None may be more than the profile's `etcd.max_applied_lag` entries behind
     the longest log.
     """
-    statuses = [status for _, status in etcd.responding]
+    statuses = [status for _, status in etcd.responding_members]
     highest_index = max((status.raft_index for status in statuses), default=0)
     max_lag = profile.etcd.max_applied_lag
     for member in etcd.members:
@@ -85,7 +85,7 @@ def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
     for alarm in etcd.alarms:
         alarm_name = ALARM_NAMES.get(alarm.alarm, alarm.alarm)
         expect(f"etcd {etcd.name(alarm.member_id)}", False, f"alarm {alarm_name}", path="alarms", value=alarm_name)
-    for member, status in etcd.responding:
+    for member, status in etcd.responding_members:
         expect(member, not status.errors, "; ".join(status.errors or ()), path="status.errors", value=status.errors)
 
 
@@ -105,7 +105,7 @@ def test_database_is_below_quota(etcd: Etcd, profile: Profile, expect: Expect) -
     dbSize, must be at most `etcd.max_fragmentation`.
     """
     limits = profile.etcd
-    for member, status in etcd.responding:
+    for member, status in etcd.responding_members:
         if not status.db_size:
             continue
         ratio = status.db_size / (status.db_size_quota or DEFAULT_QUOTA_BYTES)

@@ -9,8 +9,8 @@ from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.snapshot.views.control_plane import (
     CONTROLLER_MANAGER,
-    LEADER_ELECTED,
-    LOOPBACK,
+    LEADER_ELECTED_COMPONENTS,
+    LOOPBACK_HOSTS,
     NAMESPACE,
     SCHEDULER,
     flags,
@@ -39,7 +39,7 @@ def test_leader_election_is_on(control_plane: ControlPlane, expect: Expect) -> N
     without the flag, only the Lease shows whether there is an election (SYS-06).
     """
     nodes = control_plane.nodes
-    for component in LEADER_ELECTED:
+    for component in LEADER_ELECTED_COMPONENTS:
         for pod in control_plane.pods(component):
             pod_flags = flags(pod)
             leader_elect = pod_flags.get("leader-elect", "true")
@@ -48,7 +48,7 @@ def test_leader_election_is_on(control_plane: ControlPlane, expect: Expect) -> N
             if api_server_url := pod_flags.get("master"):
                 host = host_of(api_server_url) or api_server_url
                 others = [node for node in nodes if node.name != pod.spec.node_name]
-                remote = host not in LOOPBACK and any(host in (*node.addresses, node.name) for node in others)
+                remote = host not in LOOPBACK_HOSTS and any(host in (*node.addresses, node.name) for node in others)
                 message = "uses the API server of another control-plane node"
                 expect(pod, not remote, message, path="--master", value=host)
             elif "kubeconfig" in pod_flags:
@@ -79,7 +79,7 @@ def test_leases_are_renewed(
         duration = lease.spec.lease_duration_seconds
         if duration is None:
             continue
-        stale = leases.stale(lease)
+        stale = leases.is_expired(lease)
         detail = f"not renewed for {_format_duration(age)}"
         looks_abandoned = age is None or age > profile.abandoned_lease_s
         if stale and looks_abandoned and lease.namespace != NAMESPACE:
@@ -87,7 +87,7 @@ def test_leases_are_renewed(
         else:
             message = f"{detail}, though it lasts {duration} s; last holder: {lease.spec.holder_identity}"
             expect(lease, not stale, message, path="spec.renewTime", value=lease.spec.renew_time)
-    for component in (CONTROLLER_MANAGER, SCHEDULER) if not control_plane.hidden else ():
+    for component in (CONTROLLER_MANAGER, SCHEDULER) if not control_plane.provider_managed else ():
         leader_lease = leases.snapshot.get_object(Lease, NAMESPACE, component)
         pods = control_plane.pods(component)
         if leader_lease is not None and leader_lease.spec.holder_identity and pods:
@@ -134,7 +134,7 @@ def test_leaders_change_rarely(
     age below one day counts as one day, so that the elections at startup are not a finding.
     """
     control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
-    for component in LEADER_ELECTED:
+    for component in LEADER_ELECTED_COMPONENTS:
         lease = snapshot.get_object(Lease, NAMESPACE, component)
         if lease is not None:
             changes = lease.spec.lease_transitions or 0

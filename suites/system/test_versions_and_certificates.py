@@ -102,7 +102,7 @@ def test_version_skew(control_plane: ControlPlane, nodes: Nodes, snapshot: Snaps
     version older. Kubelets and kube-proxies, as their nodes report them, must not be newer, and may be at most three
     older. If the API server pods can't be seen, the version that the API reports is used.
     """
-    pods_are_visible = not control_plane.hidden
+    pods_are_visible = not control_plane.provider_managed
     servers = [v for pod in control_plane.pods(API_SERVER) if (v := _image_version(pod))] if pods_are_visible else []
     if reported := _parse_version(str(snapshot.cluster.get("version", ""))):
         servers = servers or [reported]

@@ -58,5 +58,5 @@ def test_evenkeel_kubernetes_accepts_only_newest(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setenv("EVENKEEL_KUBERNETES", "newest")
     assert not conda_kubernetes.is_preferred()
     monkeypatch.setenv("EVENKEEL_KUBERNETES", "v1.30.0")
-    with pytest.raises(ArtifactError, match=r"EVENKEEL_KUBERNETES is 'v1\.30\.0': only `newest` is known"):
+    with pytest.raises(ArtifactError, match=r"EVENKEEL_KUBERNETES is 'v1\.30\.0': only `newest` is valid"):
         conda_kubernetes.is_preferred()

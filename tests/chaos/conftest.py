@@ -20,8 +20,8 @@ SHORT_WAITS = {
     "settle_s": 0.2,
     "reports_s": 0.2,
     "baseline_s": 0.4,
-    "afterglow_s": 0.2,
-    "patience_s": 0.2,
+    "cooldown_s": 0.2,
+    "preflight_timeout_s": 0.2,
 }
 
 
@@ -66,7 +66,7 @@ def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator
         cluster="kubeconfig",
         kubeconfig=str(api.kubeconfig(tmp_path)),
         context="fake",
-        confirmed=True,
+        context_named_by_user=True,
         profile="lab",
         allow_disruption=True,
         run_directory=str(tmp_path / "run"),

@@ -13,7 +13,7 @@ from pathlib import Path
 import psutil
 
 from evenkeel.safety import guard
-from evenkeel.safety.journal import WATCHDOG, Journal
+from evenkeel.safety.journal import WATCHDOG_ROLE, Journal
 from evenkeel.safety.process import await_end
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
 
@@ -159,7 +159,7 @@ class Run:
         self.process.kill()
         self.process.wait()
         watchdogs = [
-            record.process for journal in self.journals for record in journal.opened() if record.role == WATCHDOG
+            record.process for journal in self.journals for record in journal.opened() if record.role == WATCHDOG_ROLE
         ]
         for watchdog in watchdogs:
             if watchdog.alive:

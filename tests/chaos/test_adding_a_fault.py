@@ -23,7 +23,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 
 class PodDelete(Fault):
@@ -35,7 +35,9 @@ class PodDelete(Fault):
     id = "F-99"
     title = "delete a pod"
     targets = {"any": "the first by its name"}
-    requirements = Requirements(permissions=(Permission("delete", "pods", "", APP), Permission("get", "pods", "", APP)))
+    requirements = Requirements(
+        permissions=(Permission("delete", "pods", "", APP_NAMESPACE), Permission("get", "pods", "", APP_NAMESPACE))
+    )
 
     def select(self, context, target):
         return Victim.from_pods(app_pods.ready_pods(context)[0])

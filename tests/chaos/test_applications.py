@@ -66,7 +66,9 @@ def test_service_resolves_to_the_workload_whose_pods_it_selects(api: FakeApi, re
 def test_service_that_selects_several_workloads_is_rejected_with_their_names(api: FakeApi, rest: Rest) -> None:
     api.objects[DB] = stateful_set(app="web")
     api.objects[SERVICE] = {"metadata": {"name": "all"}, "spec": {"selector": {"app": "web"}}}
-    with pytest.raises(ClusterError, match="Deployment reference/web, StatefulSet reference/db: name one with --app"):
+    with pytest.raises(
+        ClusterError, match=r"Deployment reference/web, StatefulSet reference/db, but .*: name one with --app"
+    ):
         resolve(rest, *parse("service/reference/all"))
 
 
@@ -78,7 +80,7 @@ def test_application_needs_read_permissions_only_for_its_kind() -> None:
 def test_faults_hit_the_first_of_several_and_all_must_be_healthy(api: FakeApi, settings: Settings) -> None:
     api.objects[DB] = stateful_set(1, app="db")
     both = msgspec.structs.replace(settings, app="reference/web,statefulset/reference/db")
-    assert "Pod reference/web-0" in runner.plan("pod-kill", both).would
+    assert "Pod reference/web-0" in runner.plan("pod-kill", both).planned_action
     result = runner.run("pod-kill", both)
     assert "StatefulSet reference/db 0 of 1 replicas Ready" in result.reason
     assert f"DELETE {PODS}/web-0" not in api.changed

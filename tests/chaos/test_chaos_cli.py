@@ -132,7 +132,7 @@ def test_heal_applies_the_pending_rollbacks_of_dead_runs(state: Path, tmp_path: 
     result = chaos("heal")
     assert (result.exit_code, result.stdout.strip()) == (0, "undone: restore the victim")
     assert not victim.exists()
-    assert chaos("heal").stdout.strip() == "nothing to undo"
+    assert chaos("heal").stdout.strip() == "nothing to roll back"
 
 
 def test_heal_reports_a_failed_rollback_with_exit_code_1(state: Path, tmp_path: Path) -> None:

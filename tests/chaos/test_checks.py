@@ -34,7 +34,7 @@ def check_writes(samples: Sequence[Sample], stored: Sequence[StoredWrite]) -> Ch
 
 
 def cpu(at: float, waited_s: float) -> CpuUsage:
-    return CpuUsage(at=at, cpus=2, waited_s=waited_s, busy_s=0, own_s={})
+    return CpuUsage(sampled_at=at, cpu_count=2, waited_s=waited_s, busy_s=0, own_usage_s={})
 
 
 @pytest.mark.parametrize("readings", [[None, None], [cpu(10, 5)], [cpu(10, 5), cpu(10, 5)]])
@@ -49,7 +49,7 @@ def test_cpu_pressure_is_reported_without_affecting_the_verdict() -> None:
     starvation.account_for(result, contention)
     [check] = result.checks
     assert "waited for a CPU 75% of the time" in check.message
-    assert (check.verdict, check.judged) == ("pass", False)
+    assert (check.verdict, check.affects_verdict) == ("pass", False)
 
 
 def test_check_passes_when_every_acknowledged_write_is_stored() -> None:

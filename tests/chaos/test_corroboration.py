@@ -33,9 +33,9 @@ def query_period(up: Sequence[Series] = ()) -> QueryPeriod:
         injected=INJECTED,
         healthy=HEALTHY,
         now=NOW,
-        steady=95.0,
+        baseline_start=95.0,
         probed_until=NOW,
-        up=up,
+        up_series=up,
         clock_error_s=0.0,
         namespace="reference",
         app="web",
@@ -56,13 +56,18 @@ def test_target_recovery_is_timed_within_two_scrapes() -> None:
         scraped(lambda _: 1, job="etcd", node="master-1"),
         scraped(lambda t: 0 if 103 <= t < 110 else 1, job="etcd", node="master-2"),
     )
-    assert (observed.verdict, observed.lost_s, observed.back_s, observed.resolution_s) == ("pass", 3.0, 10.0, 2.0)
+    assert (observed.verdict, observed.first_failure_s, observed.recovered_s, observed.resolution_s) == (
+        "pass",
+        3.0,
+        10.0,
+        2.0,
+    )
     assert "1 of 2 were down (etcd master-2)" in observed.message
 
 
 def test_a_target_still_down_is_no_recovery() -> None:
     observed = evaluate_targets(scraped(lambda t: 1 if t < 103 else 0, job="kubelet", node="worker-1"))
-    assert (observed.verdict, observed.back_s) == ("fail", None)
+    assert (observed.verdict, observed.recovered_s) == ("fail", None)
     assert "kubelet 0 of 1" in observed.message
 
 
@@ -107,10 +112,10 @@ def test_readiness_drops_with_a_pod_and_recovers_with_its_replacement() -> None:
         ],
     )
     assert observed.verdict == "pass"
-    assert observed.lost_s is not None
-    assert observed.back_s is not None
-    assert 1 <= observed.lost_s <= 1 + 5 + 1
-    assert 7 <= observed.back_s <= 10
+    assert observed.first_failure_s is not None
+    assert observed.recovered_s is not None
+    assert 1 <= observed.first_failure_s <= 1 + 5 + 1
+    assert 7 <= observed.recovered_s <= 10
 
 
 def test_a_pod_that_does_not_come_back_is_no_recovery() -> None:
@@ -127,7 +132,7 @@ def evaluate_errors(failed: Callable[[float], float], recent_total: float = 200)
 
 def test_errors_that_end_with_the_fault_pass() -> None:
     observed = evaluate_errors(lambda t: 7 if t < 102 else 30)
-    assert (observed.verdict, observed.lost_s, observed.back_s) == ("pass", 2.0, 2.0)
+    assert (observed.verdict, observed.first_failure_s, observed.recovered_s) == ("pass", 2.0, 2.0)
     assert "23 of 800 requests failed" in observed.message
 
 
@@ -175,7 +180,7 @@ def check_agreement(observed: PrometheusObservation, probed: Target, healthy: fl
 
 def test_an_outage_that_prometheus_did_not_see_is_reported_with_both_figures() -> None:
     check = check_agreement(observation(resolution_s=2.0, message="0 of 800 requests failed"), app_target(3.2, 64))
-    assert (check.verdict, check.judged) == ("unknown", False)
+    assert (check.verdict, check.affects_verdict) == ("unknown", False)
     assert "64 of 900 probes failed, longest outage 3.20 s" in check.message
     assert "0 of 800 requests failed" in check.message
 
@@ -186,14 +191,16 @@ def test_outage_below_the_scrape_resolution_is_not_a_disagreement() -> None:
 
 def test_errors_that_the_prober_did_not_see_are_reported() -> None:
     check = check_agreement(
-        observation(resolution_s=2.0, lost_s=3.0, message="9 of 800 requests failed"), app_target(0, 0)
+        observation(resolution_s=2.0, first_failure_s=3.0, message="9 of 800 requests failed"), app_target(0, 0)
     )
     assert check.verdict == "unknown"
     assert "0 of 900 probes failed" in check.message
 
 
 def test_recovery_later_in_prometheus_than_in_the_api_is_reported() -> None:
-    check = agreement([observation(name="readiness", back_s=20.0, lost_s=1.0, resolution_s=2.0)], {}, [], 12.0)
+    check = agreement(
+        [observation(name="readiness", recovered_s=20.0, first_failure_s=1.0, resolution_s=2.0)], {}, [], 12.0
+    )
     assert check.verdict == "unknown"
     assert "+12.0 s" in check.message
     assert "+20.0 s ± 2.0" in check.message
@@ -203,7 +210,7 @@ def test_recovery_check_fails_on_a_failed_query_result_but_not_on_an_unknown_one
     assert recovery([observation(verdict="fail"), observation()]).verdict == "fail"
     assert recovery([observation(verdict="unknown"), observation()]).verdict == "pass"
     inconclusive = recovery([observation(verdict="unknown")])
-    assert (inconclusive.verdict, inconclusive.judged) == ("not-applicable", False)
+    assert (inconclusive.verdict, inconclusive.affects_verdict) == ("not-applicable", False)
 
 
 def test_unreachable_prometheus_is_reported_and_does_not_affect_the_verdict(settings: Settings) -> None:
@@ -211,4 +218,4 @@ def test_unreachable_prometheus_is_reported_and_does_not_affect_the_verdict(sett
     assert "rometheus" not in result.reason
     assert "no response from http://127.0.0.1:1" in result.corroboration.reason
     [recovery_check] = [check for check in result.checks if check.name == "prometheus-recovery"]
-    assert (recovery_check.verdict, recovery_check.judged) == ("not-applicable", False)
+    assert (recovery_check.verdict, recovery_check.affects_verdict) == ("not-applicable", False)

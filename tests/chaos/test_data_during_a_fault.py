@@ -33,11 +33,11 @@ def redis_server() -> Iterator[Server]:
 
 @pytest.fixture
 def data_settings(settings: Settings, redis_server: Server) -> Settings:
-    return msgspec.structs.replace(settings, data=f"redis://:secret-word@127.0.0.1:{redis_server.port}")
+    return msgspec.structs.replace(settings, data_url=f"redis://:secret-word@127.0.0.1:{redis_server.port}")
 
 
 def data_check(result: Result) -> Check:
-    return next(check for check in result.checks if check.name == teardown.DATA)
+    return next(check for check in result.checks if check.name == teardown.DATA_CHECK_NAME)
 
 
 def test_data_store_that_keeps_its_writes_passes_and_its_history_is_saved(data_settings: Settings) -> None:
@@ -61,7 +61,7 @@ def test_data_store_that_loses_writes_fails_the_experiment(
 
 
 def test_fault_is_not_injected_when_the_data_store_accepts_no_writes(api: FakeApi, settings: Settings) -> None:
-    unreachable = msgspec.structs.replace(settings, data=f"redis://127.0.0.1:{servers.free_port()}")
+    unreachable = msgspec.structs.replace(settings, data_url=f"redis://127.0.0.1:{servers.free_port()}")
     result = runner.run("pod-kill", unreachable)
     assert result.verdict == "unknown"
     assert "does not accept writes: ConnectionError" in result.reason

@@ -25,7 +25,7 @@ from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.clusters.nodes import timer
 from evenkeel.profile import Nodes, Power
 from evenkeel.safety.guard import Guard
-from evenkeel.safety.journal import RUNNER, Journal
+from evenkeel.safety.journal import RUNNER_ROLE, Journal
 from evenkeel.safety.rollback import apply_rollback, rollback
 from evenkeel.safety.state import journal_path
 from evenkeel.timing.waiting import attempts
@@ -127,7 +127,7 @@ def test_a_terminated_instance_without_replacement_fails_the_run_and_blocks_no_l
     assert result.verdict == "fail"
     assert "no Ready node of its role and pool has replaced it" in result.reason
     runner.clean_up(cloud.settings)
-    assert heal() == (0, "nothing to undo\n")
+    assert heal() == (0, "nothing to roll back\n")
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
@@ -176,7 +176,7 @@ def test_a_rollback_on_an_unreachable_node_fails_until_the_machine_is_gone(
     has_commands: bool,
 ) -> None:
     monkeypatch.setattr(timer, "ROLLBACK_TIMEOUT_S", 0)
-    monkeypatch.setattr(timer, "GRACE_S", 0)
+    monkeypatch.setattr(timer, "NODE_RESPONSE_GRACE_S", 0)
     nodes = Nodes(shell="ssh", ssh="sh -c 'exit 255'", power=cloud.power if has_commands else Power())
     entry = rollback(function, "", cloud.cluster(nodes), arguments)
     if has_commands:
@@ -205,7 +205,7 @@ def test_an_entry_that_cannot_be_rolled_back_stays_until_it_is_dismissed(cloud: 
     assert heal("--dismiss=run-1:1", "--reason=sold") == (0, f"dismissed, NOT undone: switch {VICTIM} on again\n")
     record = json.loads(journal.path.read_text().splitlines()[-1])
     assert (record["type"], record["id"], record["reason"]) == ("dismissed", 1, "sold")
-    assert heal() == heal("--dismiss=run-1:1") == (0, "nothing to undo\n")
+    assert heal() == heal("--dismiss=run-1:1") == (0, "nothing to roll back\n")
 
 
 def test_only_the_named_journal_entries_are_dismissed(cloud: FakeCloud, journal: Journal) -> None:
@@ -219,7 +219,7 @@ def test_only_the_named_journal_entries_are_dismissed(cloud: FakeCloud, journal:
 
 
 def test_the_entry_of_a_running_run_cannot_be_dismissed(journal: Journal) -> None:
-    journal.open(RUNNER)
+    journal.open(RUNNER_ROLE)
     assert heal("--dismiss=run-1:1")[0] == 4
     assert journal.pending()
 

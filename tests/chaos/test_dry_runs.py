@@ -28,9 +28,9 @@ def test_dry_run_changes_nothing_and_gives_a_plan_or_a_refusal(
     plan = runner.plan(name, settings, target)
     assert api.changed == []
     assert journal_paths() == []
-    assert plan.would or plan.refusals
-    if plan.would:
-        assert plan.undo, "the plan must describe the rollback"
+    assert plan.planned_action or plan.refusals
+    if plan.planned_action:
+        assert plan.rollback_description, "the plan must describe the rollback"
 
 
 def test_dry_run_sends_only_reads_and_access_reviews(api: FakeApi, settings: Settings) -> None:
@@ -40,7 +40,7 @@ def test_dry_run_sends_only_reads_and_access_reviews(api: FakeApi, settings: Set
 
 def test_dry_run_names_a_missing_capability(settings: Settings, tmp_path: Path) -> None:
     plan = runner.plan("master-power-cut", settings)
-    assert plan.would == ""
+    assert plan.planned_action == ""
     assert "no power switch is configured for its nodes" in plan.refusals[0]
 
 
@@ -51,7 +51,7 @@ def test_dry_run_names_a_missing_application(settings: Settings) -> None:
 
 def test_cpu_hog_is_refused_without_a_metrics_api(settings: Settings) -> None:
     plan = runner.plan("resource-hog", settings, "cpu")
-    assert plan.would == ""
+    assert plan.planned_action == ""
     assert "fake has no metrics API" in plan.refusals[0]
     assert "install metrics-server, or use --target memory" in plan.refusals[0]
 

@@ -123,7 +123,7 @@ def test_failures_during_setup_are_not_attributed_to_the_fault(
     result = runner.run("pod-kill", settings)
     assert result.verdict == "pass", result.reason
     [app] = [t for t in result.targets if t.name == "app"]
-    assert (app.failed, app.windows) == (0, [])
+    assert (app.failed, app.outage_windows) == (0, [])
 
 
 def test_fault_is_not_injected_without_a_baseline_after_setup(
@@ -204,7 +204,7 @@ def test_a_missing_permission_is_found_before_anything_is_changed(api: FakeApi, 
 
 
 def test_fault_is_refused_in_a_context_that_was_not_named(api: FakeApi, settings: Settings) -> None:
-    settings = msgspec.structs.replace(settings, confirmed=False)
+    settings = msgspec.structs.replace(settings, context_named_by_user=False)
     message = run_refused(api, settings).reason
     assert "context fake" in message
     assert "--context" in message
@@ -250,7 +250,7 @@ def test_run_without_allow_disruption_is_a_usage_error(api: FakeApi, settings: S
 
 def test_a_dry_run_names_the_object_and_changes_nothing(api: FakeApi, settings: Settings) -> None:
     plan = runner.plan("F-01", msgspec.structs.replace(settings, allow_disruption=False))
-    assert "Pod reference/web-0" in plan.would
+    assert "Pod reference/web-0" in plan.planned_action
     assert plan.refusals == []
     assert api.changed == []
 

@@ -82,7 +82,7 @@ def test_a_token_that_stays_expired_is_not_an_outage(
     observe = recovery.observe
     clean_up = teardown.clean_up
     api.replaces_pods = False  # the run cannot observe this without credentials
-    monkeypatch.setattr(access, "GIVE_UP_S", 2.0)
+    monkeypatch.setattr(access, "API_ACCESS_LOST_TIMEOUT_S", 2.0)
     monkeypatch.setattr(recovery, "observe", expire)
     monkeypatch.setattr(teardown, "clean_up", log_in_and_clean_up)
     result = runner.run("pod-kill", settings)

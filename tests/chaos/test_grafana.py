@@ -80,7 +80,7 @@ def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeGrafana]:
 def test_annotation_spans_from_the_injection_until_the_cluster_is_healthy(server: FakeGrafana) -> None:
     check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
     assert check is not None
-    assert (check.verdict, check.judged) == ("pass", False)
+    assert (check.verdict, check.affects_verdict) == ("pass", False)
     [written] = server.written
     assert written["timeEnd"] - written["time"] == 4250
     assert written["time"] == 1769851800250
@@ -94,7 +94,7 @@ def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_toke
     monkeypatch.setenv("GRAFANA_TOKEN", "wr0ng")
     check = grafana.annotate(MonitoringServer(url=server.url), RESULT)
     assert check is not None
-    assert (check.verdict, check.judged) == ("not-applicable", False)
+    assert (check.verdict, check.affects_verdict) == ("not-applicable", False)
     assert "$GRAFANA_TOKEN" in check.message
     assert "wr0ng" not in check.message
 
@@ -107,8 +107,8 @@ def test_request_to_an_unresponsive_grafana_times_out(monkeypatch: pytest.Monkey
         check = grafana.annotate(MonitoringServer(url=f"http://127.0.0.1:{silent.getsockname()[1]}"), RESULT)
         assert time.monotonic() - began < 3
     assert check is not None
-    assert "no answer" in check.message
-    assert not check.judged
+    assert "no response" in check.message
+    assert not check.affects_verdict
 
 
 def test_grafana_uses_its_own_ca_and_token(tmp_path: Path) -> None:

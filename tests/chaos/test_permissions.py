@@ -17,7 +17,7 @@ from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Capability
 from evenkeel.safety import blast_radius
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.permissions import covers, required_permission
 
@@ -83,7 +83,7 @@ def test_roles_use_the_namespace_of_the_application_and_not_its_placeholder() ->
     roles = [d for d in documents(*role.api_only_faults()) if d["kind"] == "Role"]
     namespaces = {d["metadata"]["namespace"] for d in roles}
     assert {"evenkeel", "shop"} <= namespaces
-    assert APP not in namespaces
+    assert APP_NAMESPACE not in namespaces
 
 
 @pytest.mark.parametrize("id_", ["F-01", "F-03", "F-07"])

@@ -19,9 +19,9 @@ ROW = Row(
     name="shop/web",
     workloads=["Deployment shop/frontend"],
     cells=[
-        Cell(loss=Scenario.POD, effect=Effect.OK, fault="F-01"),
-        Cell(loss=Scenario.NODE, effect=Effect.OK, fault="F-10"),
-        Cell(loss=Scenario.UPGRADE, effect=Effect.OK),
+        Cell(scenario=Scenario.POD, effect=Effect.OK, fault="F-01"),
+        Cell(scenario=Scenario.NODE, effect=Effect.OK, fault="F-10"),
+        Cell(scenario=Scenario.UPGRADE, effect=Effect.OK),
     ],
 )
 
@@ -35,7 +35,7 @@ def test_unknown_service_is_rejected_and_nothing_is_changed(api: FakeApi, state:
 
 
 def test_only_the_requested_scenarios_are_selected() -> None:
-    assert [cell.loss for cell in prove_runner.select_cells(["node"], ROW)] == [Scenario.NODE]
+    assert [cell.scenario for cell in prove_runner.select_cells(["node"], ROW)] == [Scenario.NODE]
     assert len(prove_runner.select_cells([], ROW)) == 2
     with pytest.raises(typer.Exit):
         prove_runner.select_cells(["nodes"], ROW)

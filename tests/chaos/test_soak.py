@@ -30,7 +30,7 @@ PASSED = Result(name="x", verdict="pass", injected="1", healthy="2")
 
 
 def draws(count: int, seed: int, candidates: list[Candidate]) -> list[Candidate]:
-    return [soak.draw(seed, n, candidates) for n in range(count)]
+    return [soak.pick_experiment(seed, n, candidates) for n in range(count)]
 
 
 def test_draws_depend_on_the_seed() -> None:
@@ -89,7 +89,7 @@ def test_soak_stops_when_the_cluster_does_not_recover() -> None:
     unhealthy = msgspec.structs.replace(PASSED, verdict="fail", healthy=None)
     results, ended = run(PASSED, unhealthy)
     assert [r.verdict for r in results] == ["pass", "fail"]
-    assert ended == f"the cluster did not recover after {soak.draw(3, 1, ALL_CANDIDATES)}"
+    assert ended == f"the cluster did not recover after {soak.pick_experiment(3, 1, ALL_CANDIDATES)}"
 
 
 def test_refused_experiment_does_not_stop_the_soak() -> None:
@@ -108,8 +108,8 @@ def test_the_summary_has_the_worst_of_each_kind_and_names_what_did_not_pass() ->
 
     results = [result("F-01", "pass", 0.2), result("F-04", "fail", 1.5), result("F-05", "pass", 9.0, None)]
     summary = soak.summary(5, ALL_CANDIDATES, results, soak.TIME_IS_UP)
-    assert (summary.ran, summary.verdicts) == (3, {"pass": 2, "fail": 1})
-    assert {kind: (w.seconds, w.experiment) for kind, w in summary.worst.items()} == {"app": (1.5, "F-04 n")}
+    assert (summary.experiment_count, summary.verdicts) == (3, {"pass": 2, "fail": 1})
+    assert {kind: (w.seconds, w.experiment) for kind, w in summary.longest_outages.items()} == {"app": (1.5, "F-04 n")}
     assert summary.not_passed == ["F-04 n: fail: why"]
     assert "longest outage of app: 1.50 s, in F-04 n" in soak.format_summary(summary)
 
@@ -149,5 +149,5 @@ def test_one_summary_and_every_result_come_out_as_json(
     document = msgspec.json.decode(result.stdout)
     assert result.exit_code == {"pass": 0, "fail": 1, "unknown": 5}[document["experiments"][0]["verdict"]]
     assert (document["soak"]["seed"], document["soak"]["ran"], document["soak"]["ended"]) == (5, 1, "time is up")
-    assert document["experiments"][0]["fault"] == soak.draw(5, 0, only).fault
+    assert document["experiments"][0]["fault"] == soak.pick_experiment(5, 0, only).fault
     assert quick == experiment.FOLDER

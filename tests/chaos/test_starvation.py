@@ -18,12 +18,18 @@ from tests.chaos.fake_api import PODS, FakeApi
 pytestmark = pytest.mark.timed
 
 
-STARVED = starvation.Contention(other_share=0.5, waiting_share=0.9)
+STARVED = starvation.Contention(other_work_cpu_fraction=0.5, cpu_wait_fraction=0.9)
 
 
 def reading(at: float, *, cluster: float, other: float, waiting: float = 0.9) -> CpuUsage:
     """Return the counters of a machine with two CPUs, of which `cluster` and `other` were used since time 0."""
-    return CpuUsage(at=at, cpus=2, waited_s=at * waiting, busy_s=at * (cluster + other), own_s={"a": at * cluster})
+    return CpuUsage(
+        sampled_at=at,
+        cpu_count=2,
+        waited_s=at * waiting,
+        busy_s=at * (cluster + other),
+        own_usage_s={"a": at * cluster},
+    )
 
 
 def share_machine(monkeypatch: pytest.MonkeyPatch, *, other: float) -> None:

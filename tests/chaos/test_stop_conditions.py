@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from typer.testing import CliRunner
 
 from evenkeel.chaos import runner
-from evenkeel.chaos.result import Result, unix
+from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
 from evenkeel.chaos.stopping.monitor import Condition, Monitor
@@ -41,7 +41,7 @@ def fail_while_cordoned(api: FakeApi) -> None:
 def fault_seconds(result: Result) -> float:
     assert result.injected, result.reason
     assert result.healed, result.reason
-    return unix(result.healed) - unix(result.injected)
+    return parse_timestamp(result.healed) - parse_timestamp(result.injected)
 
 
 def test_a_long_outage_ends_a_drain_that_would_block_for_minutes(api: FakeApi, settings: Settings) -> None:
@@ -72,7 +72,7 @@ def test_an_outage_below_the_limit_is_observed_to_its_end(api: FakeApi, settings
     api.app_outage_s = 0.5
     result = runner.run("pod-kill", replace(settings, stop_after_outage=30))
     assert result.proof.proven, result.reason
-    assert not result.stopped
+    assert not result.stop_reason
     assert not any(target.cut_short for target in result.targets)
 
 
@@ -85,7 +85,7 @@ def test_losing_prometheus_stops_the_fault(api: FakeApi, settings: Settings) -> 
     assert fault_seconds(result) < 20
     assert api.cordoned() == []
     assert result.verdict == "unknown", result.reason
-    assert "query errors could not be evaluated" in result.stopped
+    assert "query errors could not be evaluated" in result.stop_reason
 
 
 def test_a_condition_without_a_prometheus_refuses_the_fault(api: FakeApi, settings: Settings) -> None:
@@ -130,7 +130,7 @@ def test_a_stop_ends_a_pause_of_chaos_toolkit_and_runs_its_rollbacks(
     result = runner.run(str(file), replace(settings, accept_outage=True, stop_after_outage=1.5))
     assert fault_seconds(result) < 60
     assert api.changed.count(PATCH_BUSIEST_NODE) == 2
-    assert result.stopped
+    assert result.stop_reason
     assert result.healthy
 
 

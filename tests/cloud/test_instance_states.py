@@ -22,7 +22,7 @@ AKS_NODE = Node(name="aks-pool-vmss000003", role="worker", address="10.0.0.7", p
 @pytest.fixture(autouse=True)
 def short_waits(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.chdir(tmp_path)
-    for name in ("POLL_INTERVAL_S", "CONFIRM_S", "START_TIMEOUT_S"):
+    for name in ("POLL_INTERVAL_S", "STATE_RECHECK_DELAY_S", "START_TIMEOUT_S"):
         monkeypatch.setattr(command, name, 0)
 
 

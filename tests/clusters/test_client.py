@@ -71,7 +71,7 @@ def test_a_token_file_that_is_replaced_is_read_again(
     api: tuple[str, list[dict[str, str]]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The kubelet rotates a pod's token long before it expires, and the file may be missing for a moment."""
-    monkeypatch.setattr("evenkeel.kube.connection.login.REREAD_S", 0.0)
+    monkeypatch.setattr("evenkeel.kube.connection.login.CREDENTIAL_FILE_REREAD_S", 0.0)
     monkeypatch.setattr("evenkeel.kube.connection.credentials.RETRY_DELAYS_S", (0.0,))
     address, request_headers = api
     (tmp_path / "token").write_text("first")

@@ -12,12 +12,14 @@ from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 
 CART = "Deployment shop/cart"
 SINGLE_REPLICA = Cause(object=CART, what="runs one pod", controls=["APP-01"])
-HEALTHY_ROW = Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.POD, effect=Effect.OK, allowed_s=5)])
+HEALTHY_ROW = Row(
+    name="shop/cart", workloads=[CART], cells=[Cell(scenario=Scenario.POD, effect=Effect.OK, allowed_s=5)]
+)
 
 
 def outage_row(effect: Effect = Effect.OUT, **overrides: object) -> Row:
     fields = {"seconds": 358.0, "allowed_s": 5.0, "causes": [SINGLE_REPLICA]} | overrides
-    return Row(name="shop/cart", workloads=[CART], cells=[Cell(loss=Scenario.NODE, effect=effect, **fields)])
+    return Row(name="shop/cart", workloads=[CART], cells=[Cell(scenario=Scenario.NODE, effect=effect, **fields)])
 
 
 def outcome(control: str, *rows: Row, classifier: FindingClassifier | None = None) -> Outcome:
@@ -51,11 +53,11 @@ def test_control_that_is_not_advisory_always_fails() -> None:
 @pytest.mark.parametrize(
     "row",
     [
-        Row(name="shop/cart", workloads=[CART], down="no pod is Ready"),
+        Row(name="shop/cart", workloads=[CART], down_reason="no pod is Ready"),
         Row(
             name="shop/cart",
             workloads=[CART],
-            cells=[Cell(loss=Scenario.NODE, effect=Effect.UNKNOWN, reason="no nodes")],
+            cells=[Cell(scenario=Scenario.NODE, effect=Effect.UNKNOWN, reason="no nodes")],
         ),
     ],
 )

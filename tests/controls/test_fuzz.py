@@ -67,7 +67,7 @@ def broken_documents(draw: st.DrawFn) -> list[Any]:
 def test_no_object_breaks_a_control(documents: list[Any], live: bool, name: str) -> None:
     reader = manifests.Reader()
     for number, document in enumerate(documents, 1):
-        reader.document(document, "fuzz.yaml", number)
+        reader.add_document(document, "fuzz.yaml", number)
     read = manifests.snapshot(reader)
     snapshot = Snapshot(
         read.objects,

@@ -32,13 +32,13 @@ def case_snapshot(case: Case, control: Control) -> Snapshot:
     """Return the case as a snapshot of manifests, or of a cluster if the control needs one."""
     reader = manifests.Reader()
     if case.spec.text:
-        reader.text(case.spec.text, str(case.file), case.line)
+        reader.add_text(case.spec.text, str(case.file), case.line)
     evidence_data = {}
     for each in case.objects():
         if each.get("kind") == "Evidence":
             evidence_data[each["metadata"]["name"]] = each["data"]
         else:
-            reader.document(each, str(case.file), case.line)
+            reader.add_document(each, str(case.file), case.line)
     read = manifests.snapshot(reader)
     if not control.live and case.spec.taken is None:
         return read

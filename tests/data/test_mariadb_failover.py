@@ -69,8 +69,8 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
         system = ReplicatedServers(home, cleanup)
         summary = check_lagging_replica(system, tmp_path)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert 50 <= summary.troubles[LOST] < summary.acknowledged - 20
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
 
 
 def test_no_write_is_lost_with_semi_synchronous_replication(home: Path, tmp_path: Path) -> None:

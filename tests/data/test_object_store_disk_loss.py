@@ -43,8 +43,8 @@ def check_across_disk_loss(
 def test_listed_but_unreadable_objects_are_reported_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     summary = check_across_disk_loss(ONE_COPY, 1, tmp_path, monkeypatch)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert 20 <= summary.troubles[LOST] <= summary.acknowledged - 20
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
 
 
 def test_a_store_with_two_copies_keeps_every_object(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

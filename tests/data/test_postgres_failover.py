@@ -84,9 +84,9 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
         system = ReplicatedServers(home, cleanup)
         summary = check_lagging_replica(system, tmp_path)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert 50 <= summary.troubles[LOST] < summary.acknowledged - 20
-    assert len(summary.named[LOST]) == evaluation.MAX_LISTED_WRITES
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
+    assert len(summary.anomaly_examples[LOST]) == evaluation.MAX_LISTED_WRITES
 
 
 def test_stale_register_after_failover_is_not_linearizable(home: Path) -> None:

@@ -50,8 +50,8 @@ def check_across_restart(broker: RabbitMQ, options: str, folder: Path) -> WriteS
 def test_transient_messages_are_reported_lost(broker: RabbitMQ, tmp_path: Path) -> None:
     summary = check_across_restart(broker, "?queue=classic&persistent=no", tmp_path)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert 20 <= summary.troubles[LOST] <= summary.acknowledged - 20
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
 
 
 def test_a_quorum_queue_keeps_every_confirmed_message(

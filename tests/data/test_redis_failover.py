@@ -87,9 +87,9 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
 
         summary, _ = check(f"redis://127.0.0.1:{system.address.port}", tmp_path, disrupt)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert 50 <= summary.troubles[LOST] < summary.acknowledged - 20
-    assert len(summary.named[LOST]) == evaluation.MAX_LISTED_WRITES
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
+    assert len(summary.anomaly_examples[LOST]) == evaluation.MAX_LISTED_WRITES
 
 
 def test_no_write_is_lost_that_waited_for_a_replica(home: Path, tmp_path: Path) -> None:

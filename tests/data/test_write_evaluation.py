@@ -51,27 +51,27 @@ def test_write_in_doubt_may_be_stored_or_missing(tmp_path: Path) -> None:
 def test_only_a_write_in_doubt_may_be_stored_out_of_order(tmp_path: Path) -> None:
     for outcome, expected in ((IN_DOUBT, {}), (OK, {OUT_OF_ORDER: 1})):
         summary = evaluate(history(tmp_path, writes([OK, outcome, OK]), stored([0, 2, 1]), name=outcome))
-        assert summary.troubles == expected
+        assert summary.anomaly_counts == expected
 
 
 def test_longest_time_without_an_acknowledgement_is_reported(tmp_path: Path) -> None:
     records = writes([OK, OK, IN_DOUBT, REFUSED, OK, OK])
     summary = evaluate(history(tmp_path, records, stored([0, 1, 4, 5])))
-    assert summary.silence_s == 3.0
+    assert summary.longest_unacknowledged_s == 3.0
     assert explain(summary)[0].endswith("1 refused; a client had none acknowledged for 3.0 s, from 22:13:22.500Z on")
     assert "had none" not in explain(evaluate(history(tmp_path, acknowledged(9), stored(range(9)), name="steady")))[0]
 
 
 def test_only_the_last_read_back_counts(tmp_path: Path) -> None:
     summary = evaluate(history(tmp_path, acknowledged(4), stored(range(4)), stored([0, 1])))
-    assert summary.troubles == {LOST: 2}
+    assert summary.anomaly_counts == {LOST: 2}
 
 
 def test_only_the_first_lost_writes_are_listed(tmp_path: Path) -> None:
     summary = evaluate(history(tmp_path, acknowledged(5000), stored([])))
-    assert summary.troubles == {LOST: 5000}
-    assert summary.named[LOST] == ["1/0", "1/1", "1/2", "1/3", "1/4"]
-    assert summary.when[LOST] == "22:13:21.500Z to 23:36:40.500Z"
+    assert summary.anomaly_counts == {LOST: 5000}
+    assert summary.anomaly_examples[LOST] == ["1/0", "1/1", "1/2", "1/3", "1/4"]
+    assert summary.anomaly_periods[LOST] == "22:13:21.500Z to 23:36:40.500Z"
 
 
 def test_unknown_unless_writes_span_the_fault(tmp_path: Path) -> None:
@@ -99,5 +99,5 @@ def test_anomaly_counts_match_a_brute_force_count(outcomes: list[Outcome], data:
         REFUSED_BUT_STORED: sum(outcome is REFUSED and occurrences[n] == 1 for n, outcome in enumerate(outcomes)),
         OUT_OF_ORDER: sum(occurrences[n] == 1 and outcomes[n] is OK for n in late),
     }
-    assert summary.troubles == {anomaly: count for anomaly, count in expected_counts.items() if count}
+    assert summary.anomaly_counts == {anomaly: count for anomaly, count in expected_counts.items() if count}
     assert (evaluation.verdict(summary) is Verdict.FAIL) == any(expected_counts.values())

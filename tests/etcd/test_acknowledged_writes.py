@@ -67,4 +67,4 @@ def test_lost_writes_are_reported_when_members_start_from_stale_data(local_etcd:
 
     account, _ = check(url(local_etcd), tmp_path, meanwhile)
     assert evaluation.verdict(account) is Verdict.FAIL
-    assert account.troubles[LOST] >= 50
+    assert account.anomaly_counts[LOST] >= 50

@@ -131,10 +131,10 @@ def test_the_fleet_matrix_has_one_row_per_cluster_and_marks_unknown_results() ->
     losses = {Scenario.POD: ServiceCounts(), Scenario.NODE: node, Scenario.ZONE: ServiceCounts(unknown=2)}
     results = [
         ClusterResult(
-            cluster="calm", services=2, losses={Scenario.POD: ServiceCounts()}, started="2026-01-31T03:00:00.000Z"
+            cluster="calm", services=2, by_scenario={Scenario.POD: ServiceCounts()}, started="2026-01-31T03:00:00.000Z"
         ),
-        ClusterResult(cluster="eu-1", services=40, losses=losses, started="2026-01-31T03:00:00.000Z"),
-        ClusterResult(cluster="gone", trouble="it can't be reached"),
+        ClusterResult(cluster="eu-1", services=40, by_scenario=losses, started="2026-01-31T03:00:00.000Z"),
+        ClusterResult(cluster="gone", error="it can't be reached"),
     ]
     headline, _, head, first, second, _, last = fleet_text.render(results).splitlines()
     assert headline.startswith("In 1 of 2 clusters")

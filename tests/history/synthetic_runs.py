@@ -55,7 +55,7 @@ def nightly_run(
     )
     if out is not None:
         cell = Cell(
-            loss=Scenario.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5
+            scenario=Scenario.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5
         )
         run.matrix = Matrix(rows=[Row(name="shop/cart", owner="team-cart", cells=[cell])])
     run.summarize(exit_code=0)

@@ -59,7 +59,7 @@ def test_a_file_that_is_not_a_run_is_reported_as_a_problem(tmp_path: Path) -> No
     os.mkfifo(tmp_path / "pipe.json")
     run_history = history(tmp_path, RUNS)
     assert len(run_history.runs) == 3
-    assert [Path(problem.partition(":")[0]).name for problem in run_history.problems] == ["other.json", "pipe.json"]
+    assert [Path(problem.partition(":")[0]).name for problem in run_history.read_errors] == ["other.json", "pipe.json"]
 
 
 def test_only_its_owner_can_read_the_index(tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ def test_a_small_change_is_detected_when_variance_is_low() -> None:
     change = shift.latest_shift([*STABLE, *(seconds + 0.25 for seconds in STABLE[:8])])
     assert change is not None
     assert change.slower
-    assert 27 <= change.at <= 33
+    assert 27 <= change.first_run_index <= 33
 
 
 def test_a_stable_series_has_no_shift() -> None:
@@ -30,7 +30,7 @@ def test_one_outlier_is_not_a_regression() -> None:
 def test_a_large_change_is_detected_after_three_runs_with_little_history() -> None:
     change = shift.latest_shift([4.0, 4.1, 3.9, 4.0, 4.2, 9.0, 9.5, 8.9])
     assert change is not None
-    assert (change.at, change.before_s, change.after_s) == (5, 4.0, 9.0)
+    assert (change.first_run_index, change.before_s, change.after_s) == (5, 4.0, 9.0)
 
 
 def test_a_negligible_change_is_ignored() -> None:

@@ -35,7 +35,7 @@ def test_a_finding_absent_from_the_previous_run_is_new(tmp_path: Path) -> None:
 def test_a_run_dated_far_in_the_future_is_ignored(tmp_path: Path) -> None:
     run_history = history(tmp_path, [nightly_run(0), nightly_run(20_000), nightly_run(1)])
     assert [run.started[:10] for run in run_history.runs] == ["2026-03-01", "2026-03-02"]
-    assert "ignored: its start time 2080-" in run_history.problems[0]
+    assert "ignored: its start time 2080-" in run_history.read_errors[0]
 
 
 def test_a_persistent_finding_dates_from_the_first_run_after_the_last_pass(tmp_path: Path) -> None:
@@ -45,7 +45,7 @@ def test_a_persistent_finding_dates_from_the_first_run_after_the_last_pass(tmp_p
         tmp_path, [nightly_run(n, controls=[c]) for n, c in enumerate([failing, PASSING, failing, unknown, failing])]
     )
     assert finding(run_history, CART).status is Status.STILL_FAILING
-    assert run_history.date_of(finding(run_history, CART).since) == "2026-03-03"
+    assert run_history.date_of(finding(run_history, CART).since_run_index) == "2026-03-03"
 
 
 def test_a_finding_that_its_control_no_longer_has_is_fixed(tmp_path: Path) -> None:
@@ -71,7 +71,7 @@ def test_a_run_that_did_not_evaluate_a_control_does_not_fix_its_findings(tmp_pat
 
 def test_a_cell_of_the_matrix_has_a_history(tmp_path: Path) -> None:
     run_history = history(tmp_path, [nightly_run(0, out=False), nightly_run(1, out=True)])
-    cell = trend(run_history, Kind.LOSS, "shop/cart", "node")
+    cell = trend(run_history, Kind.SCENARIO, "shop/cart", "node")
     assert (cell.status, cell.owner, cell.title) == (Status.NEW, "team-cart", "OUT 6 min")
 
 
@@ -90,7 +90,7 @@ def test_a_waiver_that_expires_soon_is_reported_with_its_owner(tmp_path: Path) -
         replica_control(Verdict.WAIVED, CART, PAY, waiver=soon),
         replica_control(Verdict.WAIVED, "Job shop/x", waiver=late),
     ]
-    [expiring] = history(tmp_path, [nightly_run(0, controls=controls)]).expiring
+    [expiring] = history(tmp_path, [nightly_run(0, controls=controls)]).expiring_waivers
     assert (expiring.owner, expiring.expires, expiring.findings) == ("ada", "2026-03-20", 2)
 
 
@@ -124,7 +124,7 @@ def test_a_slower_recovery_is_a_regression_dated_from_its_first_slow_run(tmp_pat
     times = [3.0, 3.1, 2.9, 3.05, 3.0, 2.95, 5.0, 5.1, 4.9]
     run_history = history(tmp_path, [nightly_run(n, takeovers=[seconds]) for n, seconds in enumerate(times)])
     [recovery] = run_history.trends_of_kind(Kind.RECOVERY)
-    assert (recovery.status, run_history.date_of(recovery.since)) == (Status.NEW, "2026-03-07")
+    assert (recovery.status, run_history.date_of(recovery.since_run_index)) == (Status.NEW, "2026-03-07")
     assert wording.gate_failures(run_history, "regression") == [recovery]
 
 
@@ -142,9 +142,9 @@ def test_each_fail_on_level_selects_its_own_trends(tmp_path: Path) -> None:
         tmp_path, [first_run, nightly_run(1, controls=[replica_control(Verdict.FAIL, CART)], out=True)]
     )
     assert [each.subject.kind for each in wording.gate_failures(run_history, "any")] == [
-        Kind.LOSS,
+        Kind.SCENARIO,
         Kind.CONTROL,
         Kind.FINDING,
     ]
-    assert [each.subject.kind for each in wording.gate_failures(run_history, "new")] == [Kind.LOSS]
+    assert [each.subject.kind for each in wording.gate_failures(run_history, "new")] == [Kind.SCENARIO]
     assert wording.gate_failures(run_history, "regression") == []

@@ -70,7 +70,7 @@ def pdb(**spec: Any) -> Manifest:
 def snapshot(*objects: Manifest, live: bool = True) -> Snapshot:
     reader = manifests.Reader()
     for number, document in enumerate(objects, 1):
-        reader.document(document, "objects.yaml", number)
+        reader.add_document(document, "objects.yaml", number)
     parsed = manifests.snapshot(reader)
     assert not parsed.problems, parsed.problems
     return Snapshot(parsed.objects, source="saved", taken=NOON) if live else parsed
@@ -83,4 +83,4 @@ def estimate_matrix(*objects: Manifest, live: bool = True) -> Matrix:
 def cell(scenario: Scenario, *objects: Manifest, live: bool = True) -> Cell:
     """Return the failure matrix cell of shop/web for `scenario`."""
     [row] = [row for row in estimate_matrix(*objects, live=live).rows if row.name == "shop/web"]
-    return next(candidate for candidate in row.cells if candidate.loss is scenario)
+    return next(candidate for candidate in row.cells if candidate.scenario is scenario)

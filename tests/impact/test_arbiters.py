@@ -42,7 +42,9 @@ REPLICA_SET = [member("db", 2, stores_data=True), member("arbiter", 1, stores_da
 )
 def test_an_arbiter_is_not_counted_as_a_replica_and_has_no_row(services: list[Manifest]) -> None:
     rows_by_name = rows(*REPLICA_SET, *services)
-    assert {name: row.about for name, row in rows_by_name.items()} == {"shop/db": "2 pods, 1 more without data"}
+    assert {name: row.backend_summary for name, row in rows_by_name.items()} == {
+        "shop/db": "2 pods, 1 more without data"
+    }
 
 
 def test_a_member_without_data_has_a_row_if_it_has_a_cluster_ip_service() -> None:
@@ -58,4 +60,4 @@ def test_an_arbiter_does_not_replace_the_only_member_with_data() -> None:
     members = [member("db", 1, stores_data=True), member("arbiter", 1, stores_data=False)]
     matrix = estimate_matrix(node("a"), node("b"), *members, service("db", app="web"), *running)
     [row] = [row for row in matrix.rows if row.name == "shop/db"]
-    assert next(cell for cell in row.cells if cell.loss is Scenario.POD).effect is Effect.OUT
+    assert next(cell for cell in row.cells if cell.scenario is Scenario.POD).effect is Effect.OUT

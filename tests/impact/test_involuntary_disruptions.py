@@ -19,7 +19,7 @@ DEFAULT_TOLERATION = {
 
 def test_a_single_replica_is_out_for_its_observed_startup_time() -> None:
     estimate = cell(Scenario.POD, *NODES, *web(1), *pods("a", starts_s=42))
-    assert (estimate.effect, estimate.seconds, estimate.worst) == (Effect.OUT, 42 + 1, "Pod shop/web-0")
+    assert (estimate.effect, estimate.seconds, estimate.worst_case_target) == (Effect.OUT, 42 + 1, "Pod shop/web-0")
     assert estimate.causes[0].controls == ["APP-01"]
 
 
@@ -54,18 +54,23 @@ def test_a_pod_without_a_controller_is_stuck() -> None:
 
 def test_pods_of_a_failed_node_receive_traffic_until_the_node_is_marked_not_ready() -> None:
     estimate = cell(Scenario.NODE, *NODES, *web(3), *pods("a", "b", "b"))
-    assert (estimate.effect, estimate.seconds, estimate.share, estimate.worst) == (Effect.PART, 50, 0.667, "Node b")
+    assert (estimate.effect, estimate.seconds, estimate.share, estimate.worst_case_target) == (
+        Effect.PART,
+        50,
+        0.667,
+        "Node b",
+    )
 
 
 def test_pods_that_share_a_node_are_out_until_they_are_replaced_elsewhere() -> None:
     estimate = cell(Scenario.NODE, *NODES, *web(2), *pods("a", "a", spec=DEFAULT_TOLERATION))
-    assert (estimate.effect, estimate.seconds, estimate.worst) == (Effect.OUT, 50 + 300 + 9, "Node a")
-    assert estimate.over
+    assert (estimate.effect, estimate.seconds, estimate.worst_case_target) == (Effect.OUT, 50 + 300 + 9, "Node a")
+    assert estimate.exceeds_limit
 
 
 def test_pods_that_share_a_zone_are_out_when_it_dies() -> None:
     estimate = cell(Scenario.ZONE, *NODES, *web(2), *pods("b", "c", spec=DEFAULT_TOLERATION))
-    assert (estimate.effect, estimate.worst) == (Effect.OUT, "Zone west")
+    assert (estimate.effect, estimate.worst_case_target) == (Effect.OUT, "Zone west")
     assert cell(Scenario.NODE, *NODES, *web(2), *pods("b", "c")).effect is Effect.PART
 
 
@@ -97,7 +102,7 @@ def test_a_volume_decides_whether_a_pod_can_start_elsewhere(source: dict[str, ob
 
 def test_a_service_without_ready_pods_is_down_now() -> None:
     [row, *others] = estimate_matrix(*NODES, *web(2)).rows
-    assert (row.down, row.cells) == ("no pod is Ready", [])
+    assert (row.down_reason, row.cells) == ("no pod is Ready", [])
     assert row.workloads == ["Deployment shop/web"], "what controls say about it is no advice"
     assert [other.name for other in others if not other.shared] == [], "it has one row"
 
@@ -107,7 +112,7 @@ def test_failover_of_the_controller_manager_delays_the_detection_of_a_node_failu
     lease = shop_object("Lease", "kube-controller-manager", "coordination.k8s.io/v1", spec=lease_spec)
     lease["metadata"]["namespace"] = "kube-system"
     estimate = cell(Scenario.NODE, *NODES, lease, *web(2), *pods("a", "b"))
-    assert (estimate.worst, estimate.seconds) == ("Node a", 50 + 15)
+    assert (estimate.worst_case_target, estimate.seconds) == ("Node a", 50 + 15)
 
 
 @pytest.mark.parametrize(("operations", "effect"), [(["CREATE"], Effect.STUCK), (["DELETE"], Effect.OUT)])

@@ -25,7 +25,7 @@ def test_pods_without_spreading_may_all_be_on_the_failed_node() -> None:
 def test_a_topology_spread_constraint_prevents_a_total_outage_on_node_failure() -> None:
     estimate = cell(Scenario.NODE, *web(2, spec=SPREAD_OVER_NODES), live=False)
     assert (estimate.effect, estimate.share, estimate.possible) == (Effect.PART, 0.5, False)
-    assert not estimate.over, "no change to the manifests can fix it"
+    assert not estimate.exceeds_limit, "no change to the manifests can fix it"
     assert cell(Scenario.ZONE, *web(2, spec=SPREAD_OVER_NODES), live=False).possible
 
 
@@ -41,7 +41,8 @@ def test_services_that_select_the_same_pods_share_one_row() -> None:
 
 def test_control_plane_settings_missing_from_manifests_are_listed_as_assumed() -> None:
     assert (
-        "--node-monitor-grace-period of kube-controller-manager: 50 s" in estimate_matrix(*web(1), live=False).assumed
+        "--node-monitor-grace-period of kube-controller-manager: 50 s"
+        in estimate_matrix(*web(1), live=False).assumed_defaults
     )
 
 
@@ -56,7 +57,7 @@ def test_a_service_that_exposes_only_metrics_is_not_probed() -> None:
     workload, service = web(1)
     service["spec"]["ports"] = [{"name": "http-metrics", "port": 9100}]
     [row] = estimate_matrix(workload, service, live=False).rows
-    assert (row.about, row.probed_as) == ("1 pod, serves only metrics", "")
+    assert (row.backend_summary, row.probed_as) == ("1 pod, serves only metrics", "")
     api_service = shop_object(
         "Service", "api", spec={"selector": {"app": "web"}, "ports": [{"name": "http", "port": 80}]}
     )
@@ -64,6 +65,6 @@ def test_a_service_that_exposes_only_metrics_is_not_probed() -> None:
     ingress = shop_object(
         "Ingress", "web", "networking.k8s.io/v1", spec={"defaultBackend": {"service": {"name": "web"}}}
     )
-    assert estimate_matrix(workload, service, ingress, live=False).rows[0].about == "1 pod", (
+    assert estimate_matrix(workload, service, ingress, live=False).rows[0].backend_summary == "1 pod", (
         "an Ingress routes clients to it"
     )

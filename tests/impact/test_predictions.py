@@ -76,7 +76,7 @@ def judged(cell: Cell, observed: MeasuredImpact) -> CellResult:
 
 
 def test_durations_agree_within_a_factor_of_two() -> None:
-    cell = Cell(loss=Scenario.NODE, effect=Effect.OUT, seconds=10)
+    cell = Cell(scenario=Scenario.NODE, effect=Effect.OUT, seconds=10)
     assert judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=19)).near
     assert judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=6)).near
     assert not judged(cell, MeasuredImpact(effect=Effect.OUT, seconds=22)).near
@@ -84,7 +84,7 @@ def test_durations_agree_within_a_factor_of_two() -> None:
 
 
 def test_an_unmeasured_cell_is_counted_and_is_not_correct() -> None:
-    unmeasured = judged(Cell(loss=Scenario.NODE, effect=Effect.OK), MeasuredImpact(trouble="the prober ended"))
+    unmeasured = judged(Cell(scenario=Scenario.NODE, effect=Effect.OK), MeasuredImpact(trouble="the prober ended"))
     record = page.Record(when="", command="", timings="", kubernetes="", machine="")
     total = page.Run(records=[record], cells=[unmeasured]).total
     assert (total.cells, total.right, total.good) == (1, 0, False)
@@ -92,8 +92,8 @@ def test_an_unmeasured_cell_is_counted_and_is_not_correct() -> None:
 
 def test_a_cell_is_tested_only_by_a_failure_of_its_worst_case_target() -> None:
     cells = [
-        Cell(loss=Scenario.NODE, effect=Effect.OUT, worst="Node a"),
-        Cell(loss=Scenario.ZONE, effect=Effect.OK),
+        Cell(scenario=Scenario.NODE, effect=Effect.OUT, worst_case_target="Node a"),
+        Cell(scenario=Scenario.ZONE, effect=Effect.OK),
     ]
     matrix = Matrix(rows=[Row(name="shop/web", cells=cells)])
     for scenario, failed_target, tested in (
@@ -104,7 +104,7 @@ def test_a_cell_is_tested_only_by_a_failure_of_its_worst_case_target() -> None:
     ):
         lost = ScenarioRun(loss=scenario, what=failed_target, rows={"web": "shop/web"})
         comparisons = evaluation.evaluate_cells(matrix, lost, {"shop/web": MeasuredImpact(effect=Effect.OK)})
-        assert [entry.cell.loss for entry in comparisons] == tested
+        assert [entry.cell.scenario for entry in comparisons] == tested
 
 
 @pytest.mark.parametrize(("proven", "killed"), [(False, False), (True, True), (True, False)])

@@ -30,7 +30,7 @@ def cluster(broken: Manifest, *nodes: str) -> Snapshot:
 
 
 def cells(objects: Snapshot) -> dict[Scenario, Cell]:
-    return {cell.loss: cell for cell in matrix.estimate_matrix(objects, profile.load("kubeadm")).rows[0].cells}
+    return {cell.scenario: cell for cell in matrix.estimate_matrix(objects, profile.load("kubeadm")).rows[0].cells}
 
 
 @pytest.mark.parametrize("scenario", [Scenario.DRAIN, Scenario.UPGRADE])
@@ -62,5 +62,5 @@ def test_a_what_if_change_keeps_the_cell_unknown() -> None:
 def test_manifests_are_estimated_in_the_same_way(namespace: str, effect: Effect) -> None:
     reader = manifests.Reader()
     for document in (*web(2), pdb(maxUnavailable=1), undecodable_pdb(namespace)):
-        reader.document(document, "objects.yaml", 1)
+        reader.add_document(document, "objects.yaml", 1)
     assert cells(manifests.snapshot(reader))[Scenario.DRAIN].effect is effect

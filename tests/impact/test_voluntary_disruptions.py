@@ -12,7 +12,7 @@ NODES = [node("a"), node("b")]
 
 def test_a_drain_without_a_pdb_evicts_all_pods_of_the_node_at_once() -> None:
     estimate = cell(Scenario.DRAIN, *NODES, *web(2), *pods("a", "a"))
-    assert (estimate.effect, estimate.seconds, estimate.worst) == (Effect.OUT, 9, "Node a")
+    assert (estimate.effect, estimate.seconds, estimate.worst_case_target) == (Effect.OUT, 9, "Node a")
     assert cell(Scenario.DRAIN, *NODES, *web(2), *pods("a", "a"), pdb(maxUnavailable=1)).effect is Effect.OK
 
 

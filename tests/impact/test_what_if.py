@@ -22,7 +22,7 @@ def cell_after_change(cluster: Snapshot, change: str, scenario: Scenario) -> Cel
         what_if.apply_changes(cluster, what_if.parse_changes(change)), profile.load("kubeadm")
     )
     [row] = [row for row in estimate.rows if row.name == "shop/web"]
-    return next(cell for cell in row.cells if cell.loss is scenario)
+    return next(cell for cell in row.cells if cell.scenario is scenario)
 
 
 def test_a_second_replica_is_placed_on_another_node_and_prevents_a_total_outage() -> None:
@@ -85,5 +85,5 @@ def test_the_cells_that_change_are_named() -> None:
         what_if.apply_changes(cluster, what_if.parse_changes("shop/web replicas=2")), kubeadm
     )
     change = WhatIf(changes=["shop/web replicas=2"], rows=changed.rows)
-    estimate = msgspec.structs.replace(matrix.estimate_matrix(cluster, kubeadm), supposed=change)
+    estimate = msgspec.structs.replace(matrix.estimate_matrix(cluster, kubeadm), what_if=change)
     assert "shop/web, pod dies: OUT 9 s → ok" in matrix_report.what_if_changes(estimate)

@@ -42,10 +42,14 @@ def test_dry_run_of_every_experiment_names_its_victims_and_changes_nothing(
     assert {node.name: lab.boot_id(node.name) for node in lab.nodes()} == boots
     assert sorted((p.metadata.uid, p.restarts) for p in context.app_pods()) == pods
     assert not (state_directory() / "undo").exists()
-    empty_plans = [aim for aim, plan in plans.items() if not plan.would and not plan.refusals]
+    empty_plans = [aim for aim, plan in plans.items() if not plan.planned_action and not plan.refusals]
     assert empty_plans == []
     # the Prometheus that watches from beside the cluster is on no node and in no namespace
     object_names = {node.name for node in lab.nodes()} | {balancer.name for balancer in lab.balancers()}
     object_names |= {"reference", "kube-system", "evenkeel", "Prometheus"}
-    vague = [aim for aim, plan in plans.items() if plan.would and not any(name in plan.would for name in object_names)]
+    vague = [
+        aim
+        for aim, plan in plans.items()
+        if plan.planned_action and not any(name in plan.planned_action for name in object_names)
+    ]
     assert vague == [], "a plan names a node, or an object with its namespace"

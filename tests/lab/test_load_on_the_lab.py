@@ -19,14 +19,14 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 def run_load_scenario(lab: Lab, folder: Path, name: str, variant: str = "") -> Result:
     settings = experiments.settings_for(lab, allow_disruption=True, run_directory=str(folder))
     result = runner.run(name, settings, variant)
-    assert result.figures, result.reason
+    assert result.metrics, result.reason
     namespaces = Rest.for_cluster(lab).request("GET", "/api/v1/namespaces").decode()
     assert "evenkeel-load-" not in namespaces, "the play's namespace must be gone"
     return result
 
 
 def figures(result: Result, name: str) -> list[LoadMetric]:
-    return [f for f in result.figures if f.name == name]
+    return [f for f in result.metrics if f.name == name]
 
 
 def test_graceful_pods_are_scaled_without_losing_a_request(lab: Lab, tmp_path: Path) -> None:
@@ -49,7 +49,7 @@ def test_a_naive_rolling_update_loses_requests(lab: Lab, tmp_path: Path) -> None
 def test_pods_without_requests_are_never_scaled(lab: Lab, tmp_path: Path) -> None:
     result = run_load_scenario(lab, tmp_path, "autoscaling", "no-requests")
     (decision,) = figures(result, "decision")
-    assert decision.never
+    assert decision.never_happened
     assert decision.verdict == "fail"
 
 

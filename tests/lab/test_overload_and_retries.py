@@ -14,7 +14,7 @@ BUSY_HOST_MARGIN_S = 2.0
 
 
 def verdicts(result: Result) -> dict[str, str]:
-    return {f.name: f.verdict for f in result.figures if f.budget is not None}
+    return {f.name: f.verdict for f in result.metrics if f.budget is not None}
 
 
 def test_gateway_with_limits_sheds_load_and_serves_core_requests(lab: Lab, tmp_path: Path) -> None:
@@ -40,8 +40,8 @@ def test_gateway_without_limits_fails_core_requests_under_overload(lab: Lab, tmp
 def test_idempotency_keys_prevent_duplicate_orders_during_failures(lab: Lab, tmp_path: Path) -> None:
     result = run_load_scenario(lab, tmp_path, "retries")
     assert verdicts(result) == {"lost": "pass", "doubled": "pass", "given-up": "pass"}, result.reason
-    assert sum(m.what.startswith("F-02") for m in result.moments) == 4
-    assert sum(m.what.startswith("F-04") for m in result.moments) == 1
+    assert sum(m.what.startswith("F-02") for m in result.events) == 4
+    assert sum(m.what.startswith("F-04") for m in result.events) == 1
     assert all(n.power == "on" for n in lab.nodes()), "the node that was switched off is on again"
 
 

@@ -24,7 +24,7 @@ from evenkeel.clusters.systems import SystemAccess
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.catalogue import systems, with_dependencies
-from evenkeel.lab.systems.system import ElectingSystem, System
+from evenkeel.lab.systems.system import LeaderElectedSystem, System
 from evenkeel.timing.waiting import attempts
 from tests.lab.example import continuous_requests, status
 from tests.lab.killing import steady
@@ -187,7 +187,7 @@ def test_no_acknowledged_order_is_lost_when_the_leader_of_the_database_dies(lab:
             acknowledged.add(client.order(LEADERLESS_S)["id"])
 
     database = systems()["postgresql"]
-    assert isinstance(database, ElectingSystem)
+    assert isinstance(database, LeaderElectedSystem)
     path = f"/api/v1/namespaces/{access.namespace}/pods/{database.leader(access)}"
     with ThreadPoolExecutor() as pool:
         buying = pool.submit(buy)

@@ -18,7 +18,7 @@ from evenkeel.kube import pod_stream
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.catalogue import find, leader_based_systems
 from evenkeel.lab.systems.system import System
-from evenkeel.lab.systems.volumes import FOLDER
+from evenkeel.lab.systems.volumes import HOST_PATH_ROOT
 from evenkeel.result.base_types import Verdict
 from tests.data.checking import check, wait_for_writes
 from tests.lab.example import kubectl
@@ -47,7 +47,7 @@ def test_system_elects_a_new_leader_in_time_when_its_leader_is_killed(lab: Lab, 
     assert result.proof.before != result.proof.after
     probed = {name} if leader_based_systems()[name].probe else set()
     assert {*probed, "app", "api-write"} <= {target.name for target in result.targets if target.requests}
-    followed = [check for check in result.checks if check.name == teardown.DATA]
+    followed = [check for check in result.checks if check.name == teardown.DATA_CHECK_NAME]
     assert bool(followed) == (leader_based_systems()[name].write_check_suffix is not None)
 
 
@@ -70,7 +70,7 @@ def test_deleted_database_is_restored_from_its_backup(lab: Lab) -> None:
         sql("create database orders;\n\\c orders\ncreate table orders as select generate_series(1, 1000) as number;")
         kubectl(lab, "create", "job", "--from=cronjob/postgresql-backup", "backup", there)
         kubectl(lab, "wait", "--for=condition=complete", "--timeout=90s", "job/backup", there)
-        saved = lab.exec("worker-1", ["sh", "-c", f"cat {FOLDER}/reference-postgresql-backup/*.sql"]).stdout
+        saved = lab.exec("worker-1", ["sh", "-c", f"cat {HOST_PATH_ROOT}/reference-postgresql-backup/*.sql"]).stdout
         sql("drop database orders;")
         sql(saved)
         assert sql("\\c orders\nselect sum(number) from orders;").splitlines()[-1] == "500500"

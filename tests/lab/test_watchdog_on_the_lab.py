@@ -18,7 +18,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
 from evenkeel.safety.journal import Journal
-from evenkeel.safety.lease import NAME
+from evenkeel.safety.lease import LEASE_NAME
 from evenkeel.safety.run_namespace import NAMESPACE
 from tests.lab.waiting import wait
 
@@ -70,7 +70,7 @@ def broken(lab: Lab, runner: subprocess.Popen[bytes], state: Path) -> list[str]:
 
 def leased(rest: Rest) -> bool:
     try:
-        rest.request("GET", f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/{NAME}")
+        rest.request("GET", f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/{LEASE_NAME}")
     except RestError as error:
         if error.status == 404:
             return False

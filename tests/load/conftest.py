@@ -36,7 +36,7 @@ def settings(simulated: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.Mo
         cluster="kubeconfig",
         kubeconfig=str(simulated.kubeconfig(tmp_path)),
         context="fake",
-        confirmed=True,
+        context_named_by_user=True,
         allow_disruption=True,
         run_directory=str(tmp_path / "run"),
     )

@@ -47,7 +47,7 @@ def evaluate_metrics(
 
 
 def map_samples(recording: Recording, change: Callable[[WorkloadSample], WorkloadSample], track: int = 0) -> Recording:
-    recording.tracks[track].looks = [change(sample) for sample in recording.tracks[track].looks]
+    recording.tracks[track].workload_samples = [change(sample) for sample in recording.tracks[track].workload_samples]
     return recording
 
 
@@ -89,10 +89,12 @@ def test_tighter_limit_in_the_profile_fails_the_metric() -> None:
 def test_autoscaler_that_never_scales_fails() -> None:
     idle = map_samples(
         load_recording("autoscaling"),
-        lambda sample: msgspec.structs.replace(sample, wanted=2, decided=2, pods=sample.pods[:2]),
+        lambda sample: msgspec.structs.replace(
+            sample, desired_replicas=2, hpa_desired_replicas=2, pods=sample.pods[:2]
+        ),
     )
     metrics = metrics_by_name(idle, "autoscaling")
-    assert (metrics["decision"].verdict, metrics["decision"].never) == ("fail", True)
+    assert (metrics["decision"].verdict, metrics["decision"].never_happened) == ("fail", True)
     assert metrics["shrunk"].verdict != "pass", "what never grew has not shrunk either"
 
 
@@ -100,7 +102,7 @@ def test_latency_that_stays_high_fails() -> None:
     slow = load_recording("autoscaling")
     for second in slow.subject.seconds:
         second.latency = {180: second.ok}  # 6.5 s
-    assert metrics_by_name(slow, "autoscaling")["latency-back"].never
+    assert metrics_by_name(slow, "autoscaling")["latency-back"].never_happened
 
 
 def test_request_lost_during_scale_down_fails_only_that_control() -> None:
@@ -111,11 +113,15 @@ def test_request_lost_during_scale_down_fails_only_that_control() -> None:
 
 
 def test_flapping_replica_count_fails() -> None:
-    last = load_recording("autoscaling").subject.looks[-1].at
+    last = load_recording("autoscaling").subject.workload_samples[-1].at
 
     def flap(sample: WorkloadSample) -> WorkloadSample:
         late = last - sample.at < 30
-        return msgspec.structs.replace(sample, wanted=4 if int(last - sample.at) % 10 < 5 else 2) if late else sample
+        return (
+            msgspec.structs.replace(sample, desired_replicas=4 if int(last - sample.at) % 10 < 5 else 2)
+            if late
+            else sample
+        )
 
     turns = metrics_by_name(map_samples(load_recording("autoscaling"), flap), "autoscaling")["turns"]
     assert turns.verdict == "fail"
@@ -132,7 +138,7 @@ def test_one_sample_with_too_few_ready_pods_fails() -> None:
 
 def test_one_sample_with_too_many_pods_fails() -> None:
     sample_numbers = iter(range(1000))
-    more = tuple(PodSample(name=f"more-{n}", ready=False, leaving=False) for n in range(2))
+    more = tuple(PodSample(name=f"more-{n}", ready=False, terminating=False) for n in range(2))
     crowded = map_samples(
         load_recording("rolling-update"),
         lambda sample: (
@@ -143,7 +149,7 @@ def test_one_sample_with_too_many_pods_fails() -> None:
 
 
 def test_terminating_pods_are_not_counted() -> None:
-    gone = tuple(PodSample(name=f"gone-{n}", ready=False, leaving=True) for n in range(5))
+    gone = tuple(PodSample(name=f"gone-{n}", ready=False, terminating=True) for n in range(5))
     leaving = map_samples(
         load_recording("rolling-update"), lambda sample: msgspec.structs.replace(sample, pods=sample.pods + gone)
     )
@@ -154,11 +160,13 @@ def test_pods_of_a_replicaset_scaled_to_zero_are_not_counted() -> None:
     """The last pod of a superseded revision can be sampled together with the first pod of the next one."""
 
     def superseded(sample: WorkloadSample) -> WorkloadSample:
-        more = tuple(PodSample(name=f"more-{n}", ready=False, leaving=False, revision="overtaken") for n in range(2))
-        return msgspec.structs.replace(sample, pods=sample.pods + more, asked={"overtaken": 0})
+        more = tuple(
+            PodSample(name=f"more-{n}", ready=False, terminating=False, revision="overtaken") for n in range(2)
+        )
+        return msgspec.structs.replace(sample, pods=sample.pods + more, replicas_by_revision={"overtaken": 0})
 
     def still_desired(sample: WorkloadSample) -> WorkloadSample:
-        return msgspec.structs.replace(superseded(sample), asked={"overtaken": 2})
+        return msgspec.structs.replace(superseded(sample), replicas_by_revision={"overtaken": 2})
 
     assert (
         metrics_by_name(map_samples(load_recording("rolling-update"), superseded), "rolling-update")[
@@ -176,7 +184,7 @@ def test_pods_of_a_replicaset_scaled_to_zero_are_not_counted() -> None:
 
 def test_traffic_to_a_bad_revision_fails() -> None:
     def served(sample: WorkloadSample) -> WorkloadSample:
-        return msgspec.structs.replace(sample, serving=frozenset(p.name for p in sample.pods))
+        return msgspec.structs.replace(sample, ready_endpoints=frozenset(p.name for p in sample.pods))
 
     assert (
         metrics_by_name(map_samples(load_recording("rolling-update"), served), "rolling-update")["kept-out"].verdict
@@ -192,7 +200,7 @@ def test_unchanged_throughput_fails() -> None:
 
 
 def test_restart_of_a_neighbouring_service_fails() -> None:
-    middle = load_recording("apart").tracks[1].looks[20].at
+    middle = load_recording("apart").tracks[1].workload_samples[20].at
 
     def rolled(sample: WorkloadSample) -> WorkloadSample:
         new = tuple(msgspec.structs.replace(p, name=f"{p.name}-new") for p in sample.pods)
@@ -211,5 +219,5 @@ def test_empty_recording_never_passes() -> None:
         empty = load_recording(name)
         for track in empty.tracks:
             track.seconds = []
-            track.looks = []
+            track.workload_samples = []
         assert verdict(list(metrics_by_name(empty, name).values()))[0] != "pass", name

@@ -28,11 +28,15 @@ def hpa(target: str) -> dict[str, object]:
 @pytest.fixture
 def existing_service_settings(settings: Settings, service: LocalServer, monkeypatch: pytest.MonkeyPatch) -> Settings:
     monkeypatch.setattr(KubeconfigCluster, "node_port_url", lambda self, port: None)
-    for name, seconds in (("OWN_WARM_S", 1.0), ("OWN_HOLD_S", 3.0), ("OWN_COOL_S", 1.0)):
+    for name, seconds in (
+        ("OWN_SERVICE_WARMUP_S", 1.0),
+        ("OWN_SERVICE_PEAK_DURATION_S", 3.0),
+        ("OWN_SERVICE_COOLDOWN_S", 1.0),
+    ):
         monkeypatch.setattr(f"evenkeel.load.scenarios.autoscaling.{name}", seconds)
     # On a busy test machine, one late second out of five would make the verdict unknown.
     monkeypatch.setattr("evenkeel.load.generator.MAX_TIMER_LAG_S", 60.0)
-    monkeypatch.setattr("evenkeel.load.recording.MAX_MISSING_S", 60)
+    monkeypatch.setattr("evenkeel.load.recording.MAX_UNRECORDED_TRAFFIC_S", 60)
     return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"), load_peak=50.0, load_base=10.0)
 
 

@@ -8,7 +8,7 @@ from evenkeel.load.operations import Operation, count_outcomes, read
 
 
 def order(key: str, acknowledged: bool = True, tries: int = 1) -> Operation:
-    return Operation(key=key, acknowledged=acknowledged, tries=tries)
+    return Operation(key=key, acknowledged=acknowledged, attempts=tries)
 
 
 def test_an_acknowledged_order_that_is_missing_is_lost() -> None:

@@ -70,10 +70,10 @@ def place_orders(shop: Shop, record: Path, retry_for_s: float = 20) -> list[oper
         peak=10,
         per_user=2,
         hold=3,
-        parameters={"ledger": retries.LEDGER, "timeout": 2, "patience": retry_for_s},
+        parameters={"ledger": retries.LEDGER_FILE, "timeout": 2, "patience": retry_for_s},
     )
     LocustProcess(traffic, record).wait()
-    return operations.read(record / retries.LEDGER)
+    return operations.read(record / retries.LEDGER_FILE)
 
 
 def test_every_order_is_eventually_acknowledged_and_duplicates_are_counted(shop: Shop, tmp_path: Path) -> None:
@@ -91,4 +91,4 @@ def test_order_that_always_fails_is_retried_and_logged_as_unacknowledged(shop: S
     orders = place_orders(shop, tmp_path, retry_for_s=1.5)
     assert orders
     assert not any(order.acknowledged for order in orders)
-    assert sum(order.tries for order in orders) > len(orders)
+    assert sum(order.attempts for order in orders) > len(orders)

@@ -104,7 +104,7 @@ def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, flo
         peak=20,
         per_user=2,
         hold=10,
-        parameters={"ledger": retries.LEDGER, "timeout": 2, "patience": 20},
+        parameters={"ledger": retries.LEDGER_FILE, "timeout": 2, "patience": 20},
     )
     service = start()
     locust = LocustProcess(traffic, folder / "record")
@@ -120,7 +120,9 @@ def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, flo
         locust.stop()
         service.kill()
         service.wait()
-    return operations.count_outcomes(operations.read(folder / "record" / retries.LEDGER), list(store.orders.values()))
+    return operations.count_outcomes(
+        operations.read(folder / "record" / retries.LEDGER_FILE), list(store.orders.values())
+    )
 
 
 def test_idempotent_service_stores_every_order_once(store: Store, tmp_path: Path) -> None:

@@ -18,25 +18,25 @@ def traffic_stats(
     return TrafficStats(
         t=t,
         users=1,
-        asked=float(ok + failed),
+        planned_requests=float(ok + failed),
         ok=ok,
         failed=failed,
         latency={bucket: ok} if ok else {},
-        slow={slow: failed} if failed else {},
+        failed_latency={slow: failed} if failed else {},
         statuses={int(status[1:]): count for status, count in statuses.items()},
         errors={},
         cpu=0.1,
-        lag=0.0,
+        timer_lag_s=0.0,
     )
 
 
 def overload_recording(
     core: TrafficStats, bulk: TrafficStats, fragile: TrafficStats, ready: int = 2, restarts: float = 0
 ) -> Recording:
-    pods = tuple(PodSample(name=f"kiosk-{n}", ready=n < ready, leaving=False) for n in range(2))
+    pods = tuple(PodSample(name=f"kiosk-{n}", ready=n < ready, terminating=False) for n in range(2))
     return Recording(
         tracks=[
-            ServiceRecording(name="core", seconds=[core], looks=[WorkloadSample(at=10.5, pods=pods)]),
+            ServiceRecording(name="core", seconds=[core], workload_samples=[WorkloadSample(at=10.5, pods=pods)]),
             ServiceRecording(name="bulk", seconds=[bulk]),
             ServiceRecording(name="fragile", seconds=[fragile]),
         ],

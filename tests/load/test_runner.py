@@ -52,15 +52,15 @@ def test_scenario_is_evaluated_and_leaves_nothing(
     name: str, simulated: SimulatedCluster, service: LocalServer, settings: Settings
 ) -> None:
     result = runner.run(name, settings)
-    assert result.figures, result.reason
-    for metric in result.figures:
+    assert result.metrics, result.reason
+    for metric in result.metrics:
         if metric.name.endswith("errors"):
             assert metric.verdict == "pass", explain(metric)
     clean_up(settings)
     assert leftovers(simulated) == []
     assert locust_processes() == []
     assert result.series[0].points
-    assert result.moments[0].kind == "load"
+    assert result.events[0].kind == "load"
 
 
 def test_load_tests_of_a_run_share_a_namespace_and_leave_none(
@@ -82,7 +82,7 @@ def test_failed_requests_fail_the_errors_metric(
     simulated._respond = lambda m, p, q, b: (fail_after_scaling(m, p), original_handler(m, p, q, b))[1]  # type: ignore[method-assign,func-returns-value]
     result = runner.run("manual-scaling", settings)
     assert result.verdict in ("fail", "unknown")
-    errors = next(f for f in result.figures if f.name == "errors")
+    errors = next(f for f in result.metrics if f.name == "errors")
     assert errors.verdict == "fail"
     assert "503" in errors.why
 

@@ -13,8 +13,8 @@ VERY_SLOW = 215  # a bucket: 36 s
 
 
 def sample(at: float, ready: int, wanted: int | None = None) -> WorkloadSample:
-    pods = tuple(PodSample(name=f"pod-{n}", ready=True, leaving=False) for n in range(ready))
-    return WorkloadSample(at=at, wanted=ready if wanted is None else wanted, pods=pods)
+    pods = tuple(PodSample(name=f"pod-{n}", ready=True, terminating=False) for n in range(ready))
+    return WorkloadSample(at=at, desired_replicas=ready if wanted is None else wanted, pods=pods)
 
 
 def scale_to_zero_verdict(*, lost: int = 0, bucket: int = SLOW, pods_before: int = 0, recovered: float = 30.0) -> str:
@@ -23,7 +23,7 @@ def scale_to_zero_verdict(*, lost: int = 0, bucket: int = SLOW, pods_before: int
             ServiceRecording(
                 name="sleeper",
                 seconds=[traffic_stats(11, 8, lost, bucket, s200=8), traffic_stats(12, 8, s200=8)],
-                looks=[sample(10.5, pods_before), sample(12.5, 1)],
+                workload_samples=[sample(10.5, pods_before), sample(12.5, 1)],
             )
         ],
         marks=[
@@ -55,7 +55,9 @@ def other_metrics_verdict(*samples: WorkloadSample, recovered: float | None = 80
     marks = [TimelineMark(at=10.0, kind="load", what=""), TimelineMark(at=60.0, kind="ended", what="")]
     if recovered is not None:
         marks.append(TimelineMark(at=recovered, kind="recovered", what=""))
-    service = ServiceRecording(name="subject", seconds=[traffic_stats(20, 25, failed, s200=25)], looks=list(samples))
+    service = ServiceRecording(
+        name="subject", seconds=[traffic_stats(20, 25, failed, s200=25)], workload_samples=list(samples)
+    )
     recording = Recording(tracks=[service], marks=marks)
     return verdict(evaluate_metrics(recording, "other-metrics"))[0]
 

@@ -53,7 +53,7 @@ def test_every_request_is_recorded(tmp_path: Path) -> None:
     stats = locust.seconds()
     assert sum(s.ok for s in stats) == server.connections, "each request has a connection of its own"
     assert 100 <= server.connections <= 180  # 20 + 2 × 60 + 20
-    assert max(s.asked for s in stats) == 60
+    assert max(s.planned_requests for s in stats) == 60
     assert started_at < stats[0].t + 1
     assert stats[-1].t < time.monotonic()
     assert not locust.alive

@@ -11,14 +11,14 @@ from evenkeel.load.seconds import TrafficStats
 
 
 def _stats(t: int, cpu: float = 0.2, lag: float = 0.01) -> TrafficStats:
-    return TrafficStats(t=t, users=10, asked=50, ok=50, latency={0: 50}, cpu=cpu, lag=lag)
+    return TrafficStats(t=t, users=10, planned_requests=50, ok=50, latency={0: 50}, cpu=cpu, timer_lag_s=lag)
 
 
 def test_stats_of_two_processes_for_the_same_second_are_summed(tmp_path: Path) -> None:
     (tmp_path / "1.jsonl").write_text('{"t":7,"users":2,"asked":10,"ok":9,"failed":1,"latency":{"0":9},"cpu":0.5}\n')
     (tmp_path / "2.jsonl").write_text('{"t":7,"users":3,"asked":15,"ok":15,"latency":{"14":15},"cpu":0.7}\n{"t":8,"us')
     stats = seconds.read(tmp_path)
-    assert [(s.t, s.users, s.asked, s.ok, s.failed, s.cpu) for s in stats] == [(7, 5, 25.0, 24, 1, 0.7)]
+    assert [(s.t, s.users, s.planned_requests, s.ok, s.failed, s.cpu) for s in stats] == [(7, 5, 25.0, 24, 1, 0.7)]
     assert stats[0].quantile(0.3) == pytest.approx(0.001)
     assert stats[0].quantile(0.99) == pytest.approx(0.002, rel=0.03)
 

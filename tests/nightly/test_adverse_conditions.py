@@ -98,7 +98,7 @@ def test_api_server_that_always_throttles_exits_with_code_4(tmp_path: Path) -> N
     with server.serving(tmp_path, {"": busy}) as kubeconfig:
         done = run("audit", "--kubeconfig", kubeconfig)
     assert done.returncode == 4
-    assert "does not serve: temporarily unavailable (429): Too many requests" in last_line(done)
+    assert "refused to list nodes: temporarily unavailable (429): Too many requests" in last_line(done)
 
 
 def test_unreadable_cluster_exits_with_code_4(tmp_path: Path) -> None:

@@ -131,7 +131,7 @@ def test_every_command_works_without_a_checkout(program: Path, project: Path, ar
 
 def test_wheel_includes_the_lab_data_files(program: Path, project: Path) -> None:
     """Scripts, manifests, templates, lock files and Go modules, as many as here; nothing is started."""
-    lab = products.MODULES.parents[1]
+    lab = products.GO_MODULES_DIR.parents[1]
     expected_count = sum(1 for pattern in ("**/go.sum", "**/*.go", "**/*.j2") for _ in lab.glob(pattern))
     code = """
 import sys
@@ -143,9 +143,9 @@ from evenkeel.lab.artifacts import products
 from evenkeel.lab.artifacts.extras import catalogue, envoy
 from evenkeel.load.manifests import manifest
 
-files = [node._BOOT_SCRIPT, balancers._BOOT_SCRIPT, envoy.LOCK]
+files = [node._BOOT_SCRIPT, balancers._BOOT_SCRIPT, envoy.REQUIREMENTS_LOCK_FILE]
 for pattern in ("**/go.sum", "**/*.go", "**/*.j2"):
-    files += products.MODULES.parents[1].glob(pattern)
+    files += products.GO_MODULES_DIR.parents[1].glob(pattern)
 assert len(files) == 3 + int(sys.argv[1]) and all(Path(file).stat().st_size for file in files), files
 assert catalogue.EXTRAS
 assert manifest("subject", "shop")

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from evenkeel.prober.outage import (
-    NOT_SENT,
+    NOT_SENT_REASON,
     REFERENCE_FAILED,
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
@@ -131,7 +131,7 @@ def test_inconclusive_probes_widen_the_upper_bound(symbol: str) -> None:
     assert result.error_bar == result.at_most == pytest.approx(2.05)
     [hole] = result.holes
     assert hole.length == pytest.approx(2.0)
-    assert hole.reason == {"s": NOT_SENT, "_": NOT_SENT, "c": "responses came from a cache"}[symbol]
+    assert hole.reason == {"s": NOT_SENT_REASON, "_": NOT_SENT_REASON, "c": "responses came from a cache"}[symbol]
 
 
 @pytest.mark.parametrize(("text", "length"), [("....." + 20 * "_", 1.0), (20 * "_" + ".....", 1.0), (20 * "_", 1.0)])

@@ -18,7 +18,7 @@ import psutil
 import pytest
 
 from evenkeel.prober.config import Config, Target
-from evenkeel.prober.http import FROM_CACHE
+from evenkeel.prober.http import CACHE_HIT_HEADER_PATTERN
 from evenkeel.prober.outage import compute_outage, find_stalls
 from evenkeel.prober.prober import Prober, ProberError
 from evenkeel.prober.sample import Outcome, Sample, SamplesError, read
@@ -260,7 +260,9 @@ def test_response_without_the_expected_text_is_a_content_failure(
     ],
 )
 def test_cached_responses_are_detected_by_their_headers(header: str, cached: bool) -> None:
-    assert (FROM_CACHE.search(f"http/1.1 200 ok\r\n{header}\r\n\r\n".lower().encode()) is not None) is cached
+    assert (
+        CACHE_HIT_HEADER_PATTERN.search(f"http/1.1 200 ok\r\n{header}\r\n\r\n".lower().encode()) is not None
+    ) is cached
 
 
 def test_file_without_a_samples_header_is_rejected(tmp_path: Path) -> None:

@@ -106,7 +106,7 @@ def test_request_matches_the_one_that_curl_sends(send: Send, body: str) -> None:
     headers = {"host": "shop.example", "Content-Type": "application/json", "accept": "text/plain"}
     with http_server() as (port, requests):
         url = f"http://ann:p%40ss@127.0.0.1:{port}/a%20b?x=1&y=$(HOME)"
-        assert send(url, method="PUT", headers=headers, body=body, numbered=False) is Outcome.OK
+        assert send(url, method="PUT", headers=headers, body=body, substitute_seq=False) is Outcome.OK
         assert curl(url, "-XPUT", "-HExpect:", "--data-raw", body, *(f"-H{k}: {v}" for k, v in headers.items()))
     probe_request, curl_request = requests
     del curl_request.headers["user-agent"]

@@ -36,7 +36,7 @@ def test_a_counter_increase_has_the_times_of_the_samples_before_and_after_it() -
 
 
 def test_a_counter_reset_counts_from_zero() -> None:
-    assert [step.by for step in counter_increases(series((0, 100), (1, 2), (2, 3)), begin=0)] == [2, 1]
+    assert [step.amount for step in counter_increases(series((0, 100), (1, 2), (2, 3)), begin=0)] == [2, 1]
 
 
 def test_a_series_that_appears_after_the_beginning_was_zero_before() -> None:

@@ -120,7 +120,10 @@ def small(result: Result) -> Result:
     """Return the result without timelines, samples and all but the longest outage window."""
     targets = [
         msgspec.structs.replace(
-            target, timeline=[], samples=None, windows=sorted(target.windows, key=lambda w: -w.duration_s)[:1]
+            target,
+            timeline=[],
+            samples=None,
+            outage_windows=sorted(target.outage_windows, key=lambda w: -w.duration_s)[:1],
         )
         for target in result.targets
     ]

@@ -11,10 +11,10 @@ from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.snapshot.snapshot import Snapshot
 
 CHECK_OF_CONTROL = {
-    "REC-40": audits.NAME,
-    "REC-41": acknowledged_writes.NAME,
-    "REC-42": single_leader.NAME,
-    "REC-46": coupled_restarts.NAME,
+    "REC-40": audits.CHECK_NAME,
+    "REC-41": acknowledged_writes.CHECK_NAME,
+    "REC-42": single_leader.CHECK_NAME,
+    "REC-46": coupled_restarts.CHECK_NAME,
 }
 each = pytest.mark.parametrize(("control", "name"), CHECK_OF_CONTROL.items())
 

@@ -33,9 +33,9 @@ def autoscaling_load() -> Load:
         verdict=Verdict.PASS,
         reason="3 of 3 within their limits",
         started="2026-01-31T09:40:00.000Z",
-        zero="2026-01-31T09:40:12.000Z",
+        time_origin="2026-01-31T09:40:12.000Z",
         finished="2026-01-31T09:42:40.000Z",
-        moments=[
+        events=[
             LoadEvent(t_s=0, kind="load", what="80 requests a second instead of 8"),
             LoadEvent(t_s=12.1, kind="detected", what="the autoscaler asked for more pods"),
             LoadEvent(t_s=14.3, kind="acted", what="a new pod was Ready"),
@@ -43,7 +43,7 @@ def autoscaling_load() -> Load:
             LoadEvent(t_s=20.0, kind="recovered", what="p95 was within 500 ms again"),
             LoadEvent(t_s=79.0, kind="recovered", what="it was back at 2 pods"),
         ],
-        figures=[
+        metrics=[
             _metric("ELA-01", "decision", "the autoscaler asked for more pods after 12.1 s", 12.1, 35),
             _metric("ELA-01", "error-ratio", "0 of 5,241 requests failed while it scaled up", 0.0, 0.0, unit=""),
             _metric("ELA-02", "shrunk", "it was back at 2 pods after 19.0 s", 19.0, 60),
@@ -52,7 +52,9 @@ def autoscaling_load() -> Load:
             Series(
                 name="subject",
                 traffic=Traffic(user="cpu", shape="step", host="http://127.0.0.1:18081", peak=80, base=8),
-                generator=Generator(seconds=143, limited=1, cpu=0.21, lag_s=0.31, asked=38.2, achieved=36.9),
+                generator=Generator(
+                    seconds=143, saturated_s=1, cpu=0.21, lag_s=0.31, intended_rps=38.2, achieved_rps=36.9
+                ),
                 latency_target_s=0.5,
                 points=points,
             )
@@ -70,14 +72,19 @@ def isolation_load() -> Load:
         controls=["ELA-11"],
         verdict=Verdict.FAIL,
         reason="12 of 1,200 requests at the neighbour failed (at most 0)",
-        moments=[
+        events=[
             LoadEvent(t_s=0, kind="load", what="80 and 30 requests a second"),
             LoadEvent(t_s=10, kind="acted", what="released"),
         ],
-        figures=[
+        metrics=[
             _metric("ELA-11", "neighbour-errors", "12 of 1,200 requests at the neighbour failed", 12, 0, unit=""),
             LoadMetric(
-                control="ELA-11", name="back", what="never: it was back", budget=5, never=True, verdict=Verdict.FAIL
+                control="ELA-11",
+                name="back",
+                what="never: it was back",
+                budget=5,
+                never_happened=True,
+                verdict=Verdict.FAIL,
             ),
         ],
         series=series,

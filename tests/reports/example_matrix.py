@@ -34,9 +34,11 @@ FAULTS = {Scenario.POD: "F-01", Scenario.NODE: "F-04", Scenario.CONTROL_PLANE: "
 
 def _ok_cells(*overrides: Cell) -> list[Cell]:
     """Return one cell per scenario: the given cells, and `ok` for all other scenarios."""
-    by_scenario = {cell.loss: cell for cell in overrides}
+    by_scenario = {cell.scenario: cell for cell in overrides}
     return [
-        by_scenario.get(scenario, Cell(loss=scenario, effect=Effect.OK, allowed_s=5, fault=FAULTS.get(scenario, "")))
+        by_scenario.get(
+            scenario, Cell(scenario=scenario, effect=Effect.OK, allowed_s=5, fault=FAULTS.get(scenario, ""))
+        )
         for scenario in Scenario
     ]
 
@@ -44,11 +46,11 @@ def _ok_cells(*overrides: Cell) -> list[Cell]:
 def outage_cell(scenario: Scenario, seconds: float | None, *, possible: bool = False) -> Cell:
     worst_case = "Node worker-2" if scenario is Scenario.NODE else ""
     return Cell(
-        loss=scenario,
+        scenario=scenario,
         effect=Effect.OUT,
         seconds=seconds,
         possible=possible,
-        worst=worst_case,
+        worst_case_target=worst_case,
         allowed_s=5,
         fault=FAULTS.get(scenario, ""),
         causes=[SINGLE_REPLICA],
@@ -57,10 +59,10 @@ def outage_cell(scenario: Scenario, seconds: float | None, *, possible: bool = F
 
 EXAMPLE = Matrix(
     rows=[
-        Row(name="shop/web", about="4 pods", workloads=["Deployment shop/web"], cells=_ok_cells()),
+        Row(name="shop/web", backend_summary="4 pods", workloads=["Deployment shop/web"], cells=_ok_cells()),
         Row(
             name="shop/cart",
-            about="1 pod",
+            backend_summary="1 pod",
             workloads=["Deployment shop/cart"],
             cells=_ok_cells(
                 outage_cell(Scenario.POD, 4), outage_cell(Scenario.NODE, 358), outage_cell(Scenario.ZONE, 358)
@@ -68,10 +70,10 @@ EXAMPLE = Matrix(
         ),
         Row(
             name="shop/pay",
-            about="3 pods",
+            backend_summary="3 pods",
             cells=_ok_cells(
                 Cell(
-                    loss=Scenario.NODE,
+                    scenario=Scenario.NODE,
                     effect=Effect.PART,
                     seconds=50,
                     share=0.333,
@@ -79,18 +81,23 @@ EXAMPLE = Matrix(
                     causes=[SLOW_NODE_DETECTION],
                 ),
                 outage_cell(Scenario.ZONE, 358, possible=True),
-                Cell(loss=Scenario.CONTROL_PLANE, effect=Effect.UNKNOWN, reason="nodes could not be read", allowed_s=5),
-                Cell(loss=Scenario.DRAIN, effect=Effect.STUCK, allowed_s=5, causes=[BLOCKING_PDB]),
+                Cell(
+                    scenario=Scenario.CONTROL_PLANE,
+                    effect=Effect.UNKNOWN,
+                    reason="nodes could not be read",
+                    allowed_s=5,
+                ),
+                Cell(scenario=Scenario.DRAIN, effect=Effect.STUCK, allowed_s=5, causes=[BLOCKING_PDB]),
             ),
         ),
-        Row(name="shop/new", about="0 of 2 pods", down="no pod is Ready"),
+        Row(name="shop/new", backend_summary="0 of 2 pods", down_reason="no pod is Ready"),
         Row(
             name="API",
-            about="changes",
+            backend_summary="changes",
             shared=True,
             probed_as="api-write",
             cells=_ok_cells(outage_cell(Scenario.CONTROL_PLANE, 3)),
         ),
     ],
-    assumed=["--node-monitor-grace-period of kube-controller-manager: 50 s"],
+    assumed_defaults=["--node-monitor-grace-period of kube-controller-manager: 50 s"],
 )

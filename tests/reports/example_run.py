@@ -130,12 +130,12 @@ def example(findings: int = 6) -> Run:
             approved_by="change 4711",
             command="evenkeel run --allow-disruption --approved-by 'change 4711'",
         ),
-        earlier=RunDiff(
+        diff_from_earlier=RunDiff(
             run="20260124T093000Z-0b2e",
             started="2026-01-24T09:30:00.000Z",
-            losses=[
-                Change(service="shop/pay", loss=Scenario.DRAIN, worse=True),
-                Change(service="shop/cart", loss=Scenario.DRAIN, worse=False),
+            matrix_changes=[
+                Change(service="shop/pay", scenario=Scenario.DRAIN, worse=True),
+                Change(service="shop/cart", scenario=Scenario.DRAIN, worse=False),
             ],
             worse=["REC-12"],
             better=["APP-04"],
@@ -302,7 +302,7 @@ def _target(
         longest_outage_s=longest,
         total_outage_s=sum(w.duration_s for w in windows),
         error_bar_s=0.05,
-        windows=windows,
+        outage_windows=windows,
         latency=Latency(
             before=normal_latency,
             during=Quantiles(p50_s=0.0029, p99_s=0.011 + slow, max_s=0.02 + slow),
@@ -399,22 +399,23 @@ def _control_plane_power_cut() -> Experiment:
             Check(name="acknowledged writes", verdict=Verdict.PASS, message="578 of 578 kept, none doubled"),
             Check(name="single leader", verdict=Verdict.PASS, message="never two holders in 340 samples"),
             Check(
-                name="prometheus-agrees", verdict=Verdict.UNKNOWN, judged=False,
+                name="prometheus-agrees", verdict=Verdict.UNKNOWN, affects_verdict=False,
                 message="readiness: the API showed everything healthy at +26.5 s, Prometheus at +31.0 s ± 2.0",
             ),
         ],
         leaders=[
             Leadership(
                 component="kube-scheduler", before="master-1", after="master-3",
-                takeover_s=3.9, error_bar_s=0.1, ran_out_s=2.6, lease_s=3.0, transitions=1,
+                takeover_s=3.9, error_bar_s=0.1, lease_expired_s=2.6, lease_s=3.0, transitions=1,
             ),
             Leadership(component="etcd", before="master-1", after="master-3", term_before=4, term_after=5),
         ],
         corroboration=Corroboration(
             source="http://127.0.0.1:19090",
-            statements=[
+            observations=[
                 PrometheusObservation(
-                    name="targets", query="up", verdict=Verdict.PASS, resolution_s=2.0, lost_s=1.4, back_s=24.4,
+                    name="targets", query="up", verdict=Verdict.PASS, resolution_s=2.0,
+                    first_failure_s=1.4, recovered_s=24.4,
                     message="5 of 22 were down (etcd master-1, kubelet master-1, scheduler master-1 and 2 more)",
                 ),
                 PrometheusObservation(

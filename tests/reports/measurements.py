@@ -8,7 +8,7 @@ from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.result.model import BUCKET_S, Bucket, Experiment, Proof, Target, Verdict
 
 CART = Row(name="shop/cart", workloads=["Deployment shop/cart"])
-ONE_THIRD = Cell(loss=Scenario.NODE, fault="F-04", effect=Effect.PART, share=1 / 3, seconds=50)
+ONE_THIRD = Cell(scenario=Scenario.NODE, fault="F-04", effect=Effect.PART, share=1 / 3, seconds=50)
 PER_BUCKET = 6
 
 

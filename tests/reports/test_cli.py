@@ -18,7 +18,7 @@ RUNNER = CliRunner()
 @pytest.fixture
 def base(tmp_path: Path, run: Run, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return a base directory that contains one run, with `latest` pointing to it."""
-    monkeypatch.setenv(runs.BASE_VARIABLE, str(tmp_path / "runs"))
+    monkeypatch.setenv(runs.RUNS_DIRECTORY_ENV_VAR, str(tmp_path / "runs"))
     directory = runs.new_run_directory()
     runs.write_run(run, directory)
     runs.update_latest_link(directory)

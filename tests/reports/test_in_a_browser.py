@@ -41,7 +41,7 @@ def test_clicking_a_cell_shows_its_cause_and_remedy(page: Page) -> None:
     popover = page.run(POPOVER_TEXT)
     assert "runs one pod" in popover
     assert "replicas: 2" in popover
-    assert "evenkeel prove shop/cart --loss node --allow-disruption" in popover
+    assert "evenkeel prove shop/cart --scenario node --allow-disruption" in popover
     page.press("Escape")
     assert page.run(POPOVER_TEXT) == ""
 

@@ -30,7 +30,7 @@ def test_chart_has_four_panels_on_one_time_axis() -> None:
 
 def test_desired_replicas_line_rises_at_the_recorded_time() -> None:
     (wanted,) = by_class(draw_svg(autoscaling_load()), "c-desired")
-    expected_x = load_chart.LEFT + (12 + 8) / 144 * (load_chart.RIGHT - load_chart.LEFT)
+    expected_x = load_chart.PLOT_LEFT_X + (12 + 8) / 144 * (load_chart.PLOT_RIGHT_X - load_chart.PLOT_LEFT_X)
     step_xs = [float(x) for x in re.findall(r"H([\d.]+)V", wanted.get("d") or "")]
     assert abs(step_xs[0] - expected_x) < 0.1
 
@@ -46,7 +46,9 @@ def test_each_service_has_its_own_panels_and_failed_requests_are_drawn() -> None
 def test_seconds_without_data_leave_a_gap() -> None:
     load = autoscaling_load()
     for n in range(40, 50):
-        load.series[0].points[n] = msgspec.structs.replace(load.series[0].points[n], wanted=None, pods=None, ready=None)
+        load.series[0].points[n] = msgspec.structs.replace(
+            load.series[0].points[n], desired_replicas=None, pods=None, ready=None
+        )
     (ready,) = by_class(draw_svg(load), "c-ready")
     assert (ready.get("d") or "").count("M") == 2
 
@@ -60,7 +62,7 @@ def test_html_report_shows_load_metrics_with_their_units(run: Run) -> None:
     assert page.count('class="card load"') == 2
     assert "≤ 35 s" in page
     assert ">never<" in page
-    ratio = next(f for f in run.loads[0].figures if f.name == "error-ratio")
+    ratio = next(f for f in run.loads[0].metrics if f.name == "error-ratio")
     assert (wording.metric_value(ratio), wording.metric_limit(ratio)) == ("0 %", "≤ 0 %")
 
 

@@ -40,14 +40,16 @@ def test_the_headline_says_what_would_go_down(rows: list[Row], headline: str) ->
 
 
 def test_headline_does_not_claim_safety_when_cells_are_unknown() -> None:
-    rows = [Row(name="web", cells=[Cell(loss=loss, effect=Effect.UNKNOWN, reason="not read") for loss in Scenario])]
+    rows = [Row(name="web", cells=[Cell(scenario=loss, effect=Effect.UNKNOWN, reason="not read") for loss in Scenario])]
     assert "No single failure" not in matrix.headline(Matrix(rows=rows))
 
 
 def test_fixes_for_total_outages_rank_above_all_others() -> None:
     def row(remedy: str, effect: Effect, loss: Scenario = Scenario.NODE, *, possible: bool = False) -> Row:
         causes = [Cause(object="it", what="", remedy=remedy)]
-        return Row(name=remedy, cells=[Cell(loss=loss, effect=effect, possible=possible, allowed_s=5, causes=causes)])
+        return Row(
+            name=remedy, cells=[Cell(scenario=loss, effect=effect, possible=possible, allowed_s=5, causes=causes)]
+        )
 
     rows = [row("partial", Effect.PART)] * 9 + [row("possible", Effect.OUT, possible=True)] * 3
     rows += [row("blocked", Effect.STUCK, Scenario.DRAIN)] * 2 + [row("total", Effect.OUT)]
@@ -56,14 +58,14 @@ def test_fixes_for_total_outages_rank_above_all_others() -> None:
 
 @pytest.mark.parametrize("report", [text.render, markdown.render, html.render], ids=["text", "markdown", "html"])
 def test_every_report_explains_an_ok_that_depends_on_dns(run: Run, report: Callable[[Run], str]) -> None:
-    rows = [Row(name="web", cells=[Cell(loss=Scenario.CONTROL_PLANE, effect=Effect.OK, dns_out=True)])]
+    rows = [Row(name="web", cells=[Cell(scenario=Scenario.CONTROL_PLANE, effect=Effect.OK, dns_out=True)])]
     page = report(replace(run, matrix=Matrix(rows=rows)))
     assert "cluster DNS may be down" in page
     assert "No single failure" not in page
 
 
 def test_the_fix_that_clears_the_most_cells_ranks_first(run: Run) -> None:
-    fixes = [(fix.remedy, fix.clears, fix.controls) for fix in matrix.fixes(EXAMPLE.rows, run.controls)]
+    fixes = [(fix.remedy, fix.fixed_cell_count, fix.controls) for fix in matrix.fixes(EXAMPLE.rows, run.controls)]
     assert fixes == [("Run two pods", 3, ["APP-01"]), ("Let the disruption budget allow one eviction", 1, [])]
 
 

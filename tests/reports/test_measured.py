@@ -11,8 +11,8 @@ from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.result.model import Experiment, ProbeGap, Proof, Run, Target, Verdict
 from tests.reports.measurements import CART, ONE_THIRD, buckets, experiment, target
 
-OK = Cell(loss=Scenario.NODE, fault="F-04", effect=Effect.OK)
-OUT = replace(OK, effect=Effect.OUT, seconds=358, worst="Node a")
+OK = Cell(scenario=Scenario.NODE, fault="F-04", effect=Effect.OK)
+OUT = replace(OK, effect=Effect.OUT, seconds=358, worst_case_target="Node a")
 PROBE_GAP = ProbeGap(start="2026-01-31T09:30:00Z", end="2026-01-31T09:30:09Z", why="no probe was sent")
 PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8, 1)])
 
@@ -24,7 +24,7 @@ PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8,
         (OK, target(0.5), "ok", "as estimated"),
         (OK, target(6), "OUT 6 s", "refuted"),
         (OK, target(50, 1 / 6), "17% fail 50 s", "refuted"),
-        (OK, target(30, holes=[PROBE_GAP]), "OUT 21 s", "refuted"),
+        (OK, target(30, probe_gaps=[PROBE_GAP]), "OUT 21 s", "refuted"),
         (ONE_THIRD, target(47, 1 / 3), "33% fail 47 s", "as estimated"),
         (ONE_THIRD, target(129), "OUT 129 s", "refuted"),
         (ONE_THIRD, target(129, 1 / 3), "33% fail 129 s", "refuted"),
@@ -38,7 +38,7 @@ PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8,
         (OUT, target(60, cut_short=True), "OUT at least 60 s", "inconclusive"),
         (replace(OUT, seconds=4), target(60), "OUT 60 s", "refuted"),
         (replace(OUT, possible=True), target(0), "ok", "inconclusive"),
-        (replace(OUT, worst="Node b"), target(0), "ok", "inconclusive"),
+        (replace(OUT, worst_case_target="Node b"), target(0), "ok", "inconclusive"),
         (replace(OK, effect=Effect.STUCK), target(60), "OUT 60 s", "refuted"),
         (replace(OK, effect=Effect.UNKNOWN), target(0), "ok", "inconclusive"),
     ],
@@ -54,7 +54,7 @@ def test_a_measurement_agrees_with_or_refutes_its_estimate(
 def test_the_worst_probe_of_the_worst_experiment_counts() -> None:
     measurement = worst_measurement(CART, OK, [experiment(target(2)), experiment(target(0), target(9))])
     assert measurement is not None
-    assert (measurement.impact.seconds, measurement.number) == (9, 2)
+    assert (measurement.impact.seconds, measurement.experiment_number) == (9, 2)
 
 
 @pytest.mark.parametrize(
@@ -62,9 +62,9 @@ def test_the_worst_probe_of_the_worst_experiment_counts() -> None:
     [
         experiment(target(0), proof=Proof(proven=False)),
         experiment(target(0), application="Deployment shop/web"),
-        experiment(target(0), stopped="an alert fired"),
+        experiment(target(0), stop_reason="an alert fired"),
         experiment(target(0), target(0, verdict=Verdict.UNKNOWN)),
-        experiment(target(0, holes=[PROBE_GAP])),
+        experiment(target(0, probe_gaps=[PROBE_GAP])),
         experiment(target(0, kind="api-read")),
     ],
 )

@@ -26,7 +26,7 @@ def test_new_runs_get_directories_of_their_own(tmp_path: Path) -> None:
 
 
 def test_the_base_can_be_set_by_the_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv(runs.BASE_VARIABLE, str(tmp_path / "elsewhere"))
+    monkeypatch.setenv(runs.RUNS_DIRECTORY_ENV_VAR, str(tmp_path / "elsewhere"))
     assert runs.new_run_directory().parent == tmp_path / "elsewhere"
 
 

@@ -51,7 +51,9 @@ def test_a_service_name_is_not_truncated_in_a_narrow_terminal(run: Run) -> None:
 
 def test_down_services_with_the_same_name_are_all_listed_in_a_narrow_terminal(run: Run) -> None:
     assert run.matrix is not None
-    row = msgspec.structs.replace(run.matrix.rows[0], name="shop/a-service-with-a-long-name", down="no pod is Ready")
+    row = msgspec.structs.replace(
+        run.matrix.rows[0], name="shop/a-service-with-a-long-name", down_reason="no pod is Ready"
+    )
     run.matrix = msgspec.structs.replace(run.matrix, rows=[row, row])
     assert text.render(run, width=80).count("DOWN: no pod is Ready") == 2
 

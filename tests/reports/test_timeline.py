@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
-from evenkeel.chaos.result import timestamp, unix
+from evenkeel.chaos.result import parse_timestamp, timestamp
 from evenkeel.report import timeline
 from evenkeel.report.axis import Linear, spread_labels, ticks
 from evenkeel.result.model import Experiment, ProbeGap, Run
@@ -54,9 +54,9 @@ def test_the_width_of_an_outage_is_proportional_to_its_duration(power_cut: Exper
 
 def test_a_probe_gap_is_marked_and_its_error_bar_is_shown(power_cut: Experiment) -> None:
     assert power_cut.injected is not None
-    injected = unix(power_cut.injected)
+    injected = parse_timestamp(power_cut.injected)
     gap = ProbeGap(start=timestamp(injected + 2.0), end=timestamp(injected + 8.0), why="no probe was sent")
-    target = msgspec.structs.replace(power_cut.targets[0], windows=[], holes=[gap], error_bar_s=6.05)
+    target = msgspec.structs.replace(power_cut.targets[0], outage_windows=[], probe_gaps=[gap], error_bar_s=6.05)
     svg = draw_svg(msgspec.structs.replace(power_cut, targets=[target]))
     scale = {node.text: float(node.get("x", "")) for node in by_class(svg, "t-tick")}
     per_second = (scale["10 s"] - scale["0 s"]) / 10
@@ -98,7 +98,7 @@ def test_the_latency_curve_breaks_where_no_probe_succeeded(power_cut: Experiment
 def test_a_fault_that_was_never_rolled_back_is_shaded_to_the_end(power_cut: Experiment) -> None:
     svg = draw_svg(msgspec.structs.replace(power_cut, healed=None, healthy=None))
     (fault,) = by_class(svg, "t-fault")
-    assert float(fault.get("x", "")) + float(fault.get("width", "")) == pytest.approx(timeline.RIGHT, abs=0.2)
+    assert float(fault.get("x", "")) + float(fault.get("width", "")) == pytest.approx(timeline.PLOT_RIGHT_X, abs=0.2)
 
 
 def test_nothing_is_drawn_of_a_fault_that_was_never_injected(power_cut: Experiment) -> None:

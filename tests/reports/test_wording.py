@@ -122,6 +122,6 @@ def test_a_finding_shows_its_field_and_its_waiver() -> None:
 
 def test_a_probe_gap_is_not_reported_as_no_outage() -> None:
     gap = ProbeGap(start=STARTED, end="2026-01-31T09:30:06.000Z", why="no probe was sent")
-    target = Target(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, holes=[gap])
+    target = Target(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, probe_gaps=[gap])
     experiment = Experiment(name="pod-kill", verdict=Verdict.UNKNOWN, targets=[target])
     assert wording.worst_outage(experiment) == "app out for 0 s (± 6.05 s) of 4 s allowed"

@@ -40,7 +40,7 @@ def cluster_state(control_planes: int = 3, workers: int = 3, unhealthy_etcd: tup
 
 
 def test_a_healthy_cluster_is_not_refused() -> None:
-    assert preflight.health(cluster_state()) == []
+    assert preflight.require_healthy(cluster_state()) == []
 
 
 @pytest.mark.parametrize(
@@ -50,9 +50,9 @@ def test_a_healthy_cluster_is_not_refused() -> None:
 def test_not_ready_or_cordoned_node_is_refused_by_name(unhealthy: Node, value: str) -> None:
     state = cluster_state()
     state.nodes.append(unhealthy)
-    [refusal] = preflight.health(state)
-    assert (refusal.object, refusal.value) == ("Node worker-9", value)
-    assert "chaos heal" in refusal.next
+    [refusal] = preflight.require_healthy(state)
+    assert (refusal.object, refusal.observed) == ("Node worker-9", value)
+    assert "chaos heal" in refusal.remedy
 
 
 def test_refusal_says_since_when_a_node_is_not_ready() -> None:
@@ -61,11 +61,11 @@ def test_refusal_says_since_when_a_node_is_not_ready() -> None:
     assert unhealthy.status.conditions is not None
     unhealthy.status.conditions[0].last_transition_time = "2026-01-01T00:00:07Z"
     state.nodes.append(unhealthy)
-    assert preflight.health(state)[0].value == "not Ready since 2026-01-01T00:00:07Z"
+    assert preflight.require_healthy(state)[0].observed == "not Ready since 2026-01-01T00:00:07Z"
 
 
 def test_a_control_plane_pod_not_ready_is_refused_by_name() -> None:
-    [refusal] = preflight.health(cluster_state(unhealthy_etcd=("master-2",)))
+    [refusal] = preflight.require_healthy(cluster_state(unhealthy_etcd=("master-2",)))
     assert refusal.object == "Pod kube-system/etcd-on-master-2"
 
 
@@ -86,20 +86,20 @@ def test_a_control_plane_pod_not_ready_is_refused_by_name() -> None:
 def test_a_fault_that_would_cost_etcd_its_majority_is_refused(
     control_planes: int, unhealthy: tuple[str, ...], lost: list[str], refused: bool
 ) -> None:
-    refusals = preflight.quorum(cluster_state(control_planes, unhealthy_etcd=unhealthy), lost)
+    refusals = preflight.require_etcd_quorum(cluster_state(control_planes, unhealthy_etcd=unhealthy), lost)
     assert bool(refusals) is refused
     if refusals:
-        assert f"quorum needs {control_planes // 2 + 1}" in refusals[0].value
+        assert f"quorum needs {control_planes // 2 + 1}" in refusals[0].observed
 
 
 def test_quorum_is_not_checked_when_no_etcd_pods_are_visible() -> None:
-    assert preflight.quorum(ClusterState(nodes=[node("worker-1")], control_plane=[]), ["worker-1"]) == []
+    assert preflight.require_etcd_quorum(ClusterState(nodes=[node("worker-1")], control_plane=[]), ["worker-1"]) == []
 
 
 def test_fault_on_the_last_node_of_a_role_is_refused() -> None:
-    [refusal] = preflight.survivors(cluster_state(workers=1), ["worker-1"])
+    [refusal] = preflight.require_surviving_nodes(cluster_state(workers=1), ["worker-1"])
     assert refusal.object == "worker nodes (1)"
-    assert preflight.survivors(cluster_state(workers=2), ["worker-1"]) == []
+    assert preflight.require_surviving_nodes(cluster_state(workers=2), ["worker-1"]) == []
 
 
 def budget(allowed: int) -> PodDisruptionBudget:
@@ -115,7 +115,7 @@ def test_fault_that_exceeds_a_pdb_is_refused_with_allowed_and_needed_disruptions
     assert preflight.budget_violations([budget(2)], pods) == []
     [refusal] = preflight.budget_violations([budget(1)], pods)
     assert refusal.object == "PodDisruptionBudget kube-system/web"
-    assert refusal.value == "allows 1 disruption(s), this fault makes 2"
+    assert refusal.observed == "allows 1 disruption(s), this fault makes 2"
 
 
 def test_pdb_of_other_pods_is_ignored() -> None:
@@ -134,4 +134,4 @@ def test_total_loss_fault_needs_an_opt_in_by_id() -> None:
     assert preflight.require_opt_in("F-30", "the whole cluster loses power", allowed=True) == []
     [refusal] = preflight.require_opt_in("F-30", "the whole cluster loses power", allowed=False)
     assert str(refusal).startswith("fault F-30: the whole cluster loses power; ")
-    assert "disruption.beyond" in refusal.next
+    assert "disruption.beyond" in refusal.remedy

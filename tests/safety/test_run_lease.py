@@ -17,12 +17,12 @@ from evenkeel.safety import guard, lease
 from evenkeel.safety.lease import LeaseBusyError, RunLease
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
 
-LEASE = f"{RUN_LEASE}/{lease.NAME}"
+LEASE = f"{RUN_LEASE}/{lease.LEASE_NAME}"
 
 
 @pytest.fixture
 def api(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]:
-    monkeypatch.setattr(lease, "STALE_CHECK_S", 1.0)
+    monkeypatch.setattr(lease, "EXPIRY_CONFIRMATION_S", 1.0)
     with FakeApi() as running:
         yield running
 
@@ -36,7 +36,7 @@ def create_lease(api: FakeApi, renewed: datetime, by: str = "last night") -> Non
     """Create a Lease that another run holds and no longer renews."""
     spec = {"holderIdentity": by, "leaseDurationSeconds": 60}
     times = {"acquireTime": "2026-01-31T02:17:00.000000Z", "renewTime": renewed.isoformat()}
-    api.objects[LEASE] = {"metadata": {"name": lease.NAME, "uid": "u"}, "spec": spec | times}
+    api.objects[LEASE] = {"metadata": {"name": lease.LEASE_NAME, "uid": "u"}, "spec": spec | times}
 
 
 def holder(api: FakeApi) -> str:

@@ -13,7 +13,7 @@ def test_cached_reads_are_tracked_for_every_control() -> None:
     snapshot = Snapshot({Deployment: [Deployment()]}, source="live")
     for _ in ("the first control", "the second"):
         snapshot.reset_kinds_read()
-        [workload] = Workloads(snapshot, Profile(name="kubeadm")).serving()
+        [workload] = Workloads(snapshot, Profile(name="kubeadm")).replicated_nonzero()
         assert HorizontalPodAutoscaler in snapshot.kinds_read
         assert PodDisruptionBudget not in snapshot.kinds_read
         assert workload.budgets == []

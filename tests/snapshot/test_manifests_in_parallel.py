@@ -22,7 +22,7 @@ def content(snapshot: Snapshot) -> Any:
 @pytest.fixture
 def in_parallel(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(processes, "max_workers", lambda: 2)
-    monkeypatch.setattr(manifests, "BATCH_CHARACTERS", 4_000)
+    monkeypatch.setattr(manifests, "CHARACTERS_PER_BATCH", 4_000)
 
 
 def test_parallel_and_sequential_reads_give_the_same_snapshot(

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.audit.lifecycle.watched_metrics import (
-    MAX_OPERATORS,
+    MAX_OPERATORS_PER_EXPRESSION,
     InvalidExpression,
     parse_expression,
     required_metrics,
@@ -131,4 +131,4 @@ except Unreadable:
 
 
 def test_metrics_are_extracted_from_the_longest_allowed_expression() -> None:
-    assert required_metrics(parse_expression("x + " * MAX_OPERATORS + "y")) == {"x", "y"}
+    assert required_metrics(parse_expression("x + " * MAX_OPERATORS_PER_EXPRESSION + "y")) == {"x", "y"}

@@ -55,7 +55,7 @@ class EntryPoints(View):
             )
         )
 
-    def exposed(self) -> Iterator[tuple[Service | Workload, str, Any]]:
+    def bypassing_gateways(self) -> Iterator[tuple[Service | Workload, str, Any]]:
         """Yield (object, field path, value) for each external Service and host port that bypasses the gateways.
 
         Entry points listed in the profile, metrics ports and node agents on the host network are excluded.

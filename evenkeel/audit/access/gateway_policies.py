@@ -32,27 +32,27 @@ from evenkeel.kube.objects.networking import Ingress, Service
 from evenkeel.kube.unstructured import mapping, mappings
 from evenkeel.snapshot.snapshot import View
 
-AUTHENTICATION = "authentication"
-RATE_LIMIT = "rate-limit"
-TIMEOUT = "timeout"
-RETRY = "retry"
-CIRCUIT_BREAKING = "circuit-breaking"
+AUTHENTICATION_POLICY = "authentication"
+RATE_LIMIT_POLICY = "rate-limit"
+TIMEOUT_POLICY = "timeout"
+RETRY_POLICY = "retry"
+CIRCUIT_BREAKING_POLICY = "circuit-breaking"
 POLICY_SETTINGS = {
-    AUTHENTICATION: (
+    AUTHENTICATION_POLICY: (
         *("auth-url", "auth-type", "auth-tls-secret", "auth-secret", "global-auth-url"),  # ingress-nginx, HAProxy
         *("basicAuth", "digestAuth", "forwardAuth"),  # Traefik
         *("jwt", "oidc", "extAuth", "apiKeyAuth"),  # Envoy Gateway
         *("basic-auth", "forward-auth", "hmac-auth", "jwt-auth", "key-auth", "ldap-auth", "mtls-auth", "oauth2"),
         "openid-connect",
     ),
-    RATE_LIMIT: (
+    RATE_LIMIT_POLICY: (
         *("limit-rps", "limit-rpm", "limit-connections", "rate-limit-requests"),
         *("rateLimit", "inFlightReq"),
         *("rate-limiting", "rate-limiting-advanced", "limit-count", "limit-req", "limit-conn"),
     ),
-    TIMEOUT: ("proxy-read-timeout", "timeout-server", "read-timeout", "connect-timeout", "timeout"),
-    RETRY: ("proxy-next-upstream", "proxy-next-upstream-tries", "retry-on", "retry", "retries"),
-    CIRCUIT_BREAKING: ("circuitBreaker", "upstream-policy", "api-breaker"),
+    TIMEOUT_POLICY: ("proxy-read-timeout", "timeout-server", "read-timeout", "connect-timeout", "timeout"),
+    RETRY_POLICY: ("proxy-next-upstream", "proxy-next-upstream-tries", "retry-on", "retry", "retries"),
+    CIRCUIT_BREAKING_POLICY: ("circuitBreaker", "upstream-policy", "api-breaker"),
 }
 """The annotations, fields and plugins of all products that enable each policy."""
 _POLICY_BY_SETTING = {
@@ -160,7 +160,7 @@ class GatewayPolicies(View):
     def _mesh_policies(self, host: str) -> PolicyNames:
         policies = [rule.typed_spec.traffic_policy for rule in self._mesh.destination_rules(host)]
         return (
-            {CIRCUIT_BREAKING}
+            {CIRCUIT_BREAKING_POLICY}
             if any(policy is not None and policy.outlier_detection is not None for policy in policies)
             else set()
         )
@@ -178,15 +178,17 @@ class GatewayPolicies(View):
             for policy in self.snapshot.list_objects(product):
                 enabled |= _enabled_policies(policy.spec) if _targets_any(policy, targets) else set()
         for kind in (RequestAuthentication, AuthorizationPolicy):
-            enabled |= {AUTHENTICATION for policy in self.snapshot.list_objects(kind) if _targets_any(policy, targets)}
+            enabled |= {
+                AUTHENTICATION_POLICY for policy in self.snapshot.list_objects(kind) if _targets_any(policy, targets)
+            }
         return enabled
 
     def _rule_policies(self, namespace: str, rule: RouteRule) -> PolicyNames:
         timeouts = rule.timeouts
         names = {f.extension_ref.name for f in rule.filters or () if f.extension_ref}
-        enabled = {RETRY} if rule.retry is not None else set()
+        enabled = {RETRY_POLICY} if rule.retry is not None else set()
         if timeouts is not None and (timeouts.request or timeouts.backend_request):
-            enabled.add(TIMEOUT)
+            enabled.add(TIMEOUT_POLICY)
         chain = [
             middleware
             for middleware in self.snapshot.list_objects(Middleware)
@@ -197,19 +199,21 @@ class GatewayPolicies(View):
     def _istio_policies(self, virtual_service: VirtualService) -> PolicyNames:
         """Return the policies set in all HTTP routes of the VirtualService, or by its gateways for all traffic."""
         http = [route for route in virtual_service.typed_spec.http or () if route.route]
-        enabled = {TIMEOUT} if all(route.timeout for route in http) else set()
+        enabled = {TIMEOUT_POLICY} if all(route.timeout for route in http) else set()
         if all(route.retries is not None and (route.retries.attempts or 0) > 0 for route in http):
-            enabled.add(RETRY)
+            enabled.add(RETRY_POLICY)
         gateways = [name for name in virtual_service.typed_spec.gateways or () if name != MESH_GATEWAY]
         namespaces = {name.rpartition("/")[0] or virtual_service.namespace for name in gateways}
         namespaces.add(self.profile.mesh.root_namespace)
         for kind in (RequestAuthentication, AuthorizationPolicy):
-            enabled |= {AUTHENTICATION for policy in self.snapshot.list_objects(kind) if policy.namespace in namespaces}
+            enabled |= {
+                AUTHENTICATION_POLICY for policy in self.snapshot.list_objects(kind) if policy.namespace in namespaces
+            }
         if any(
             envoy_filter.namespace in namespaces and "ratelimit" in str(envoy_filter.spec).lower()
             for envoy_filter in self.snapshot.list_objects(EnvoyFilter)
         ):
-            enabled.add(RATE_LIMIT)
+            enabled.add(RATE_LIMIT_POLICY)
         return enabled | _intersection(map(self._mesh_policies, destination_hosts(virtual_service)))
 
     def _traefik_policies(self, route: IngressRoute) -> PolicyNames:
@@ -228,7 +232,7 @@ class GatewayPolicies(View):
         transports = [
             transport for transport in self.snapshot.list_objects(ServersTransport) if transport.namespace == namespace
         ]
-        return {TIMEOUT} if any(transport.spec.get("forwardingTimeouts") for transport in transports) else set()
+        return {TIMEOUT_POLICY} if any(transport.spec.get("forwardingTimeouts") for transport in transports) else set()
 
     def _kong_plugin_policies(self, namespace: str, names: Iterable[str]) -> PolicyNames:
         """Return the policies that the named Kong plugins and the global ones enable."""
@@ -261,11 +265,11 @@ def _targets_any(policy: CustomResource, objects: set[tuple[str, str, str]]) -> 
 
 def _tyk_policies(api: dict[str, Any]) -> PolicyNames:
     """Return the policies of a Tyk ApiDefinition. Timeouts and circuit breakers must be set in every version."""
-    enabled = set() if api.get("use_keyless") else {AUTHENTICATION}
+    enabled = set() if api.get("use_keyless") else {AUTHENTICATION_POLICY}
     if not api.get("disable_rate_limit") and mapping(api, "global_rate_limit").get("rate") not in DISABLED_VALUES:
-        enabled.add(RATE_LIMIT)
+        enabled.add(RATE_LIMIT_POLICY)
     paths = [mapping(version, "extended_paths") for version in mapping(api, "version_data.versions").values()]
-    for name, policy_name in (("hard_timeouts", TIMEOUT), ("circuit_breakers", CIRCUIT_BREAKING)):
+    for name, policy_name in (("hard_timeouts", TIMEOUT_POLICY), ("circuit_breakers", CIRCUIT_BREAKING_POLICY)):
         if paths and all(version_paths.get(name) for version_paths in paths):
             enabled.add(policy_name)
     return enabled
@@ -277,7 +281,7 @@ def _apisix_policies(rule: dict[str, Any]) -> PolicyNames:
         {str(plugin.get("name")): plugin.get("enable", True) for plugin in mappings(rule, "plugins")}
     )
     if mapping(rule, "authentication").get("enable"):
-        enabled.add(AUTHENTICATION)
+        enabled.add(AUTHENTICATION_POLICY)
     if rule.get("timeout"):
-        enabled.add(TIMEOUT)
+        enabled.add(TIMEOUT_POLICY)
     return enabled

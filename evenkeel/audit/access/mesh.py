@@ -56,7 +56,7 @@ class Mesh(View):
         self.workloads = Workloads(snapshot, profile)
 
     @property
-    def present(self) -> bool:
+    def is_in_use(self) -> bool:
         """Whether there is any Istio configuration, istiod or workload with a sidecar."""
         kinds = (VirtualService, DestinationRule, PeerAuthentication, AuthorizationPolicy)
         return (
@@ -154,7 +154,7 @@ class Mesh(View):
         patterns = [pattern for pattern in self.snapshot.derive(_wildcard_hosts) if _host_matches(pattern, host)]
         return by_host[max(patterns, key=len)] if patterns else []
 
-    def policies(self, service: Service) -> Iterator[EffectivePolicy]:
+    def effective_policies(self, service: Service) -> Iterator[EffectivePolicy]:
         """Yield the effective traffic policies of a Service: for the whole Service, each port and each subset.
 
         Source: Istio documentation, "Destination Rule".

@@ -44,7 +44,7 @@ HEARTBEAT_SETTINGS = {
 
 
 @dataclass(frozen=True)
-class Heartbeat:
+class HeartbeatTimeout:
     """The setting for how long a registry lists an instance that stopped sending heartbeats. `seconds` is None if it
     can't be read.
     """
@@ -69,7 +69,7 @@ class Registries(View):
                 groups[PRODUCT_BY_IMAGE[software.name], workload.namespace, name].append(software)
         return ((product, members) for (product, *_), members in groups.items())
 
-    def heartbeats(self) -> Iterator[Heartbeat]:
+    def heartbeats(self) -> Iterator[HeartbeatTimeout]:
         """Yield the heartbeat timeouts set in environment variables and ConfigMaps (properties, YAML or single
         keys).
         """
@@ -77,12 +77,12 @@ class Registries(View):
             for container_path, container in workload.containers:
                 for variable in container.env or ():
                     if setting := _parse_heartbeat(variable.name, variable.value):
-                        yield Heartbeat(workload, f"{container_path}.env[{variable.name}]", *setting)
+                        yield HeartbeatTimeout(workload, f"{container_path}.env[{variable.name}]", *setting)
         for config in self.list_objects(ConfigMap):
             for key, text in (config.data or {}).items():
                 for name, value in _config_map_settings(key, text):
                     if setting := _parse_heartbeat(name or key, value):
-                        yield Heartbeat(config, f"data[{key}] {name}".rstrip(), *setting)
+                        yield HeartbeatTimeout(config, f"data[{key}] {name}".rstrip(), *setting)
 
 
 def _parse_heartbeat(name: str, value: str) -> tuple[str, str, float | None] | None:

@@ -48,18 +48,18 @@ def find_addresses_in_file(text: str) -> Iterator[str]:
 class AddressIndex:
     """The IP addresses of the cluster's nodes and pods, and its pod networks."""
 
-    nodes: Mapping[str, str]  # names by canonical address
-    pods: Mapping[str, str]
-    networks: tuple[IPv4Network | IPv6Network, ...]
+    node_by_address: Mapping[str, str]  # addresses are in canonical form
+    pod_by_address: Mapping[str, str]
+    pod_networks: tuple[IPv4Network | IPv6Network, ...]
 
     def owner(self, address: Address) -> str:
         """Return the node or pod that has the address, or "". Any other address in a pod network gives "a pod"."""
         text = str(address)
-        if text in self.nodes:
-            return f"node {self.nodes[text]}"
-        if text in self.pods:
-            return f"pod {self.pods[text]}"
-        return "a pod" if any(address in network for network in self.networks) else ""
+        if text in self.node_by_address:
+            return f"node {self.node_by_address[text]}"
+        if text in self.pod_by_address:
+            return f"pod {self.pod_by_address[text]}"
+        return "a pod" if any(address in network for network in self.pod_networks) else ""
 
 
 def build_address_index(snapshot: Snapshot) -> AddressIndex:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.workloads import REPLICATED, Workload
+from evenkeel.snapshot.views.workloads import REPLICATED_KINDS, Workload
 
 Autoscaler = HorizontalPodAutoscaler | ScaledObject
 
@@ -20,7 +20,7 @@ class Autoscalers(View):
 
     def workload(self, scaler: Autoscaler) -> Workload | None:
         """Return the built-in workload that the autoscaler scales, or None if there is none."""
-        for model in REPLICATED:
+        for model in REPLICATED_KINDS:
             if model.__name__ == scaler.target.kind:
                 target = self.snapshot.get_object(model, scaler.namespace, scaler.target.name)
                 return None if target is None else self.snapshot.derive(Workload, target)
@@ -29,7 +29,7 @@ class Autoscalers(View):
     def target_exists(self, scaler: Autoscaler) -> bool | None:
         """Return whether a target that `workload` did not find exists, or None if that cannot be determined."""
         target = scaler.target
-        if any(model.__name__ == target.kind for model in REPLICATED):
+        if any(model.__name__ == target.kind for model in REPLICATED_KINDS):
             return False
         if isinstance(scaler, HorizontalPodAutoscaler):
             states = {condition.type: condition.status for condition in scaler.status.conditions or ()}

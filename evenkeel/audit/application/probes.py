@@ -58,7 +58,7 @@ def failure_threshold(probe: Probe) -> int:
     return probe.failure_threshold or 3
 
 
-def detection_s(probe: Probe) -> int:
+def failure_detection_s(probe: Probe) -> int:
     """Return the longest time in seconds until the probe detects a failure.
 
     In the worst case the failure begins just after a successful probe, and the last probe times out (1 s by default).

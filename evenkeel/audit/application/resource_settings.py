@@ -30,31 +30,31 @@ _CONFIG_MAP_SUFFIXES = ("config", "configmap", "configuration", "settings", "env
 class ResourceSetting:
     """An application's setting for memory or CPU, such as `-Xmx2g`.
 
-    `amount` is in bytes or cores, and `text` is the setting as written. A `heap` size must stay below the container's
+    `amount` is in bytes or cores, and `text` is the setting as written. A heap size must stay below the container's
     limit, because the process needs more memory than its heap.
     """
 
     resource: str
     amount: Fraction
     text: str
-    heap: bool = False
+    is_heap_size: bool = False
 
-    def is_within(self, limit: str | int | float | None) -> bool:
+    def fits_limit(self, limit: str | int | float | None) -> bool:
         """Return whether the setting respects `limit`. A missing or malformed limit counts as respected."""
         try:
             maximum = self.amount if limit is None else quantity(limit)
         except InvalidValueError:
             return True  # APP-33 reports the malformed quantity
-        return limit is None or self.amount < maximum or (self.amount == maximum and not self.heap)
+        return limit is None or self.amount < maximum or (self.amount == maximum and not self.is_heap_size)
 
 
 def parse_settings(key: str, value: str) -> Iterator[ResourceSetting]:
     """Yield the memory and CPU settings in one variable, argument or ConfigMap entry."""
     if "--max" in value or "-Xmx" in value:
         for number, unit in _JVM_MAX_HEAP.findall(value):
-            yield ResourceSetting("memory", _bytes(number, unit), f"-Xmx{number}{unit}", heap=True)
+            yield ResourceSetting("memory", _bytes(number, unit), f"-Xmx{number}{unit}", is_heap_size=True)
         for number in _NODEJS_MAX_HEAP.findall(value):
-            yield ResourceSetting("memory", _bytes(number, "m"), f"--max-old-space-size={number}", heap=True)
+            yield ResourceSetting("memory", _bytes(number, "m"), f"--max-old-space-size={number}", is_heap_size=True)
     if key == "GOMEMLIMIT" and (match := _GO_MEMORY_LIMIT.fullmatch(value)):
         yield ResourceSetting("memory", _bytes(match[1], match[2][0]), f"{key}={value}")
     elif _names_a_resource(value if "\n" in value else key):

@@ -21,19 +21,19 @@ _SECONDS_PER_UNIT = {"ms": 0.001, "": 1.0, "s": 1.0, "m": 60.0, "h": 3600.0, "d"
 class ShutdownConfig:
     """A container's shutdown timing, in seconds.
 
-    `hook_s` is how long its preStop hook sleeps. `delay_s` (still accepting requests) and `drain_s` (finishing them)
-    come from flags or variables, and are None if not set.
+    `pre_stop_sleep_s` is how long its preStop hook sleeps. `shutdown_delay_s` (still accepting requests) and
+    `drain_timeout_s` (finishing them) come from flags or variables, and are None if not set.
     """
 
     has_pre_stop_hook: bool
-    hook_s: float
-    delay_s: float | None = None
-    drain_s: float | None = None
+    pre_stop_sleep_s: float
+    shutdown_delay_s: float | None = None
+    drain_timeout_s: float | None = None
 
     @property
-    def keeps_serving_s(self) -> float:
+    def serves_after_deletion_s(self) -> float:
         """The seconds that the container keeps accepting requests after its pod is deleted."""
-        return self.hook_s + (self.delay_s or 0.0)
+        return self.pre_stop_sleep_s + (self.shutdown_delay_s or 0.0)
 
 
 def shutdown_config(container: Container) -> ShutdownConfig:
@@ -43,9 +43,9 @@ def shutdown_config(container: Container) -> ShutdownConfig:
     for name, value in container_settings(container):
         seconds = _parse_seconds(value) if _is_shutdown_setting(name) else None
         if seconds is not None and _DELAY_SETTING.search(name):
-            config.delay_s = max(config.delay_s or 0.0, seconds)
+            config.shutdown_delay_s = max(config.shutdown_delay_s or 0.0, seconds)
         elif seconds is not None:
-            config.drain_s = max(config.drain_s or 0.0, seconds)
+            config.drain_timeout_s = max(config.drain_timeout_s or 0.0, seconds)
     return config
 
 

@@ -16,7 +16,7 @@ from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload
 
-CONTROL_BY_IMAGE: Mapping[str, str] = {
+RESPONSIBLE_CONTROL_BY_IMAGE: Mapping[str, str] = {
     **dict.fromkeys(registries.PRODUCT_BY_IMAGE, "ACC-11"),
     **dict.fromkeys(queues.KAFKA_IMAGES | queues.RABBITMQ_IMAGES | queues.NSQ_IMAGES | queues.NATS_IMAGES, "LCM-16"),
     **dict.fromkeys(caches.REDIS_IMAGES, "LCM-17"),
@@ -24,7 +24,7 @@ CONTROL_BY_IMAGE: Mapping[str, str] = {
 }
 """The id of the control that checks the member count and replication of each product, by image name."""
 LOCAL_STATE_IMAGES = frozenset(
-    {*DATA_DIR_BY_IMAGE, *CONTROL_BY_IMAGE, "all-in-one", "dex", "grafana"}
+    {*DATA_DIR_BY_IMAGE, *RESPONSIBLE_CONTROL_BY_IMAGE, "all-in-one", "dex", "grafana"}
 )  # all-in-one: Jaeger
 """The images that keep data or sessions locally unless they are configured to share them."""
 
@@ -44,7 +44,7 @@ def responsible_control(workload: Workload) -> str:
     """Return the id of the product-specific control that checks the workload's replica count, or ""."""
     if workload.object.controller is not None or argocd.component_name(workload):
         return ""  # checked through its operator's resource, or only on a cluster
-    return CONTROL_BY_IMAGE.get(_main_image_name(workload), "")
+    return RESPONSIBLE_CONTROL_BY_IMAGE.get(_main_image_name(workload), "")
 
 
 def second_replica_risk(workload: Workload) -> str:

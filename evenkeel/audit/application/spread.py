@@ -32,7 +32,7 @@ class SpreadRule(Struct, frozen=True):
         """Whether the rule also counts the pods that a rolling update replaces."""
         return "pod-template-hash" not in (self.term.match_label_keys or ())
 
-    def capacity(self, workload: Workload, placement: Placement) -> PodCapacity:
+    def max_schedulable_pods(self, workload: Workload, placement: Placement) -> PodCapacity:
         """Return how many of the workload's pods the rule allows on the nodes of `placement`."""
         if isinstance(self.term, SpreadConstraint):
             return placement.spread_capacity(workload.spec, self.term)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from functools import cache
 
-from evenkeel.kube.kinds import ALL, by_api
+from evenkeel.kube.kinds import ALL_KINDS, by_api
 
 _REMOVED_IN = {
     "apiextensions.k8s.io/v1beta1": "1.22",
@@ -46,7 +46,9 @@ _REMOVED_IN = {
 """The Kubernetes version that removed each API version. A key may be limited to one kind."""
 
 _SERVED_VERSIONS = {
-    kind.name: [f"{kind.group}/{version}".lstrip("/") for version in kind.versions] for kind in ALL if not kind.optional
+    kind.name: [f"{kind.group}/{version}".lstrip("/") for version in kind.versions]
+    for kind in ALL_KINDS
+    if not kind.optional
 }
 _BUILT_IN_GROUPS = {version.rpartition("/")[0] for versions in _SERVED_VERSIONS.values() for version in versions}
 

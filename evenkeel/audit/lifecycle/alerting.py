@@ -21,8 +21,8 @@ SYNTHETIC_METRICS = frozenset({"up", "ALERTS", "ALERTS_FOR_STATE"})  # Prometheu
 class ParsedRule:
     """An alerting or recording rule, and the object that contains it.
 
-    `text` is its expression and `tree` the syntax tree. If there is no tree, `error` is an `InvalidExpression` if
-    Prometheus would reject the rule, or an `Unreadable` if the parser failed.
+    `text` is its expression. If there is no `syntax_tree`, `error` is an `InvalidExpression` if Prometheus would reject
+    the rule, or an `Unreadable` if the parser failed.
     """
 
     object: PrometheusRule | ConfigMap
@@ -30,7 +30,7 @@ class ParsedRule:
     alert: str
     record: str
     text: str
-    tree: Expr | None = None
+    syntax_tree: Expr | None = None
     error: Exception | None = None
 
     @property
@@ -60,6 +60,6 @@ def _parse_groups(subject: PrometheusRule | ConfigMap, document: Any, path: str)
             expr_path = f"{path}.groups[{text(group, 'name')}].rules[{index}].expr"
             rule = ParsedRule(subject, expr_path, text(entry, "alert"), text(entry, "record"), text(entry, "expr"))
             try:
-                yield replace(rule, tree=parse_expression(rule.text))
+                yield replace(rule, syntax_tree=parse_expression(rule.text))
             except (InvalidExpression, Unreadable) as error:
                 yield replace(rule, error=error)

@@ -16,7 +16,7 @@ from evenkeel.snapshot.views.workloads import Workload
 ArgoResource = ArgoApplication | ApplicationSet
 _VERSION_RANGE = re.compile(r"[*^~<>=|,\s]|(?:^|\.)[xX](?:\.|$)")
 _EXACT_VERSION = re.compile(r"^v?\d+\.\d+\.\d+([-+].+)?$")
-COMPONENTS = (
+COMPONENT_NAMES = (
     "redis",
     "applicationset-controller",
     "application-controller",
@@ -64,7 +64,7 @@ def component_name(workload: Workload) -> str:
     if not is_argocd and not labels.get("app.kubernetes.io/name", "").startswith("argocd-"):
         return ""
     component = labels.get("app.kubernetes.io/component", "")
-    for candidate in COMPONENTS:
+    for candidate in COMPONENT_NAMES:
         if component == candidate or (
             candidate in workload.name if candidate == "redis" else workload.name.endswith(candidate)
         ):

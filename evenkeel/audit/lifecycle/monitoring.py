@@ -32,7 +32,7 @@ KUBERNETES_SERVICE = Service(
     spec=ServiceSpec(ports=[ServicePort(name="https", port=443, target_port=6443)]),
 )
 """The `kubernetes` Service, which every cluster has but manifests rarely contain."""
-JOB_NAMES = {
+SCRAPE_JOBS_BY_COMPONENT = {
     "apiserver": (API_SERVER, "apiserver", "kubernetes-apiservers"),
     "etcd": (ETCD, "kube-etcd"),
     "controller-manager": (CONTROLLER_MANAGER, "controller-manager"),
@@ -72,7 +72,9 @@ def scrape_status(view: View) -> ScrapeStatus:
     try:
         return msgspec.convert(response, ScrapeStatus)
     except msgspec.ValidationError as error:
-        raise Unreadable(f"the response of Prometheus could not be decoded: {error}") from error
+        raise Unreadable(
+            f"the response of Prometheus could not be decoded: {error}; check `prometheus.url` in the profile"
+        ) from error
 
 
 def is_installed(snapshot: Snapshot) -> bool:

@@ -25,8 +25,8 @@ RABBITMQ_IMAGES = frozenset({"rabbitmq"})
 NSQ_IMAGES = frozenset({"nsq", "nsqd", "nsqlookupd"})
 NATS_IMAGES = frozenset({"nats", "nats-streaming"})
 SAFE_PARTITION_MODES = ("pause_minority", "pause_if_all_down")
-REPLICATION_FACTOR = "default.replication.factor"
-MIN_IN_SYNC = "min.insync.replicas"
+REPLICATION_FACTOR_KEY = "default.replication.factor"
+MIN_IN_SYNC_REPLICAS_KEY = "min.insync.replicas"
 NO_VOLUME_MESSAGE = "has no persistent volume: its messages are lost with its pods"
 
 
@@ -36,17 +36,17 @@ def _check_replication(
     """Check Kafka's replication settings, given as (value, field path) by name. An empty value is the default, 1."""
     numbers = {name: integer(value, default=1) for name, (value, _) in settings.items()}
     for name, minimum in (
-        (REPLICATION_FACTOR, profile.lifecycle.min_replication),
-        (MIN_IN_SYNC, profile.lifecycle.min_in_sync),
+        (REPLICATION_FACTOR_KEY, profile.lifecycle.min_replication),
+        (MIN_IN_SYNC_REPLICAS_KEY, profile.lifecycle.min_in_sync),
     ):
         value, path = settings[name]
         message = f"{name} is {numbers[name]}, wanted {minimum}"
         expect(subject, numbers[name] >= minimum, message, path=path, value=value or None)
-    if numbers[MIN_IN_SYNC] >= numbers[REPLICATION_FACTOR] > 1:
+    if numbers[MIN_IN_SYNC_REPLICAS_KEY] >= numbers[REPLICATION_FACTOR_KEY] > 1:
         message = (
-            f"all {numbers[REPLICATION_FACTOR]} copies must acknowledge: writes fail as soon as one member is down"
+            f"all {numbers[REPLICATION_FACTOR_KEY]} copies must acknowledge: writes fail as soon as one member is down"
         )
-        expect(subject, False, message, path=MIN_IN_SYNC, value=numbers[MIN_IN_SYNC])
+        expect(subject, False, message, path=MIN_IN_SYNC_REPLICAS_KEY, value=numbers[MIN_IN_SYNC_REPLICAS_KEY])
 
 
 def check_strimzi(view: View, expect: Expect) -> None:
@@ -58,20 +58,21 @@ def check_strimzi(view: View, expect: Expect) -> None:
         _check_brokers(kafka, pools[kafka.key], view.profile.lifecycle.min_quorum, expect)
         config = mapping(kafka.spec, "kafka.config")
         settings = {
-            name: (text(config.get(name)), f"spec.kafka.config[{name}]") for name in (REPLICATION_FACTOR, MIN_IN_SYNC)
+            name: (text(config.get(name)), f"spec.kafka.config[{name}]")
+            for name in (REPLICATION_FACTOR_KEY, MIN_IN_SYNC_REPLICAS_KEY)
         }
         _check_replication(kafka, settings, view.profile, expect)
     for topic in view.list_objects(KafkaTopic):
         if integer(topic.spec, "replicas") > 0:  # absent or -1: the broker's default, checked above
             members.check_spec_field(topic, "replicas", view.profile.lifecycle.min_replication, expect, role="replica")
-        in_sync = mapping(topic.spec, "config").get(MIN_IN_SYNC)
+        in_sync = mapping(topic.spec, "config").get(MIN_IN_SYNC_REPLICAS_KEY)
         minimum = view.profile.lifecycle.min_in_sync
-        message = f"{MIN_IN_SYNC} is {text(in_sync)}, wanted {minimum}"
+        message = f"{MIN_IN_SYNC_REPLICAS_KEY} is {text(in_sync)}, wanted {minimum}"
         expect(
             topic,
             in_sync is None or integer(in_sync) >= minimum,
             message,
-            path=f"spec.config[{MIN_IN_SYNC}]",
+            path=f"spec.config[{MIN_IN_SYNC_REPLICAS_KEY}]",
             value=in_sync,
         )
 
@@ -164,7 +165,7 @@ def _check_kafka(software: Software, profile: Profile, expect: Expect) -> None:
         expect.uncertain(software.workload, "Kafka's configuration was not found")
         return
     settings = {}
-    for name in (REPLICATION_FACTOR, MIN_IN_SYNC):
+    for name in (REPLICATION_FACTOR_KEY, MIN_IN_SYNC_REPLICAS_KEY):
         variable = name.upper().replace(".", "_")
         value = software.env(f"KAFKA_{variable}", f"KAFKA_CFG_{variable}") or setting(software.files, name) or ""
         settings[name] = value, f"{software.path}.env[KAFKA_{variable}]"

@@ -26,7 +26,7 @@ from promql_parser import (
 
 from evenkeel.snapshot.snapshot import Unreadable
 
-COMPARISONS = ("==", "!=", "<=", "<", ">=", ">")
+COMPARISON_OPERATORS = ("==", "!=", "<=", "<", ">=", ">")
 STATUS_CODE_LABELS = frozenset(
     {"status", "code", "status_code", "response_code", "http_status", "http_status_code", "http_code"}
 )
@@ -39,7 +39,7 @@ METRICS_BY_ALERT_SUBJECT = {
 }
 """The metrics by which an alert on each subject is recognized."""
 
-MAX_OPERATORS = 500
+MAX_OPERATORS_PER_EXPRESSION = 500
 """The most operators and brackets in an expression that is parsed.
 
 The parser is recursive: 2000 levels of nesting overflow a stack of 1 MB, which ends the process.
@@ -70,8 +70,10 @@ def parse_expression(expression: str) -> Expr:
         InvalidExpression: Prometheus would reject the expression.
         Unreadable: The expression is too large, or the parser failed on it.
     """
-    if len(_OPERATOR.findall(expression)) > MAX_OPERATORS:
-        raise Unreadable(f"the expression has more than {MAX_OPERATORS} operators and brackets, too many to be read")
+    if len(_OPERATOR.findall(expression)) > MAX_OPERATORS_PER_EXPRESSION:
+        raise Unreadable(
+            f"the expression has more than {MAX_OPERATORS_PER_EXPRESSION} operators and brackets, too many to be read"
+        )
     # the parser does not know that digits may be grouped: 1_000
     expression = _NUMBER.sub(lambda number: number[0].replace("_", ""), expression)
     for duration in _DURATION.findall(_STRING_OR_COMMENT.sub("", expression)):
@@ -84,7 +86,7 @@ def parse_expression(expression: str) -> Expr:
     except BaseException as error:
         if type(error).__name__ != "PanicException":  # a panic in Rust; the class can't be imported
             raise
-        raise Unreadable("the parser failed on the expression") from error
+        raise Unreadable("the PromQL parser failed on the expression") from error
     if isinstance(_unwrap(tree), MatrixSelector | SubqueryExpr | StringLiteral):
         raise InvalidExpression("the result of a rule must be an instant vector or a number")
     if any(isinstance(part, VectorSelector) and part.matchers.or_matchers for part in _walk(tree)):
@@ -178,7 +180,7 @@ def absolute_error_thresholds(tree: Expr, recorded: Mapping[str, Expr]) -> Itera
     Unlike a ratio, such a threshold suits only one level of traffic. Zero is accepted, because it means any failure.
     """
     for comparison in _walk(tree):
-        if not isinstance(comparison, BinaryExpr) or str(comparison.op) not in COMPARISONS:
+        if not isinstance(comparison, BinaryExpr) or str(comparison.op) not in COMPARISON_OPERATORS:
             continue
         for side, other in ((comparison.lhs, comparison.rhs), (comparison.rhs, comparison.lhs)):
             threshold = _unwrap(other)

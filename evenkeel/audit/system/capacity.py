@@ -16,7 +16,7 @@ from evenkeel.kube.objects.cluster import Node, Taint
 from evenkeel.kube.objects.pod import Container, Pod
 from evenkeel.kube.quantities import InvalidValueError, quantity
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.placement import HOSTNAME, matches_node_affinity, tolerates
+from evenkeel.snapshot.views.placement import HOSTNAME_LABEL, matches_node_affinity, tolerates
 
 CPU = "cpu"
 MEMORY = "memory"
@@ -76,7 +76,7 @@ class ClusterCapacity:
 
     free_by_node: dict[str, FreeCapacity]
     by_free_capacity: list[HeapEntry]
-    displaced: dict[str, list[tuple[PodRequests, Pod]]]
+    displaced_pods_by_node: dict[str, list[tuple[PodRequests, Pod]]]
 
 
 def effective_requests(pod: Pod) -> PodRequests:
@@ -161,7 +161,7 @@ def unschedulable_pods(snapshot: Snapshot, *failed_nodes: str) -> list[Pod]:
     cluster = snapshot.derive(cluster_capacity)
     heap = [heap_entry for heap_entry in cluster.by_free_capacity if heap_entry[-1].node.name not in failed_nodes]
     unschedulable: list[Pod] = []
-    displaced = [item for node in failed_nodes for item in cluster.displaced.get(node, ())]
+    displaced = [item for node in failed_nodes for item in cluster.displaced_pods_by_node.get(node, ())]
     if len(failed_nodes) > 1:
         displaced.sort(key=lambda item: item[0], reverse=True)
     for requests, pod in displaced:
@@ -186,7 +186,7 @@ def _violates_anti_affinity(pod: Pod, capacity: FreeCapacity) -> bool:
     Source: Kubernetes documentation, "Assigning Pods to Nodes".
     """
     for term in pod.spec.affinity.pod_anti_affinity.required or ():
-        if term.topology_key != HOSTNAME:
+        if term.topology_key != HOSTNAME_LABEL:
             continue
         namespaces = term.namespaces or [pod.namespace]
         neighbours = (*capacity.bound_pods, *capacity.moved_pods)

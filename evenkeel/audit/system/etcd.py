@@ -113,7 +113,7 @@ class Etcd(View):
         return {endpoint.status.header.member_id: endpoint.status for endpoint in self._report.statuses}
 
     @property
-    def responding(self) -> list[tuple[Member, Status]]:
+    def responding_members(self) -> list[tuple[Member, Status]]:
         """The members that responded, each with its status."""
         return [(member, self.statuses[member.id]) for member in self.members if member.id in self.statuses]
 

@@ -19,10 +19,10 @@ from evenkeel.kube.rest import Rest, RestError
 from evenkeel.prober.outage import Interval
 from evenkeel.prober.sample import Sample
 from evenkeel.safety import lease
-from evenkeel.safety.run_namespace import CONFIG_MAPS, NAMESPACE, RUN_LABEL
+from evenkeel.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL
 from evenkeel.wording import join_truncated
 
-NAME = "acknowledged-writes"
+CHECK_NAME = "acknowledged-writes"
 PAGE_SIZE = 500
 MAX_PAGES = 200  # a hundred thousand writes: nearly three hours of them
 READ_TIMEOUT_S = 60.0
@@ -55,7 +55,7 @@ def read_writes(rest: Rest, run: str) -> list[StoredWrite]:
     query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE_SIZE}
     deadline = time.monotonic() + READ_TIMEOUT_S
     for _ in range(MAX_PAGES):
-        page = rest.get(CONFIG_MAPS, ObjectList[_ConfigMap], query, timeout_s=15.0)
+        page = rest.get(CONFIG_MAPS_PATH, ObjectList[_ConfigMap], query, timeout_s=15.0)
         own_items = [
             config_map for config_map in page.items if config_map.metadata.labels.get(RUN_LABEL) == run
         ]  # do not trust the selector
@@ -66,9 +66,9 @@ def read_writes(rest: Rest, run: str) -> list[StoredWrite]:
         if not page.metadata.continue_:
             return list(dict.fromkeys(written))  # a repeated page is not a duplicate write
         if time.monotonic() > deadline:
-            raise RestError(f"GET {CONFIG_MAPS}: the list did not end within {READ_TIMEOUT_S:.0f} s")
+            raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end within {READ_TIMEOUT_S:.0f} s")
         query["continue"] = page.metadata.continue_
-    raise RestError(f"GET {CONFIG_MAPS}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")
+    raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")
 
 
 def evaluate(
@@ -101,9 +101,9 @@ def evaluate(
             for violation, keys in violations.items()
             if keys
         ]
-        return checked(NAME, False, f"of {len(acknowledged)} acknowledged writes: {'; '.join(details)}")
+        return checked(CHECK_NAME, False, f"of {len(acknowledged)} acknowledged writes: {'; '.join(details)}")
     if reason := _why_inconclusive(acknowledged, injected, healed):
-        return checked(NAME, None, reason)
+        return checked(CHECK_NAME, None, reason)
     if forgotten is None:
         unacknowledged = len(version) - len(acknowledged)
         message = (
@@ -116,7 +116,7 @@ def evaluate(
             f"there, none twice, in order; of {len(during)} acknowledged between the snapshot and the loss, "
             f"{len(missing)} are gone"
         )
-    return checked(NAME, True, message)
+    return checked(CHECK_NAME, True, message)
 
 
 def _why_inconclusive(acknowledged: Sequence[Sample], injected: float, healed: float) -> str:
@@ -160,7 +160,7 @@ def check(
             written = list(dict.fromkeys([*written, *read_writes(rest, run)]))
         if acknowledged and not written and not lease.is_held_by(rest, run):
             message = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
-            return checked(NAME, None, f"{message} {NAMESPACE}, or another cluster answers")
+            return checked(CHECK_NAME, None, f"{message} {NAMESPACE}, or a different cluster now responds")
     except (RestError, KeyError, ValueError) as error:
-        return checked(NAME, None, f"the writes could not be read back: {error}")
+        return checked(CHECK_NAME, None, f"the writes could not be read back: {error}")
     return evaluate(samples, written, injected=injected, healed=healed, forgotten=forgotten)

@@ -40,12 +40,12 @@ from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.timing.waiting import attempts
 from evenkeel.wording import join_truncated
 
-NAME = "audits"
+CHECK_NAME = "audits"
 SETTLE_TIMEOUT_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes
 POLL_S = 0.5
-MAX_SHOWN = 5
+MAX_FINDINGS_SHOWN = 5
 
-EXPECTED_FINDING = ("APP-30", "restartCount")
+IGNORED_RESTART_FINDING = ("APP-30", "restartCount")
 """The control and last path segment of findings that are ignored: faults restart containers on purpose, and restart
 counts never decrease.
 """
@@ -70,7 +70,7 @@ class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
     evaluated: int  # controls that could
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
     nodes: Sequence[Node] = ()
-    crashing: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
+    crashing_pods: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
 
     @property
     def complete(self) -> bool:
@@ -96,7 +96,7 @@ def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
         evaluated=sum(outcome.verdict != UNKNOWN for outcome in outcomes),
         unread={by_model(model).plural: why for model, why in snapshot.unreadable.items()},
         nodes=() if Node in snapshot.unreadable else snapshot.list_objects(Node),
-        crashing=frozenset(_stable_name(pod) for pod in pods if pod.restarts and not pod.ready),
+        crashing_pods=frozenset(_stable_name(pod) for pod in pods if pod.restarts and not pod.ready),
     )
 
 
@@ -149,8 +149,8 @@ def _added_findings(before: AuditSummary, after: AuditSummary) -> list[FindingKe
         (finding for finding in after.findings - before.findings if not _inherited(finding, before, after)), key=str
     )
     # A crash loop alternates between states that have different findings.
-    added = [finding for finding in added if finding.object not in before.crashing]
-    return [key for key in added if (key.control, key.path.rpartition(".")[2]) != EXPECTED_FINDING]
+    added = [finding for finding in added if finding.object not in before.crashing_pods]
+    return [key for key in added if (key.control, key.path.rpartition(".")[2]) != IGNORED_RESTART_FINDING]
 
 
 def _inherited(finding: FindingKey, before: AuditSummary, after: AuditSummary) -> bool:
@@ -205,11 +205,13 @@ class Audits:
             if not new and not uncertainties and current.unread.keys() <= before.unread.keys():
                 break
         if before is None or current is None or not current.evaluated:
-            return checked(NAME, None, f"the audits could not run: {self._error or 'no control could be evaluated'}")
+            return checked(
+                CHECK_NAME, None, f"the audits could not run: {self._error or 'no control could be evaluated'}"
+            )
         self._before = current
         waited = f"{self._clock() - started:.1f} s after the fault"
         if new:
-            return checked(NAME, False, f"new findings {waited}: {join_truncated(new, MAX_SHOWN, '; ')}")
+            return checked(CHECK_NAME, False, f"new findings {waited}: {join_truncated(new, MAX_FINDINGS_SHOWN, '; ')}")
         forbidden = []  # kinds that this account may not list, before and after the fault
         for kind, reason in sorted(current.unread.items()):
             if raw.is_list_forbidden(reason) and raw.is_list_forbidden(before.unread.get(kind, "")):
@@ -217,14 +219,14 @@ class Audits:
             else:
                 uncertainties.append(f"{kind} could not be read: {reason}")
         if uncertainties:
-            return checked(NAME, None, join_truncated(uncertainties, MAX_SHOWN, "; "))
+            return checked(CHECK_NAME, None, join_truncated(uncertainties, MAX_FINDINGS_SHOWN, "; "))
         message = f"{current.evaluated} controls found nothing new {waited}"
         if current.unknown:
-            unknown = join_truncated(sorted(current.unknown), MAX_SHOWN)
+            unknown = join_truncated(sorted(current.unknown), MAX_FINDINGS_SHOWN)
             message += f"; {len(current.unknown)} could not be evaluated before and after: {unknown}"
         if forbidden:
-            message += f"; this account may not list {join_truncated(forbidden, MAX_SHOWN)}"
-        return checked(NAME, True, message)
+            message += f"; this account may not list {join_truncated(forbidden, MAX_FINDINGS_SHOWN)}"
+        return checked(CHECK_NAME, True, message)
 
     def _try_audit(self) -> AuditSummary | None:
         try:

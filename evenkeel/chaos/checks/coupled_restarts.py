@@ -14,9 +14,9 @@ from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
 from evenkeel.chaos.result import Check, checked
 from evenkeel.snapshot.views.leases import holder_hostname
 
-NAME = "coupled-restarts"
-PREFIX = "static/"
-LEASE = "lease/"
+CHECK_NAME = "coupled-restarts"
+STATIC_POD_PREFIX = "static/"
+LEASE_PREFIX = "lease/"
 CASCADE_WINDOW_S = 3.0  # by then, a dependent component has exited and its kubelet has reported it
 
 
@@ -32,11 +32,11 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
         message = (
             f"the control plane's pods could not be read both before the injection and {CASCADE_WINDOW_S:g} s after it"
         )
-        return checked(NAME, None, message + history.last_error_suffix())
+        return checked(CHECK_NAME, None, message + history.last_error_suffix())
     before: dict[str, int] = {}
     after: dict[str, int] = {}
     for change in changes:
-        pod = change.subject.removeprefix(PREFIX)
+        pod = change.subject.removeprefix(STATIC_POD_PREFIX)
         if pod == change.subject:
             continue
         if change.at <= injected:
@@ -52,11 +52,11 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
     ]
     hit = ", ".join(sorted(targeted))
     if cascaded:
-        return checked(NAME, False, f"{', '.join(cascaded)} restarted, although the fault only hit {hit}")
+        return checked(CHECK_NAME, False, f"{', '.join(cascaded)} restarted, although the fault only hit {hit}")
     message = f"no other pod of the control plane restarted within {last_poll - injected:.1f} s of {hit}"
     if lost_lease := [pod for pod, count in restarted.items() if count > 0]:
         message += f", except {', '.join(lost_lease)}, which had to because it could not renew its Lease"
-    return checked(NAME, True, message)
+    return checked(CHECK_NAME, True, message)
 
 
 def _record_restarts(highest: dict[str, int], pod: str, state: StaticPod | None) -> None:
@@ -67,7 +67,7 @@ def _record_restarts(highest: dict[str, int], pod: str, state: StaticPod | None)
 def _former_leaders(changes: Sequence[Change], injected: float) -> set[str]:
     """Return the pods of leaders whose Lease was acquired again after the injection, by them or by another pod."""
     return {
-        f"{change.subject.removeprefix(LEASE)}-{holder_hostname(change.old[0])}"
+        f"{change.subject.removeprefix(LEASE_PREFIX)}-{holder_hostname(change.old[0])}"
         for change in changes
-        if change.subject.startswith(LEASE) and change.at > injected and change.old and change.old[0]
+        if change.subject.startswith(LEASE_PREFIX) and change.at > injected and change.old and change.old[0]
     }

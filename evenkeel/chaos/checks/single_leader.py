@@ -31,8 +31,8 @@ from evenkeel.chaos.observing.poll_history import PollHistory
 from evenkeel.chaos.result import Check, checked
 from evenkeel.kube.rest import POLL_TIMEOUT_S
 
-NAME = "single-leader"
-TOLERANCE_S = 0.25  # between the clocks of two nodes
+CHECK_NAME = "single-leader"
+CLOCK_SKEW_TOLERANCE_S = 0.25  # between the clocks of two nodes
 MAX_POLL_INTERVAL_S = 0.5  # the longest time between two polls of a healthy API
 
 
@@ -80,7 +80,7 @@ def evaluate(
                 f"{name}: {new.holder} took over {gap:.2f} s after {old.holder} had renewed its Lease "
                 f"for {old.duration_s} s"
             )
-            early = old.duration_s - TOLERANCE_S - (gap + renewed.microsecond / 1e6)
+            early = old.duration_s - CLOCK_SKEW_TOLERANCE_S - (gap + renewed.microsecond / 1e6)
             if early > 0:
                 violations.append(message) if new.complete else uncertainties.append(
                     f"{message}, unless {old.holder} had released it"
@@ -90,12 +90,12 @@ def evaluate(
                     f"{message}, and it may have been renewed in the {new.at - old.at:.1f} s between two reads"
                 )
     if violations:
-        return checked(NAME, False, "; ".join(violations))
+        return checked(CHECK_NAME, False, "; ".join(violations))
     uncertainties += _coverage_gaps(elections, injected, until)
     if uncertainties:
-        return checked(NAME, None, "; ".join(uncertainties) + history.last_error_suffix(until))
+        return checked(CHECK_NAME, None, "; ".join(uncertainties) + history.last_error_suffix(until))
     message = f"{takeovers} change(s) of leader in {len(elections)} reads, each after the earlier Lease had expired"
-    return checked(NAME, True, message + (" or was released" if asked_to_end else ""))
+    return checked(CHECK_NAME, True, message + (" or was released" if asked_to_end else ""))
 
 
 def _coverage_gaps(elections: Sequence[Election], injected: float, until: float) -> list[str]:

@@ -36,7 +36,7 @@ from evenkeel.safety.rollback import rollback_action
 from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
+RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
 PERMISSIONS = (
     *allow("create list deletecollection", "pods", "", NAMESPACE),
     *allow("get", "pods/log", "", NAMESPACE),
@@ -46,14 +46,14 @@ SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 """Only for the profile's probes, whose requests reach the pod in a Secret."""
 
 SERVICE_ACCOUNT_TIMEOUT_S = 10.0  # a namespace just made has no service account yet
-REMEDY = (
+PROBE_POD_ADVICE = (
     "exempt the namespace {} from the policy that is named, or measure nothing from inside: `inside: []` in the profile"
 )
 CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
 POLL_S = 0.3
-READ_BACK_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
-OVERLAP_LINES = 50  # lines that each poll reads again
-ALL_LINES = 1_000_000  # more than any log has
+FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
+LOG_OVERLAP_LINES = 50  # lines that each poll reads again
+WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 
 
 class Client:
@@ -96,7 +96,7 @@ class Client:
         program, pod = helper_pods.render_manifest(
             Path(__file__).with_suffix(".yaml"),
             name=self.pod,
-            labels={LABEL: self._run, "app.kubernetes.io/managed-by": "evenkeel"},
+            labels={RUN_ID_LABEL: self._run, "app.kubernetes.io/managed-by": "evenkeel"},
             files=files if confidential else files | requests,
             requests_volume={"name": "requests", **source},
             node=self.node,
@@ -121,20 +121,20 @@ class Client:
                 elif "serviceaccount" not in str(error):
                     break
         if last_error.status in (400, 403, 422):
-            remedy = REMEDY.format(placement.namespace)
+            remedy = PROBE_POD_ADVICE.format(placement.namespace)
             raise RestError(f"the cluster refuses a pod that probes from inside: {last_error}. To go on, {remedy}")
         raise last_error
 
     def read_pod(self) -> Pod | None:
         """Return the current state of the pod, or None if it is gone. Raises `RestError` if the request fails."""
         pods = self._rest.items(
-            resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{LABEL}={self._run}"}
+            resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
         )
         return next((pod for pod in pods if pod.name == self.pod), None)
 
     def fits_node(self) -> bool:
         """Return whether the program is known to run there. One for another architecture is briefly Running too."""
-        if not self._placement.guessed:
+        if not self._placement.architecture_guessed:
             return True
         with suppress(RestError, LogError):
             self.read_log()
@@ -167,13 +167,15 @@ class Client:
         requested = time.monotonic()
         missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
         path = resource_path("pods", self._placement.namespace, self.pod, "log")
-        text = self._rest.request("GET", path, {"tailLines": lines or missed + OVERLAP_LINES}, timeout_s=POLL_TIMEOUT_S)
+        text = self._rest.request(
+            "GET", path, {"tailLines": lines or missed + LOG_OVERLAP_LINES}, timeout_s=POLL_TIMEOUT_S
+        )
         responded = time.monotonic()
         parsed = inside.parse_log(text.decode(errors="replace"), self._key)
         with self._lock:
             self._lines |= {line.number: line for line in parsed}
-            if parsed and responded - parsed[-1].written < self._clock_offset:
-                self._clock_offset = responded - parsed[-1].written
+            if parsed and responded - parsed[-1].written_at < self._clock_offset:
+                self._clock_offset = responded - parsed[-1].written_at
                 # The next line was not there yet: it is written an interval later.
                 self.clock_error_s = responded - requested + inside.INTERVAL_S
         self.log_problem = ""
@@ -182,7 +184,7 @@ class Client:
     def last_line_at(self) -> float:
         """The local monotonic time at which the newest line was written, or negative infinity if there is none."""
         with self._lock:
-            return self._clock_offset + self._lines[max(self._lines)].written if self._lines else -math.inf
+            return self._clock_offset + self._lines[max(self._lines)].written_at if self._lines else -math.inf
 
     def recording(self) -> Recording:
         """Return the samples read so far, with their times converted to the local monotonic clock."""
@@ -200,14 +202,14 @@ class Client:
         """Read the whole log up to the monotonic time `until`. If it stays incomplete, `log_problem` says why."""
         self.stop()
         ended = ""
-        for _ in attempts(READ_BACK_TIMEOUT_S, POLL_S):
+        for _ in attempts(FINAL_LOG_READ_TIMEOUT_S, POLL_S):
             try:
                 pod = self.read_pod()
                 if pod is None:
                     ended = "its pod was deleted"
                 elif pod.finished:
                     ended = f"its pod ended: {helper_pods.pod_state(pod)}"
-                self.read_log(ALL_LINES)
+                self.read_log(WHOLE_LOG_TAIL_LINES)
             except (RestError, LogError) as error:
                 self.log_problem = str(error)
             if ended or self.last_line_at >= until:
@@ -222,7 +224,7 @@ class Client:
 def remove(cluster: Cluster, run: str) -> None:
     """Delete a run's probe pods without a grace period, and their ConfigMaps. Missing objects are ignored."""
     rest = Rest.for_cluster(cluster)
-    query = {"labelSelector": f"{LABEL}={run}"}
+    query = {"labelSelector": f"{RUN_ID_LABEL}={run}"}
     namespace = run_namespace.namespace(cluster)
     rest.delete(resource_path("pods", namespace), query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
     rest.delete(resource_path("configmaps", namespace), query, timeout_s=30.0)
@@ -232,5 +234,7 @@ def remove(cluster: Cluster, run: str) -> None:
 def remove_requests(cluster: Cluster, run: str) -> None:
     """Delete the Secrets with the requests of a run's clients, if there are any."""
     Rest.for_cluster(cluster).delete(
-        resource_path("secrets", run_namespace.namespace(cluster)), {"labelSelector": f"{LABEL}={run}"}, timeout_s=30.0
+        resource_path("secrets", run_namespace.namespace(cluster)),
+        {"labelSelector": f"{RUN_ID_LABEL}={run}"},
+        timeout_s=30.0,
     )

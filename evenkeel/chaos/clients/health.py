@@ -21,7 +21,7 @@ class HealthCheck(NamedTuple):
     path: str
 
 
-def at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
+def health_check_at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
     """Return the plain HTTP or gRPC check that kubelets send to this container port, if there is one.
 
     Liveness comes first: a terminating pod may report that it is not ready, and serve on until every proxy knows.
@@ -44,7 +44,7 @@ def port_number(port: int | str, template: PodTemplate) -> int:
     return next((container_port.container_port for container_port in ports if container_port.name == port), 0)
 
 
-def classified(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
+def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
     """Return the target with `probe` and `functional` filled in.
 
     It is functional only if the user defined it, and it is more than a connect or a health check.

@@ -13,7 +13,7 @@ from evenkeel.kube.unstructured import mappings, text
 from evenkeel.prober import inside
 from evenkeel.safety.run_namespace import NAMESPACE
 
-MAX_GUESSED_NODES = 4  # each wrong guess costs a pod start
+MAX_NODES_OF_UNKNOWN_ARCHITECTURE = 4  # each wrong guess costs a pod start
 
 
 class Placement(msgspec.Struct, frozen=True):
@@ -25,11 +25,11 @@ class Placement(msgspec.Struct, frozen=True):
     image: str
     namespace: str = NAMESPACE
     pull_secrets: tuple[str, ...] = ()
-    guessed: bool = False  # whether the architecture is a guess
+    architecture_guessed: bool = False  # whether the architecture is a guess
 
 
 def candidates(context: ExperimentContext, avoided: Collection[str], near: str = "") -> list[Placement]:
-    """Return the places to try, best first: see `find`.
+    """Return the nodes and images with which a probe pod may run, best first.
 
     A run in one namespace can't read nodes. It takes the nodes and images of the application's pods, and tries each
     architecture in turn.
@@ -43,7 +43,7 @@ def candidates(context: ExperimentContext, avoided: Collection[str], near: str =
     ready = {pod.name for pod in context.app_pods() if pod.ready and pod.spec.node_name not in avoided}
     pods = context.rest.items(resource_path("pods", namespace), dict)  # the typed Pod has no imagePullSecrets
     by_node = {text(pod, "spec.nodeName"): pod for pod in pods if text(pod, "metadata.name") in ready}
-    nodes = sorted(by_node, key=lambda node: (node != near, node))[:MAX_GUESSED_NODES]
+    nodes = sorted(by_node, key=lambda node: (node != near, node))[:MAX_NODES_OF_UNKNOWN_ARCHITECTURE]
     return [
         Placement(
             name=node,
@@ -52,7 +52,7 @@ def candidates(context: ExperimentContext, avoided: Collection[str], near: str =
             image=by_node[node]["spec"]["containers"][0]["image"],
             namespace=namespace,
             pull_secrets=tuple(text(secret, "name") for secret in mappings(by_node[node], "spec.imagePullSecrets")),
-            guessed=True,
+            architecture_guessed=True,
         )
         for architecture in inside.architectures()
         for node in nodes

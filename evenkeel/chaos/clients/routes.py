@@ -49,7 +49,7 @@ def default_targets(
             ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
             if not ports:
                 continue
-            scheme, path = health.at_port(ports[0].target, template) or ("tcp", "")
+            scheme, path = health.health_check_at_port(ports[0].target, template) or ("tcp", "")
             if text and scheme != "http":
                 scheme = "http"
                 path = "/"
@@ -60,7 +60,7 @@ def default_targets(
                     target = msgspec.structs.replace(
                         DEFAULT_TARGET, name=name, kind="app", application=str(app), url=url, expect=text
                     )
-                    by_route[route] = health.classified(target, template, by_user=False)
+                    by_route[route] = health.classify_target(target, template, by_user=False)
         targets += by_route.values()
         text = ""
     return targets

@@ -35,7 +35,7 @@ class ProfileProbes(msgspec.Struct):
 
     inside: list[Target] = []
     outside: list[Target] = []
-    unsent: list[str] = []  # Services with probes that lead to none of the experiment's applications
+    unmatched_services: list[str] = []  # Services with probes that lead to none of the experiment's applications
 
 
 def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
@@ -56,7 +56,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
             (app for app in neighbours if service is not None and routes.selects(service, templates[app])), None
         )
         if service is None or backend is None:
-            resolved.unsent.append(key)
+            resolved.unmatched_services.append(key)
             continue
         for number, probe in enumerate(probes, 1):
             name = f"{key} #{number}" if len(probes) > 1 else key
@@ -149,7 +149,7 @@ def _request(probe: Probe, name: str, backend: str) -> Target:
         method=probe.method or "GET",
         headers=headers,
         body=_text(probe.body),
-        numbered=False,
+        substitute_seq=False,
         good_status=probe.statuses,
         expect=probe.expect_text,
         interval_s=1 / probe.rate,
@@ -174,7 +174,7 @@ def _inside(
     for target in targets:
         _check(target)
         inside.request_entry(target)
-    return [health.classified(target, template, by_user=True) for target in targets]
+    return [health.classify_target(target, template, by_user=True) for target in targets]
 
 
 def _by_url(context: ExperimentContext, probe: Probe, request: Target, template: PodTemplate) -> Target:
@@ -200,14 +200,16 @@ def _outside(context: ExperimentContext, target: Target, template: PodTemplate, 
     prefix = SERVICE_PROXY.match(path)
     if prefix is None:
         _check(target)
-        return health.classified(target, template, by_user=by_user)
+        return health.classify_target(target, template, by_user=by_user)
     if target.tls != Tls() or any(
         name.lower().startswith(("authorization", "impersonate-")) for name in target.headers
     ):
         raise ValueError("the service proxy uses the cluster's TLS settings and credentials; remove the probe's own")
     direct = msgspec.structs.replace(target, url=f"http://service{path[prefix.end() :]}")
     _check(direct)
-    fields = msgspec.to_builtins(health.classified(direct, template, by_user=by_user))  # those that are not defaults
+    fields = msgspec.to_builtins(
+        health.classify_target(direct, template, by_user=by_user)
+    )  # those that are not defaults
     del fields["url"]
     fields["probe"] += " through the API's service proxy"
     return context.api_target(path, service_proxy=True, **fields)
@@ -221,13 +223,15 @@ def _check(target: Target) -> None:
     if names & COMPUTED_HEADERS:
         raise ValueError("remove the headers Content-Length and Transfer-Encoding: the prober frames the body")
     if "authorization" in names and url.username is not None:
-        raise ValueError("give credentials either in the URL or beside it")
+        raise ValueError(
+            "the probe has credentials both in its URL and in its Authorization header; remove one of them"
+        )
     if target.tls != Tls() and url.scheme not in ("https", "grpcs"):
         raise ValueError("TLS settings need an https or grpcs URL")
     if target.protocol == "tcp" and (http.custom_headers(target) or target.path != "/"):
         raise ValueError("a TCP probe has no path, headers or credentials")
     if target.expect and (target.protocol == "grpc" or target.method == "HEAD"):
-        raise ValueError("this response has no body to expect a text in")
+        raise ValueError("this probe's response has no body; remove the expected text")
 
 
 def _header_options(options: list[str]) -> dict[str, str]:
@@ -253,5 +257,5 @@ def _file(name: str) -> str | None:
         return None
     path = Path(name).expanduser().absolute()
     if not path.is_file():
-        raise ValueError(f"{name} is not a file")
+        raise ValueError(f"{name} is not a file; check the path")
     return str(path)

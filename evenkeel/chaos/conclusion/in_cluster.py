@@ -11,7 +11,7 @@ from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.procedure.clients import affected_nodes
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
-NAME = "clients-inside"
+CHECK_NAME = "clients-inside"
 
 
 def targets(run: ExperimentRun) -> list[Target]:
@@ -52,7 +52,7 @@ def coverage_checks(run: ExperimentRun) -> list[Check]:
 
     It does not affect the verdict, because a target that was not measured is already `unknown`.
     """
-    if not run.clients and not run.unprobed:
+    if not run.clients and not run.unprobed_reasons:
         return []
     affected = affected_nodes(run.fault, run.victim)
     details = [
@@ -65,8 +65,8 @@ def coverage_checks(run: ExperimentRun) -> list[Check]:
         + f", its clock known to {client.clock_error_s * 1000:.0f} ms"
         for client in run.clients
     ]
-    complete = not run.unprobed and any(
+    complete = not run.unprobed_reasons and any(
         not client.log_problem and client.node not in affected for client in run.clients
     )
-    message = "; ".join([*run.unprobed, *details])
-    return [Check(name=NAME, verdict=PASS if complete else UNKNOWN, message=message, judged=False)]
+    message = "; ".join([*run.unprobed_reasons, *details])
+    return [Check(name=CHECK_NAME, verdict=PASS if complete else UNKNOWN, message=message, affects_verdict=False)]

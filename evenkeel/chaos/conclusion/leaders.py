@@ -7,7 +7,7 @@ from itertools import groupby
 
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.observing.leases import Election
-from evenkeel.chaos.result import Leadership, PrometheusObservation, unix
+from evenkeel.chaos.result import Leadership, PrometheusObservation, parse_timestamp
 from evenkeel.snapshot.views.leases import holder_hostname
 
 ETCD = "etcd"
@@ -46,7 +46,7 @@ def from_leases(elections: Sequence[Election], injected: float, wall: Callable[[
         if takeover is not None:
             leadership.takeover_s = round(states[takeover].at - injected, 3)
             leadership.error_bar_s = round(states[takeover].at - states[takeover - 1].at, 3)
-            leadership.ran_out_s = _lease_expiry(states[:takeover], old.holder, wall(injected))
+            leadership.lease_expired_s = _lease_expiry(states[:takeover], old.holder, wall(injected))
         leaderships.append(leadership)
     return leaderships
 
@@ -60,8 +60,8 @@ def from_etcd(before: Raft | None, after: Raft | None, statements: Sequence[Prom
         leadership.after = after.leader
         leadership.term_after = after.term
     leader_statement = next((statement for statement in statements if statement.name == "etcd leader"), None)
-    if leader_statement is not None and leader_statement.back_s is not None:
-        leadership.takeover_s = leader_statement.back_s
+    if leader_statement is not None and leader_statement.recovered_s is not None:
+        leadership.takeover_s = leader_statement.recovered_s
         leadership.error_bar_s = leader_statement.resolution_s or 0.0
     return [leadership]
 
@@ -72,6 +72,6 @@ def _lease_expiry(states: Sequence[Election], holder: str, injected_wall: float)
     if last is None:
         return None
     try:
-        return round(unix(last.renewed) + last.duration_s - injected_wall, 3)
+        return round(parse_timestamp(last.renewed) + last.duration_s - injected_wall, 3)
     except ValueError:
         return None

@@ -17,7 +17,7 @@ def phases(run: ExperimentRun) -> list[Phase]:
     return [
         Phase(
             kind=step.kind,
-            at=run.clock.text(step.at),
+            at=run.clock.format_timestamp(step.at),
             since_injection_s=round(step.at - run.injected, 3),
             event=step.event,
             subject=step.subject,

@@ -21,7 +21,7 @@ from evenkeel.chaos.result import (
     Result,
     Verdict,
     explain,
-    unix,
+    parse_timestamp,
 )
 from evenkeel.prober.sample import SamplesError
 from evenkeel.result.probe_summary import with_probes
@@ -33,7 +33,7 @@ def conclude(run: ExperimentRun) -> Result:
     """Return the result of a finished experiment run, and annotate it in Grafana if that is configured."""
 
     def text(at: float) -> str | None:
-        return None if at == NEVER else run.clock.text(at)
+        return None if at == NEVER else run.clock.format_timestamp(at)
 
     result = Result(
         name=run.experiment.name,
@@ -63,7 +63,9 @@ def conclude(run: ExperimentRun) -> Result:
         result.reason = f"{result.starvation}; {result.reason}"
     _record_stop(run, result)
     result.reason = with_probes(result.reason, result)
-    result.reason += "".join(f"; {check.message}" for check in result.checks if check.name == node_replacement.CHECK)
+    result.reason += "".join(
+        f"; {check.message}" for check in result.checks if check.name == node_replacement.CHECK_NAME
+    )
     grafana_config = run.profile.grafana.with_url(run.settings.grafana_url)
     if grafana_config.url:
         annotation = grafana.annotate(grafana_config, result, run.context.cluster)
@@ -78,10 +80,10 @@ def _record_stop(run: ExperimentRun, result: Result) -> None:
         return
     during_fault = run.injected <= trigger.at
     when = f"{trigger.at - run.injected:.1f} s after the injection" if during_fault else "before the injection"
-    result.stopped = f"stopped {when} by a stop condition: {trigger.message}"
+    result.stop_reason = f"stopped {when} by a stop condition: {trigger.message}"
     verdict = FAIL if trigger.met and during_fault else UNKNOWN
-    result.checks.append(Check(name="stop-condition", verdict=verdict, message=result.stopped))
-    result.reason = result.stopped if result.verdict == PASS else f"{result.stopped}; {result.reason}"
+    result.checks.append(Check(name="stop-condition", verdict=verdict, message=result.stop_reason))
+    result.reason = result.stop_reason if result.verdict == PASS else f"{result.stop_reason}; {result.reason}"
     if result.verdict != FAIL:
         result.verdict = verdict
 
@@ -105,8 +107,8 @@ def _add_measurements(run: ExperimentRun, result: Result) -> None:
     result.corroboration, prometheus_checks = corroborate(run, result.targets)
     result.checks += prometheus_checks
     if by_type(run.fault.checks, SingleLeader):
-        result.leaders = leaders.from_leases(run.observer.elections, run.injected, run.clock.wall)
-        result.leaders += leaders.from_etcd(*run.etcd_leadership, result.corroboration.statements)
+        result.leaders = leaders.from_leases(run.observer.elections, run.injected, run.clock.to_unix_time)
+        result.leaders += leaders.from_etcd(*run.etcd_leadership, result.corroboration.observations)
 
 
 def _coverage(run: ExperimentRun, result: Result) -> None:
@@ -116,26 +118,28 @@ def _coverage(run: ExperimentRun, result: Result) -> None:
     measured = {target.name for target in result.targets}
     if missing := [target.name for target in run.profile_probes.inside if target.name not in measured]:
         run.problems.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
-    if run.profile_probes.unsent:
-        message = f"not sent to {', '.join(run.profile_probes.unsent)}: --app names no workload behind it"
-        result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, judged=False))
+    if run.profile_probes.unmatched_services:
+        message = f"not sent to {', '.join(run.profile_probes.unmatched_services)}: --app names no workload behind it"
+        result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
 
 
 def _recovery_phases(run: ExperimentRun, result: Result) -> list[Phase]:
     """Return a phase for the end of each target's longest outage, if a recovery ended it."""
     phases = []
     for target in result.targets:
-        if not target.cut_short and target.windows:
-            end = max(target.windows, key=lambda window: window.duration_s).end
+        if not target.cut_short and target.outage_windows:
+            end = max(target.outage_windows, key=lambda window: window.duration_s).end
             if target.partial_outage_s:
-                end = target.windows[-1].end
-            if any(hole.end == end for hole in target.holes) and access.describe_lapse(run.context.rest, run.injected):
+                end = target.outage_windows[-1].end
+            if any(hole.end == end for hole in target.probe_gaps) and access.describe_lapse(
+                run.context.rest, run.injected
+            ):
                 continue  # nobody saw when, or whether, it recovered
             phases.append(
                 Phase(
                     kind="recovered",
                     at=end,
-                    since_injection_s=round(unix(end) - run.clock.wall(run.injected), 3),
+                    since_injection_s=round(parse_timestamp(end) - run.clock.to_unix_time(run.injected), 3),
                     event="answers-again",
                     subject=target.name,
                     what=f"{target.name} responds again",
@@ -156,14 +160,18 @@ def verdict(run: ExperimentRun, result: Result) -> tuple[Verdict, str]:
         unproven = "was stopped before it was verified" if run.monitor.trigger else "is not proven to have happened"
         return UNKNOWN, "; ".join([f"the fault {unproven}", *run.problems])
     failed = [explain(target) for target in result.targets if target.verdict == FAIL]
-    failed += [f"{check.name}: {check.message}" for check in result.checks if check.judged and check.verdict == FAIL]
+    failed += [
+        f"{check.name}: {check.message}" for check in result.checks if check.affects_verdict and check.verdict == FAIL
+    ]
     if run.healthy == NEVER and not run.interrupted and not access.describe_lapse(run.context.rest, run.injected):
         failed += run.problems or ["not healthy again"]
     if failed:
         return FAIL, "; ".join(failed)
     limited = [target for target in result.targets if target.budget_s is not None]
     uncertainties = run.problems + [
-        f"{check.name}: {check.message}" for check in result.checks if check.judged and check.verdict == UNKNOWN
+        f"{check.name}: {check.message}"
+        for check in result.checks
+        if check.affects_verdict and check.verdict == UNKNOWN
     ]
     uncertainties += [
         f"{target.name}: {target.reason}"

@@ -29,9 +29,9 @@ from evenkeel.prometheus.series import most_frequently_scraped, scrape_interval
 
 logger = logging.getLogger("evenkeel.experiments")
 
-NAME = "prometheus-recovery"
+RECOVERY_CHECK = "prometheus-recovery"
 AGREEMENT_CHECK = "prometheus-agrees"
-MAX_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
+MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
 
 
 def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
@@ -45,12 +45,14 @@ def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corrobo
         statements = _query(run, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
-        check = Check(name=NAME, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", judged=False)
+        check = Check(
+            name=RECOVERY_CHECK, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", affects_verdict=False
+        )
         return Corroboration(source=address, reason=str(error)), [check]
     kinds = {errors.name(rule): rule.target for rule in run.profile.corroboration.errors}
     healthy = None if run.healthy == NEVER else run.healthy - run.injected
     checks = [recovery(statements), agreement(statements, kinds, measured, healthy)]
-    return Corroboration(source=address, statements=statements), checks
+    return Corroboration(source=address, observations=statements), checks
 
 
 def recovery(statements: Sequence[PrometheusObservation]) -> Check:
@@ -58,11 +60,11 @@ def recovery(statements: Sequence[PrometheusObservation]) -> Check:
     failed = [f"{statement.name}: {statement.message}" for statement in statements if statement.verdict == FAIL]
     passed = [statement.name for statement in statements if statement.verdict == PASS]
     if failed:
-        return Check(name=NAME, verdict=FAIL, message="; ".join(failed))
+        return Check(name=RECOVERY_CHECK, verdict=FAIL, message="; ".join(failed))
     if passed:
-        return Check(name=NAME, verdict=PASS, message=f"back as before: {', '.join(passed)}")
+        return Check(name=RECOVERY_CHECK, verdict=PASS, message=f"back as before: {', '.join(passed)}")
     reasons = "; ".join(f"{statement.name}: {statement.message}" for statement in statements)
-    return Check(name=NAME, verdict=NOT_APPLICABLE, message=reasons, judged=False)
+    return Check(name=RECOVERY_CHECK, verdict=NOT_APPLICABLE, message=reasons, affects_verdict=False)
 
 
 def agreement(
@@ -87,18 +89,21 @@ def agreement(
             failed = sum(target.failed for target in probed)
             sent = sum(target.requests for target in probed)
             worst = max(probed, key=lambda target: target.longest_outage_s)
-            missed = worst.longest_outage_s - worst.error_bar_s > statement.resolution_s and statement.lost_s is None
-            if missed or (statement.lost_s is not None and not failed):
+            missed = (
+                worst.longest_outage_s - worst.error_bar_s > statement.resolution_s
+                and statement.first_failure_s is None
+            )
+            if missed or (statement.first_failure_s is not None and not failed):
                 disagreements.append(
                     f"{statement.name}: {failed} of {sent} probes failed, longest outage "
                     f"{worst.longest_outage_s:.2f} s ± {worst.error_bar_s:.2f}; Prometheus: {statement.message}"
                 )
-        elif statement.back_s is not None and healthy_s is not None and statement.name not in kinds:
+        elif statement.recovered_s is not None and healthy_s is not None and statement.name not in kinds:
             compared += 1
-            if statement.back_s - statement.resolution_s > healthy_s:
+            if statement.recovered_s - statement.resolution_s > healthy_s:
                 disagreements.append(
                     f"{statement.name}: the cluster's API showed everything healthy at {healthy_s:+.1f} s, "
-                    f"Prometheus at {statement.back_s:+.1f} s ± {statement.resolution_s:.1f}"
+                    f"Prometheus at {statement.recovered_s:+.1f} s ± {statement.resolution_s:.1f}"
                 )
     verdict = UNKNOWN
     message = "; ".join(disagreements)
@@ -108,7 +113,7 @@ def agreement(
     elif not disagreements:
         verdict = PASS
         message = f"Prometheus and the probes agree on all {compared} they both measured"
-    return Check(name=AGREEMENT_CHECK, verdict=verdict, message=message, judged=False)
+    return Check(name=AGREEMENT_CHECK, verdict=verdict, message=message, affects_verdict=False)
 
 
 def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObservation]:
@@ -123,17 +128,21 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
     try:
         nodes = run.context.nodes()
     except RestError as error:
-        raise PrometheusError(f"can't check whether it monitors this cluster: {error}") from error
+        raise PrometheusError(
+            f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
+        ) from error
     period = _query_period(run, prometheus, first)
-    interval_s = scrape_interval(period.up) or 0.0
+    interval_s = scrape_interval(period.up_series) or 0.0
     scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
-    time.sleep(min(max(reliability.MIN_COMPARISON_GAP_S, scraped_again), MAX_WAIT_S))
+    time.sleep(min(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, scraped_again), MAX_SCRAPE_WAIT_S))
     while True:
         clock = prometheus.clock()
-        clock_step_s = time.time() - run.clock.wall(time.monotonic())
+        clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
         period = _query_period(run, prometheus, clock)
-        problem = reliability.clock_problem(first, clock, clock_step_s) or reliability.target_problem(period.up, nodes)
-        timed_out = time.monotonic() - started > min(2 * interval_s + rules.patience_s, MAX_WAIT_S)
+        problem = reliability.clock_problem(first, clock, clock_step_s) or reliability.target_problem(
+            period.up_series, nodes
+        )
+        timed_out = time.monotonic() - started > min(2 * interval_s + rules.patience_s, MAX_SCRAPE_WAIT_S)
         sample_problem = reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
             raise PrometheusError(f"{prometheus.address} can't be relied on: {problem or sample_problem}")
@@ -141,7 +150,7 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
             recovered.targets(period),
             recovered.readiness(period),
             *(errors.statement(period, rule) for rule in rules.errors),
-            recovered.etcd_leader(period, period.samples(recovered.IS_LEADER)),
+            recovered.etcd_leader(period, period.samples(recovered.ETCD_IS_LEADER_METRIC)),
         ]
         missing = period.healthy is not None and any(statement.verdict == FAIL for statement in statements)
         if timed_out or not (sample_problem or missing):
@@ -151,7 +160,7 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
 
 def _query_period(run: ExperimentRun, prometheus: Prometheus, clock: ClockOffset) -> QueryPeriod:
     def prometheus_time(monotonic: float) -> float:
-        return run.clock.wall(monotonic) + clock.ahead_s
+        return run.clock.to_unix_time(monotonic) + clock.ahead_s
 
     now = time.time() + clock.ahead_s
     period = QueryPeriod(
@@ -159,10 +168,10 @@ def _query_period(run: ExperimentRun, prometheus: Prometheus, clock: ClockOffset
         injected=prometheus_time(run.injected),
         healthy=None if run.healthy == NEVER else prometheus_time(run.healthy),
         now=now,
-        steady=prometheus_time(run.steady_since),
+        baseline_start=prometheus_time(run.steady_since),
         probed_until=min(now, prometheus_time(run.probed_until)),
         clock_error_s=clock.error_s,
         namespace=run.context.app_namespace,
         app=run.context.app_name,
     )
-    return msgspec.structs.replace(period, up=most_frequently_scraped(period.samples(recovered.UP)))
+    return msgspec.structs.replace(period, up_series=most_frequently_scraped(period.samples(recovered.UP_METRIC)))

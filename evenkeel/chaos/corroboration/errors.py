@@ -33,7 +33,7 @@ def statement(period: QueryPeriod, rule: ErrorRatio) -> PrometheusObservation:
         PrometheusError: A query failed, or the rule's selector is invalid.
     """
     make_statement = partial(period.statement, name(rule), f"{rule.failed} / {rule.all}")
-    span = max(round(period.now - period.steady), 10)
+    span = max(round(period.now - period.baseline_start), 10)
     scrapes = period.prometheus.value(f"max(count_over_time({rule.all}[{span}s]))", period.now)
     since = round(period.now - period.injected) or 1
     total = period.prometheus.value(f"sum(increase({rule.all}[{since}s]))", period.now)
@@ -92,14 +92,14 @@ def evaluate(
         (step for series in failed for step in counter_increases(series, period.injected)), key=lambda step: step.at
     )
     first, last = (increases[0].at, increases[-1].at) if increases else (None, None)
-    count = sum(step.by for step in increases)
+    count = sum(step.amount for step in increases)
     end = _end(period, rule)
     if period.healthy is not None and end - period.healthy < window:
         # Failures from before the cluster was healthy do not show that it still fails.
-        recent = [step for step in increases if (step.since or step.at) >= period.healthy]
+        recent = [step for step in increases if (step.previous_sample_at or step.at) >= period.healthy]
     else:
         recent = [step for step in increases if step.at > end - window]
-    failures = sum(step.by for step in recent)
+    failures = sum(step.amount for step in recent)
     of_total = f" of {total:.0f}" if count <= total else ""
     message = f"{count:.0f}{of_total} requests failed"
     if first is not None and last is not None:

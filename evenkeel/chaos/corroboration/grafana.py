@@ -10,33 +10,33 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, unix
+from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, parse_timestamp
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import connect
 from evenkeel.profile.fields import MonitoringServer
 from evenkeel.prometheus.config_check import GRAFANA_TOKEN_VARIABLE
 
 TIMEOUT_S = 3.0
-NAME = "grafana-annotation"
+CHECK_NAME = "grafana-annotation"
 
 
 def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | None = None) -> Check | None:
     """Post an annotation for the result's fault. Return a check with the outcome, or None if nothing was injected."""
     if result.injected is None:
         return None
-    failure = _post(config, cluster, window(result))
+    failure = _post(config, cluster, annotation_body(result))
     verdict = NOT_APPLICABLE if failure else PASS
     message = f"not written: {failure}" if failure else "the fault's window is in Grafana"
-    return Check(name=NAME, verdict=verdict, message=message, judged=False)
+    return Check(name=CHECK_NAME, verdict=verdict, message=message, affects_verdict=False)
 
 
-def window(result: Result) -> dict[str, object]:
+def annotation_body(result: Result) -> dict[str, object]:
     """Return the annotation's body. It spans from the injection to the recovery, else the rollback, else the end."""
     assert result.injected is not None
     end = result.healthy or result.healed or result.finished or result.injected
     return {
-        "time": round(unix(result.injected) * 1000),
-        "timeEnd": round(unix(end) * 1000),
+        "time": round(parse_timestamp(result.injected) * 1000),
+        "timeEnd": round(parse_timestamp(end) * 1000),
         "tags": ["evenkeel", *filter(None, (result.fault, result.name, result.verdict))],
         "text": f"{result.fault} {result.title}: {result.target} ({result.verdict})",
     }
@@ -63,5 +63,5 @@ def _post(config: MonitoringServer, cluster: ClusterAccess | None, body: dict[st
         )
         return f"{address} says {error}{hint if denied else ''}"
     except RequestException as error:
-        return f"no answer from {address}: {transport.describe(error, 'grafana')}"
+        return f"no response from {address}: {transport.describe(error, 'grafana')}"
     return ""

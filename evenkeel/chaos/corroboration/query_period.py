@@ -10,8 +10,8 @@ from evenkeel.chaos.result import PrometheusObservation, Verdict
 from evenkeel.prometheus.client import Prometheus
 from evenkeel.prometheus.series import Series
 
-RECENT_SCRAPES = 3  # scrapes
-LEAD_S = 10.0  # queried before the baseline, so that every counter has an initial value
+RECENT_SCRAPES = 3  # a sample from one of this many latest scrapes counts as current
+QUERY_BEFORE_BASELINE_S = 10.0  # queried before the baseline, so that every counter has an initial value
 
 
 class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
@@ -21,16 +21,16 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
     injected: float
     healthy: float | None  # None if the cluster did not become healthy
     now: float
-    steady: float  # the start of the baseline
+    baseline_start: float
     probed_until: float  # the application has hardly any requests but those of the prober
-    up: Sequence[Series] = ()  # the `up` series of every scrape target
+    up_series: Sequence[Series] = ()  # the `up` series of every scrape target
     clock_error_s: float
     namespace: str
     app: str
 
     def samples(self, selector: str) -> list[Series]:
         """Return the raw samples from shortly before the baseline until now. Raises `PrometheusError` on failure."""
-        return self.prometheus.samples(selector, self.now, self.now - self.steady + LEAD_S)
+        return self.prometheus.samples(selector, self.now, self.now - self.baseline_start + QUERY_BEFORE_BASELINE_S)
 
     def recent_since(self, interval_s: float) -> float:
         """Return the time after which a sample counts as current. This allows for late scrapes on a busy machine."""
@@ -65,6 +65,6 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
             verdict=verdict,
             message=message,
             resolution_s=None if interval_s is None else self.resolution(interval_s),
-            lost_s=None if lost is None else self.since(lost),
-            back_s=None if back is None else self.since(back),
+            first_failure_s=None if lost is None else self.since(lost),
+            recovered_s=None if back is None else self.since(back),
         )

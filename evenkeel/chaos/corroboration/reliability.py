@@ -14,21 +14,21 @@ from evenkeel.prometheus.client import ClockOffset
 from evenkeel.prometheus.series import Series, scrape_interval
 
 MAX_CLOCK_STEP_S = 0.5  # how much the clock offset may change between two comparisons
-MIN_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still
+MIN_CLOCK_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still
 MAX_SCRAPE_GAP_S = 10.0  # how long a busy Prometheus may miss all targets at once
 
 
 def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) -> str:
     """Return why the clocks are unreliable, or an empty string.
 
-    `first` and `last` are clock comparisons at least `MIN_COMPARISON_GAP_S` apart. `clock_step_s` is the seconds by
-    which this machine's clock was adjusted during the experiment.
+    `first` and `last` are clock comparisons at least `MIN_CLOCK_COMPARISON_GAP_S` apart. `clock_step_s` is the
+    seconds by which this machine's clock was adjusted during the experiment.
     """
     if abs(clock_step_s) > MAX_CLOCK_STEP_S:
         return f"this machine's clock was changed by {clock_step_s:+.1f} s during the experiment"
     drift_s = last.ahead_s - first.ahead_s
     if abs(drift_s) > MAX_CLOCK_STEP_S + first.error_s + last.error_s:
-        return f"its clock moved by {drift_s:+.1f} s against this machine's: does a cache answer instead?"
+        return f"its clock moved by {drift_s:+.1f} s against this machine's: the responses may come from a cache"
     return ""
 
 
@@ -44,8 +44,8 @@ def target_problem(up: Sequence[Series], nodes: Collection[Node]) -> str:
 
 def sample_problem(period: QueryPeriod) -> str:
     """Return a problem unless the samples cover the time from before the fault until after the recovery."""
-    interval_s = scrape_interval(period.up)
-    times = sorted({at for series in period.up for at in series.times})
+    interval_s = scrape_interval(period.up_series)
+    times = sorted({at for series in period.up_series for at in series.times})
     if interval_s is None:
         return "it has no samples from the time of the experiment"
     if times[0] > period.injected:

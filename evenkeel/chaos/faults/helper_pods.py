@@ -24,9 +24,9 @@ from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.snapshot.views.indexes import SERVICE_NAME_LABEL
 
 # These are images of Kubernetes' end-to-end tests: various test servers, and tools that consume CPU and memory.
-AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.63.0"
-RESOURCE_CONSUMER = "registry.k8s.io/e2e-test-images/resource-consumer:1.14"
-STRESS = "/usr/bin/stress"  # in RESOURCE_CONSUMER
+AGNHOST_IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.63.0"
+RESOURCE_CONSUMER_IMAGE = "registry.k8s.io/e2e-test-images/resource-consumer:1.14"
+STRESS_BINARY = "/usr/bin/stress"  # in RESOURCE_CONSUMER_IMAGE
 
 ROLE_LABEL = "evenkeel.dev/role"
 ENDPOINT_SLICES = "discovery.k8s.io/v1/endpointslices"

@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Refusal, quorum, survivors
+from evenkeel.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.timing.waiting import attempts, run_concurrently
 
@@ -40,7 +40,7 @@ def busiest_worker(context: ExperimentContext) -> Victim:
     if not pod_counts:
         raise NoVictimError(f"no worker runs a Ready pod of {context.app}; name another application with --app")
     node = min(pod_counts, key=lambda node: (-pod_counts[node], node))
-    return with_replicas(context, Victim("Node", node, nodes=(node,)))
+    return with_lost_replica_count(context, Victim("Node", node, nodes=(node,)))
 
 
 def nodes_with_leaders(
@@ -70,7 +70,7 @@ def control_plane_node(context: ExperimentContext, *, leads_etcd: bool) -> Victi
     return nodes_with_leaders(context, candidates[:1], leader)
 
 
-def with_replicas(context: ExperimentContext, victim: Victim) -> Victim:
+def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victim:
     """Return `victim` with the number of the application's Ready pods on its nodes, which must be replaced.
 
     Raises:
@@ -85,7 +85,7 @@ def with_replicas(context: ExperimentContext, victim: Victim) -> Victim:
 def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return refusals if etcd would lose its quorum, or too few nodes would remain, without the victim's nodes."""
     cluster_state = context.cluster_state()
-    return [*quorum(cluster_state, victim.nodes), *survivors(cluster_state, victim.nodes)]
+    return [*require_etcd_quorum(cluster_state, victim.nodes), *require_surviving_nodes(cluster_state, victim.nodes)]
 
 
 def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
@@ -149,7 +149,7 @@ def untimed_failure_steps(observation: Observation) -> list[Step]:
     return failure_steps(observation, timed=False)
 
 
-def all_detected(observation: Observation) -> bool:
+def all_nodes_became_not_ready(observation: Observation) -> bool:
     """Return whether every node of the victim has become NotReady, which may need a new controller manager first."""
     return all(step.at is not None for step in readiness_steps(observation) if step.kind == "detected")
 

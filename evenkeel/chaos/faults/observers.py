@@ -17,7 +17,7 @@ from evenkeel.prober.config import Target
 
 @dataclass(frozen=True)
 class Poll:
-    """An observer that polls further state and records its changes in the `Observation`."""
+    """An observer that adds a poller to the experiment's default ones. Its changes go into the `Observation`."""
 
     create_poller: Callable[[ExperimentContext], Poller]
 

@@ -10,13 +10,16 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import pod_poller
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
-from evenkeel.safety.preflight import APP, Permission, allow
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.timing.waiting import run_concurrently
 
 SYSTEM_NAMESPACE = "kube-system"
-GRACEFUL_TARGET = "delete"  # the target for which a pod gets its termination grace period
+GRACEFUL_DELETE_TARGET = "delete"  # the target for which a pod gets its termination grace period
 
-APP_PERMISSIONS = (*allow("delete get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP))
+APP_PERMISSIONS = (
+    *allow("delete get", "pods", "", APP_NAMESPACE),
+    Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
+)
 SYSTEM_PERMISSIONS = (*allow("delete get", "pods", "", SYSTEM_NAMESPACE), pod_dns.PERMISSION)
 
 
@@ -30,7 +33,7 @@ def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
 
 
 def delete_pods(context: ExperimentContext, victim: Victim) -> None:
-    """Delete the victim's pods, without a grace period unless the target is `GRACEFUL_TARGET`.
+    """Delete the victim's pods, without a grace period unless the target is `GRACEFUL_DELETE_TARGET`.
 
     They are deleted concurrently. Otherwise the first would be replaced while the last still serves.
 
@@ -41,7 +44,9 @@ def delete_pods(context: ExperimentContext, victim: Victim) -> None:
 
     def delete(name: str) -> None:
         path = resource_path("pods", victim.namespace, name)
-        context.rest.delete_by_uid(path, uids[name], immediately=victim.target != GRACEFUL_TARGET, missing_ok=False)
+        context.rest.delete_by_uid(
+            path, uids[name], immediately=victim.target != GRACEFUL_DELETE_TARGET, missing_ok=False
+        )
 
     run_concurrently(delete, list(uids))
 

@@ -13,7 +13,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.prober.config import Target
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 DIAL_QUERY: Mapping[str, str | int] = {
     "host": "kubernetes.default.svc",  # every cluster has this name
@@ -23,7 +23,7 @@ DIAL_QUERY: Mapping[str, str | int] = {
     "tries": 1,
 }
 DIAL_TIMEOUT_S = 2.0
-PERMISSION = Permission("get", "pods/proxy", "", APP)
+PERMISSION = Permission("get", "pods/proxy", "", APP_NAMESPACE)
 
 
 def resolves(context: ExperimentContext, dial_path: str = "") -> bool:

@@ -7,10 +7,10 @@ from collections.abc import Collection
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.observing.observer import PODS, AppPod, Change, pod_poller_name
 
-NOT_READY = "pod-not-ready"
-CREATED = "replacement-created"
-ALL_GONE = "all-gone"
-RESTORED = "replacement-ready"
+POD_NOT_READY_EVENT = "pod-not-ready"
+REPLACEMENT_CREATED_EVENT = "replacement-created"
+ALL_PODS_DELETED_EVENT = "all-gone"
+REPLICAS_RESTORED_EVENT = "replacement-ready"
 
 
 def failed_pods(observation: Observation, selector: str = "") -> list[AppPod]:
@@ -27,9 +27,9 @@ def failed_pods(observation: Observation, selector: str = "") -> list[AppPod]:
 def event_times(observation: Observation, selector: str = "") -> dict[str, float]:
     """Return the monotonic time of each replacement event that has happened.
 
-    The events are `NOT_READY` (a failed pod is unready, restarted or deleted), `CREATED` (a new pod exists), `ALL_GONE`
-    (every failed pod is deleted) and `RESTORED` (as many pods are Ready as before). A failed pod whose status is merely
-    stale does not count as Ready.
+    The events are `POD_NOT_READY_EVENT` (a failed pod is unready, restarted or deleted), `REPLACEMENT_CREATED_EVENT` (a
+    new pod exists), `ALL_PODS_DELETED_EVENT` (every failed pod is deleted) and `REPLICAS_RESTORED_EVENT` (as many pods
+    are Ready as before). A failed pod whose status is merely stale does not count as Ready.
     """
     times: dict[str, float] = {}
     undetected = {pod.uid: pod for pod in failed_pods(observation, selector)}
@@ -47,10 +47,11 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
             if uid in current and current[uid].ready and current[uid].restarts <= pod.restarts
         }
         events = {
-            NOT_READY: len(undetected) < len(failed_uids),
-            CREATED: not current.keys() <= original_uids,
-            ALL_GONE: current.keys().isdisjoint(failed_uids),
-            RESTORED: sum(pod.ready for uid, pod in current.items() if uid not in undetected) >= ready_before,
+            POD_NOT_READY_EVENT: len(undetected) < len(failed_uids),
+            REPLACEMENT_CREATED_EVENT: not current.keys() <= original_uids,
+            ALL_PODS_DELETED_EVENT: current.keys().isdisjoint(failed_uids),
+            REPLICAS_RESTORED_EVENT: sum(pod.ready for uid, pod in current.items() if uid not in undetected)
+            >= ready_before,
         }
         for event, happened in events.items():
             if happened:
@@ -80,9 +81,21 @@ def replacement_steps(
     restored = "as many replicas are Ready as before"
     return [
         *endpoint_removal_steps(observation, [pod.name for pod in failed_pods(observation, selector)]),
-        Step("detected", times.get(NOT_READY), NOT_READY, "its pods are not Ready"),
-        Step("acted", times.get(CREATED), CREATED, "the first replacement was created"),
-        Step("recovered", times.get(RESTORED), RESTORED, restored, poller=poller if required else "", timed=timed),
+        Step("detected", times.get(POD_NOT_READY_EVENT), POD_NOT_READY_EVENT, "its pods are not Ready"),
+        Step(
+            "acted",
+            times.get(REPLACEMENT_CREATED_EVENT),
+            REPLACEMENT_CREATED_EVENT,
+            "the first replacement was created",
+        ),
+        Step(
+            "recovered",
+            times.get(REPLICAS_RESTORED_EVENT),
+            REPLICAS_RESTORED_EVENT,
+            restored,
+            poller=poller if required else "",
+            timed=timed,
+        ),
     ]
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,4 +32,4 @@ class Requirements:
     @property
     def namespaced(self) -> bool:
         """Whether the fault stays within the application's namespace. One without permissions may do anything."""
-        return not self.capabilities and {permission.namespace for permission in self.permissions} == {APP}
+        return not self.capabilities and {permission.namespace for permission in self.permissions} == {APP_NAMESPACE}

@@ -20,11 +20,11 @@ from evenkeel.timing.waiting import attempts
 
 ETCD_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 KUBELET = "kubelet"
-RUNTIME = "containerd"
+CONTAINER_RUNTIME = "containerd"
 API_SERVER = "kube-apiserver"
-EMPTY_POLLS = 3  # consecutive polls without a process, after which a program counts as stopped
+POLLS_UNTIL_STOPPED = 3  # consecutive polls without a process, after which a program counts as stopped
 KILL_TIMEOUT_S = 10.0
-CAPABILITIES = frozenset({Capability.NODE_CONSOLE, Capability.NODE_EXEC, Capability.NODE_SERVICES})
+REQUIRED_CAPABILITIES = frozenset({Capability.NODE_CONSOLE, Capability.NODE_EXEC, Capability.NODE_SERVICES})
 """The capabilities that `keep_down` and `restart_etcd` need."""
 
 
@@ -39,7 +39,7 @@ def kill(cluster: Cluster, victim: Victim, program: str) -> None:
 
 
 def keep_down(cluster: Cluster, node: str, *programs: str, service: str = KUBELET) -> None:
-    """Stop `service` (`KUBELET` or `RUNTIME`) on a node so that nothing restarts `programs`, and then kill them.
+    """Stop `service` (`KUBELET` or `CONTAINER_RUNTIME`) on a node so that nothing restarts `programs`, then kill them.
 
     Raises:
         ClusterError: The service could not be stopped, or a program keeps restarting.
@@ -58,7 +58,7 @@ def kill_until_gone(cluster: Cluster, node: str, program: str) -> None:
     empty_polls = 0
     for _ in attempts(KILL_TIMEOUT_S, every_s=0.05):
         empty_polls = 0 if cluster.kill(node, program) else empty_polls + 1
-        if empty_polls == EMPTY_POLLS:
+        if empty_polls == POLLS_UNTIL_STOPPED:
             return
     raise ClusterError(
         f"node {node} still restarts {program} {KILL_TIMEOUT_S:.0f} s after its kubelet or runtime was stopped; check "

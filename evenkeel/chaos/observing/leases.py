@@ -7,9 +7,9 @@ import time
 import msgspec
 
 from evenkeel.kube.objects.cluster import VersionedLease
-from evenkeel.kube.rest import FROM_CACHE, POLL_TIMEOUT_S, Rest, RestError
+from evenkeel.kube.rest import POLL_TIMEOUT_S, WATCH_CACHE_QUERY, Rest, RestError
 
-PATH = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
+LEASES_PATH = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 MAX_HISTORY_RETRIES = 5  # consecutive polls that may fail because a Lease's history can't be read
 
 
@@ -65,7 +65,7 @@ class ElectionPoller:
         """
         elections = []
         latest = dict(self._last)
-        for lease in self._rest.items(PATH, VersionedLease, FROM_CACHE, timeout_s=POLL_TIMEOUT_S):
+        for lease in self._rest.items(LEASES_PATH, VersionedLease, WATCH_CACHE_QUERY, timeout_s=POLL_TIMEOUT_S):
             if not lease.name.startswith("apiserver-"):
                 current = _election(lease)
                 elections += self._since_last(current, latest.get(lease.name))
@@ -77,7 +77,7 @@ class ElectionPoller:
         if last is None:
             return [current]
         if current.version < last.version:
-            raise RestError(f"GET {PATH}: the response is older than the previous one ({current.name})")
+            raise RestError(f"GET {LEASES_PATH}: the response is older than the previous one ({current.name})")
         taken_over = bool(last.holder and current.holder) and last.holder != current.holder
         if not taken_over and missed_transitions(last, current) <= 0:
             return [current]
@@ -110,14 +110,14 @@ class ElectionPoller:
             "timeoutSeconds": 1,
         }
         history: list[Election] = []
-        for event in self._rest.watch(PATH, _Event, query, timeout_s=POLL_TIMEOUT_S):
+        for event in self._rest.watch(LEASES_PATH, _Event, query, timeout_s=POLL_TIMEOUT_S):
             if event.type == "ERROR":
                 break
             election = msgspec.structs.replace(_election(event.object), at=current.at, intermediate=True)
             if election.version >= current.version:
                 return history
             history.append(election)
-        raise _HistoryExpiredError(f"GET {PATH}: {current.name} has no history since version {last.version}")
+        raise _HistoryExpiredError(f"GET {LEASES_PATH}: {current.name} has no history since version {last.version}")
 
 
 def _election(lease: VersionedLease) -> Election:

@@ -32,7 +32,9 @@ def establish(run: ExperimentRun) -> None:
     """
     for _ in attempts(TIMEOUT_S, POLL_S):
         if run.active_prober.ended_early:
-            raise NotMeasuredError(f"no baseline: the prober ended before the fault: {run.active_prober.ended_early}")
+            raise NotMeasuredError(
+                f"no baseline: the prober process exited before the fault: {run.active_prober.ended_early}"
+            )
         interval = _current_interval(run)
         if interval is not None and interval.length >= run.experiment.baseline_s:
             run.steady_since = interval.start

@@ -22,10 +22,10 @@ from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.experiments")
 
-CLIENT_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
+PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
 START_TIMEOUT_S = 30.0
 MAX_SAMPLE_AGE_S = 3.0  # older samples do not show the current state
-NO_NODE = (
+NO_NODE_MESSAGE = (
     "the profile's probes can't be sent from inside: no node that this fault spares can run a client; give them a `url`"
 )
 
@@ -40,11 +40,13 @@ def check(run: ExperimentRun) -> None:
     if not run.profile_probes.inside:
         return
     if len(_targets(run)) > inside.MAX_TARGETS:
-        raise ProbeError(f"at most {inside.MAX_TARGETS} probes can be sent from inside; shorten the profile's `probes`")
+        raise ProbeError(
+            f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the profile's `probes`"
+        )
     if _expected_text(run) and any(target.application == run.context.app for target in run.profile_probes.inside):
         raise ProbeError("--app-expect does not apply to the profile's probes; give them an `expect_text`")
     if not placements.candidates(run.context, *_nodes(run)):
-        raise ProbeError(NO_NODE)
+        raise ProbeError(NO_NODE_MESSAGE)
 
 
 def _targets(run: ExperimentRun) -> list[Target]:
@@ -63,7 +65,7 @@ def _targets(run: ExperimentRun) -> list[Target]:
 def start(run: ExperimentRun, lasts_s: float) -> None:
     """Start the probe pods, which run for up to `lasts_s` seconds, and wait until they are Running.
 
-    If the fault affects every node, no pod is started and `run.unprobed` says so.
+    If the fault affects every node, no pod is started and `run.unprobed_reasons` says so.
 
     Raises:
         RestError: No pod could be started, or no node is left for the profile's probes.
@@ -75,16 +77,18 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
     targets = _targets(run)
     if set(context.internal_routes) != {routes.DNS}:
         reached = {target.application for target in targets}
-        run.unprobed += [f"no Service leads to {app}" for app in context.applications if str(app) not in reached]
+        run.unprobed_reasons += [
+            f"no Service leads to {app}" for app in context.applications if str(app) not in reached
+        ]
     avoided, near = _nodes(run)
     candidates = placements.candidates(context, avoided, near)
     if not candidates:
         architectures = ", ".join(inside.architectures())
-        run.unprobed.append(
+        run.unprobed_reasons.append(
             f"no node can have a client: each is hit by the fault, not Ready, or not one of {architectures}"
         )
         if run.profile_probes.inside:
-            raise RestError(NO_NODE)
+            raise RestError(NO_NODE_MESSAGE)
     if not candidates or not targets:
         return
     removal = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
@@ -93,8 +97,8 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
         removal = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
         run.active_session.journal.record("", removal)
     failed: list[str] = []
-    while candidates and len(run.clients) < CLIENT_COUNT:
-        missing = CLIENT_COUNT - len(run.clients)
+    while candidates and len(run.clients) < PROBE_POD_COUNT:
+        missing = PROBE_POD_COUNT - len(run.clients)
         nodes = list(dict.fromkeys(placement.name for placement in candidates))[:missing]
         tried = [next(placement for placement in candidates if placement.name == node) for node in nodes]
         created = [
@@ -115,7 +119,7 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
         ]
     if not run.clients:
         reasons = "; ".join(failed)
-        remedy = client.REMEDY.format(run_namespace.namespace(context.cluster))
+        remedy = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
         raise RestError(f"no pod that probes from inside could be started: {reasons}. To go on, {remedy}")
 
 

@@ -13,7 +13,7 @@ from evenkeel.profile import Profile, matches_any_glob
 from evenkeel.safety.blast_radius import AffectedService, read_affected
 from evenkeel.safety.preflight import Refusal
 
-ADDONS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
+ADDON_SERVICE_PATTERNS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
 
 
 class BlastRadius(msgspec.Struct, frozen=True):
@@ -45,7 +45,7 @@ def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, dispo
     advice = "to run the fault anyway, add --accept-outage"
     if radius.error:
         return [Refusal("the blast radius is unknown", radius.error, advice)]
-    accepted = [*profile.disruption.accept_outage, *(ADDONS if disposable else ())]
+    accepted = [*profile.disruption.accept_outage, *(ADDON_SERVICE_PATTERNS if disposable else ())]
     services = [
         str(service)
         for service in radius.services

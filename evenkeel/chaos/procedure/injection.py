@@ -100,7 +100,7 @@ def inject(run: ExperimentRun) -> None:
     except Interrupted:
         run.monitor.check()  # Chaos Toolkit reports a stop like any other interruption
         raise
-    run.in_place = run.clock.now()
+    run.injection_finished = run.clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)
 

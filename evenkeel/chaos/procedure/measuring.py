@@ -24,11 +24,11 @@ from evenkeel.data.writer import Writer
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.prober.config import REFERENCE, Config, Target
 from evenkeel.prober.prober import Prober, ProberError
-from evenkeel.safety.run_namespace import CONFIG_MAPS, RUN_LABEL
+from evenkeel.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
 
 MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
 DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, if --data is not given
-READ_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
+API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
 EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
 WRITE_INTERVAL_S = (
     0.1  # half as often as the others: each write costs every member of etcd a sync, and is removed again
@@ -60,8 +60,8 @@ def start(run: ExperimentRun) -> None:
         access.refresh_credentials(context, run.prober)
         run.observer.start(context.workload().spec.selector, pollers(fault.observers, context))
         clients.start(run, MAX_DURATION_S)
-        if data := run.settings.data or write_url(fault.observers, context):
-            rate = run.settings.data_rate if run.settings.data else DEFAULT_WRITE_RATE
+        if data := run.settings.data_url or write_url(fault.observers, context):
+            rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
             run.writer = Writer(data, run.settings.samples_directory(), rate)
             run.writer.start()
     except (ProberError, RestError, DataError, OSError) as error:
@@ -92,12 +92,12 @@ def targets(run: ExperimentRun) -> list[Target]:
     context = run.context
     external_urls = context.cluster.external_urls()
     namespace = context.cluster.confined_to
-    read = resource_path("pods", namespace) + EMPTY_LIST_QUERY if namespace else READ_PATH
+    read = resource_path("pods", namespace) + EMPTY_LIST_QUERY if namespace else API_READ_PROBE_PATH
     probed = [
         context.api_target(read, name="api-read", kind="api-read"),
         context.api_target(read, name="api-read-reused", kind="api-read", reuse=True),
         context.api_target(
-            CONFIG_MAPS,
+            CONFIG_MAPS_PATH,
             name="api-write",
             kind="api-write",
             method="POST",

@@ -26,7 +26,7 @@ from evenkeel.safety import preflight, run_namespace
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.journal import JournalError
 from evenkeel.safety.lease import LeaseBusyError
-from evenkeel.safety.preflight import APP, Permission, allow
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.safety.rollback import rollback
 from evenkeel.safety.state import StateError
 
@@ -41,10 +41,13 @@ BASE_PERMISSIONS = (
 )
 """The permissions that every experiment needs for its Lease, its write probes and its observer."""
 
-APPLICATION_PERMISSIONS = (*allow("list", "pods", "", APP), *allow("list", "endpointslices", "discovery.k8s.io", APP))
+APPLICATION_PERMISSIONS = (
+    *allow("list", "pods", "", APP_NAMESPACE),
+    *allow("list", "endpointslices", "discovery.k8s.io", APP_NAMESPACE),
+)
 """The permissions needed in each application's namespace, in addition to reading the application itself."""
 
-CLIENT_PERMISSIONS = (*allow("list", "services", "", APP), *client.PERMISSIONS)
+CLIENT_PERMISSIONS = (*allow("list", "services", "", APP_NAMESPACE), *client.PERMISSIONS)
 """The permissions needed to run probe pods inside the cluster."""
 
 NODE_POD_PERMISSIONS = (
@@ -56,8 +59,8 @@ NODE_POD_PERMISSIONS = (
 )
 """The permissions needed to access nodes through privileged pods, apart from creating their namespace."""
 
-MIN_RATE = 2  # requests a second; at a lower rate, the baseline would treat samples as stale
-MAX_RATE = 100
+MIN_PROBE_RATE = 2  # requests a second; at a lower rate, the baseline would treat samples as stale
+MAX_PROBE_RATE = 100
 
 
 class NotStartedError(Exception):
@@ -72,8 +75,10 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         ProfileError: The profile is invalid.
         ValueError: `--app` has an invalid format, or `--app-rate` is out of range.
     """
-    if not MIN_RATE <= settings.app_rate <= MAX_RATE:
-        raise ValueError(f"--app-rate {settings.app_rate:g}: choose {MIN_RATE} to {MAX_RATE} requests a second")
+    if not MIN_PROBE_RATE <= settings.app_rate <= MAX_PROBE_RATE:
+        raise ValueError(
+            f"--app-rate {settings.app_rate:g}: choose {MIN_PROBE_RATE} to {MAX_PROBE_RATE} requests a second"
+        )
     cluster = settings.open_cluster()
     profile = settings.load_profile()
     rest = Rest.for_cluster(cluster)
@@ -118,7 +123,7 @@ def check(run: ExperimentRun) -> None:
     try:
         refusals = not_permitted(run.settings, run.profile, cluster)
         refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
-        refusals += preflight.permissions(context.rest, permissions(context, fault), cluster.confined_to)
+        refusals += preflight.require_permissions(context.rest, permissions(context, fault), cluster.confined_to)
         refusals += _missing_application(context.rest, context.applications[0])
         if not refusals:
             if fault.requirements.why_not_applicable is not None:
@@ -153,7 +158,11 @@ def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
         msgspec.structs.replace(permission, namespace=run_namespace.namespace(context.cluster))
         for permission in client.SECRET_PERMISSIONS
     ]
-    return preflight.permissions(context.rest, needed, context.cluster.confined_to) if run.profile_probes.inside else []
+    return (
+        preflight.require_permissions(context.rest, needed, context.cluster.confined_to)
+        if run.profile_probes.inside
+        else []
+    )
 
 
 def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
@@ -204,7 +213,7 @@ def common_permissions(
 
 def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
     """Return the refusals that apply if the user has not permitted disruption of this cluster."""
-    named = settings.confirmed or profile.may_disrupt(cluster.context or cluster.name)
+    named = settings.context_named_by_user or profile.may_disrupt(cluster.context or cluster.name)
     return preflight.require_confirmation(cluster.disposable, cluster.provider, cluster.context, named)
 
 

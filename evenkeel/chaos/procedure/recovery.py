@@ -17,14 +17,16 @@ from evenkeel.prober.outage import SUCCESS_THRESHOLD
 from evenkeel.prober.sample import Recording, Sample, SamplesError
 from evenkeel.result.model import EPISODE_GAP_S
 from evenkeel.safety.heal import heal as heal_journal
-from evenkeel.safety.journal import RUNNER
+from evenkeel.safety.journal import RUNNER_ROLE
 from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.experiments")
 
 POLL_S = 0.2
 ROLLBACK_TIMEOUT_S = 60.0
-REPLACEMENT_FACTOR = 3  # a new machine has to be provisioned and to pull its images, where an old one only boots
+NODE_REPLACEMENT_TIMEOUT_FACTOR = (
+    3  # a new machine has to be provisioned and to pull its images, where an old one only boots
+)
 
 
 class RollbackFailedError(Exception):
@@ -42,7 +44,7 @@ def observe(run: ExperimentRun) -> None:
     """
     min_s, max_s = run.experiment.observe_s
     progress.report(f"observing the recovery, for up to {max_s:.0f} s")
-    while (elapsed := run.clock.now() - run.in_place) < max_s:
+    while (elapsed := run.clock.now() - run.injection_finished) < max_s:
         run.active_session.guard.check()
         run.monitor.check()
         if run.active_prober.ended_early or access.is_lost(run.context):
@@ -76,13 +78,13 @@ def roll_back(run: ExperimentRun) -> None:
         progress.report("rolling back")
         journal = run.active_session.journal
         actor = journal.undone_by(run.journal_entry)
-        if actor not in (None, RUNNER):
+        if actor not in (None, RUNNER_ROLE):
             run.problems.append(f"the {actor} undid the fault on {run.victim} before the experiment was over")
         # Roll back only the fault: the final checks still need the run's Lease and its writes.
         others = frozenset(entry.id for entry in journal.entries() if entry.id != run.journal_entry)
-        result = heal_journal(journal, RUNNER, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
+        result = heal_journal(journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
         if result.failed:
-            raise RollbackFailedError(f"not healed: {'; '.join(result.failed)}; run `evenkeel chaos heal`")
+            raise RollbackFailedError(f"rollback failed: {'; '.join(result.failed)}; run `evenkeel chaos heal`")
     run.rollback_finished = run.clock.now()
 
 
@@ -100,7 +102,9 @@ def wait_healthy(run: ExperimentRun) -> None:
     for _ in attempts(NEVER, POLL_S):
         problems = [*run.context.health_problems(), *run.victim_nodes.poll(run.context)]
         if run.victim_nodes.lost:
-            timeout_s = run.profile.nodes.replacement_timeout_s or REPLACEMENT_FACTOR * experiment.healthy_within_s
+            timeout_s = (
+                run.profile.nodes.replacement_timeout_s or NODE_REPLACEMENT_TIMEOUT_FACTOR * experiment.healthy_within_s
+            )
         if access.is_lost(run.context):
             return  # the verdict says so
         healthy_since = NEVER if problems else min(healthy_since, run.clock.now())

@@ -71,7 +71,10 @@ def require_clear(conditions: Iterable[Condition]) -> None:
 
 def _outage(run: ExperimentRun, limit_s: float) -> str:
     if run.active_prober.ended_early:
-        raise outages.NoProbesError(f"the prober ended: {run.active_prober.ended_early}")
+        raise outages.NoProbesError(
+            f"the process that sends the probe requests exited early ({run.active_prober.ended_early}); "
+            "the outage cannot be measured"
+        )
     hit_nodes = clients.affected_nodes(run.fault, run.victim)
     now = run.clock.now()
     inside = [client.recording() for client in run.clients if client.node not in hit_nodes]

@@ -19,7 +19,7 @@ from evenkeel.data.writer import Writer
 from evenkeel.prober.outage import Interval
 from evenkeel.prober.sample import SamplesError
 
-DATA = "data"  # the name of the check on the --data system
+DATA_CHECK_NAME = "data"  # the name of the check on the --data system
 
 
 def run_final_checks(run: ExperimentRun) -> None:
@@ -36,21 +36,21 @@ def run_final_checks(run: ExperimentRun) -> None:
     try:
         samples = run.active_prober.recording().samples
     except (OSError, SamplesError) as error:
-        run.checks.append(checked(acknowledged_writes.NAME, None, f"the recorded probes can't be read: {error}"))
+        run.checks.append(checked(acknowledged_writes.CHECK_NAME, None, f"the recorded probes can't be read: {error}"))
         return
     record = InjectionRecord(
         fault=run.fault.id,
         profile=run.profile,
         samples=samples,
         injected=run.injected,
-        in_place=run.in_place,
+        injection_finished=run.injection_finished,
         proven=run.proven,
         rollback_started=run.rollback_started,
         rollback_finished=run.rollback_finished,
     )
     if namespace := run.context.cluster.confined_to:
         message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
-        run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, judged=False))
+        run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, affects_verdict=False))
     else:
         run.checks.append(
             acknowledged_writes.check(
@@ -59,7 +59,7 @@ def run_final_checks(run: ExperimentRun) -> None:
                 samples["api-write"],
                 injected=run.injected,
                 healed=run.rollback_finished,
-                forgotten=Interval(run.injected, run.in_place) if run.fault.disruption.loses_writes else None,
+                forgotten=Interval(run.injected, run.injection_finished) if run.fault.disruption.loses_writes else None,
             )
         )
     try:
@@ -76,11 +76,16 @@ def _check_data(writer: Writer, injected: float, healed: float) -> Check:
         readback.read_back(writer.path, writer.url)
         account = evaluation.evaluate(writer.path)
     except (DataError, HistoryError, OSError) as error:
-        return Check(name=DATA, subject=location, verdict=UNKNOWN, message=f"{location} was not checked: {error}")
+        return Check(
+            name=DATA_CHECK_NAME, subject=location, verdict=UNKNOWN, message=f"{location} was not checked: {error}"
+        )
     summary = "; ".join(evaluation.explain(account, evaluation.coverage_gaps(account, injected, healed)))
     verdict = evaluation.verdict(account, injected, healed)
     return Check(
-        name=DATA, subject=location, verdict=verdict, message=f"{location}: {summary}; history {writer.path.name}"
+        name=DATA_CHECK_NAME,
+        subject=location,
+        verdict=verdict,
+        message=f"{location}: {summary}; history {writer.path.name}",
     )
 
 

@@ -15,9 +15,9 @@ from contextlib import contextmanager
 
 import msgspec
 
-SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
+STOP_SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
 POLL_S = 0.5
-RESEND_S = 0.05
+SIGNAL_RESEND_INTERVAL_S = 0.05
 
 
 class Condition(msgspec.Struct, frozen=True):
@@ -66,7 +66,7 @@ class Monitor:
         Outside the main thread, which alone receives signals, `work` ends at its next call of `check`.
         """
         interruptible = bool(conditions) and threading.current_thread() is threading.main_thread()
-        previous = signal.signal(SIGNAL, self._interrupt) if interruptible else None
+        previous = signal.signal(STOP_SIGNAL, self._interrupt) if interruptible else None
         try:
             try:
                 self._armed = True
@@ -79,7 +79,7 @@ class Monitor:
             pass
         finally:
             if interruptible:
-                signal.signal(SIGNAL, previous or signal.SIG_DFL)
+                signal.signal(STOP_SIGNAL, previous or signal.SIG_DFL)
 
     def check(self) -> None:
         """Raise `Stopped` if a condition has triggered."""
@@ -103,8 +103,8 @@ class Monitor:
         if self._armed and self.trigger is None:
             self.trigger = trigger
         while self._armed and interruptible:
-            signal.pthread_kill(threading.main_thread().ident or 0, SIGNAL)
-            time.sleep(RESEND_S)
+            signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
+            time.sleep(SIGNAL_RESEND_INTERVAL_S)
 
     def _interrupt(self, *_: object) -> None:
         if self._armed and self.trigger is not None and not self._changes:

@@ -8,7 +8,7 @@ from evenkeel.prober.outage import compute_outage
 from evenkeel.prober.partial import longest_partial_outage
 from evenkeel.prober.sample import Recording
 
-MIN_SILENCE_S = 3.0  # results from inside the cluster arrive with the delay of a log request
+MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
 
 
 class NoProbesError(Exception):
@@ -42,10 +42,13 @@ def exceeded(
                 return f"{partial.share:.0%} of the requests to {target.name} have failed for {partial.seconds:.1f} s"
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
-            allowed_s = max(MIN_SILENCE_S + target.timeout_s, limit_s - ongoing_s)
+            allowed_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
             current[target.name] = current.get(target.name, False) or now - latest <= allowed_s
     if "app" not in kinds:
-        raise NoProbesError("the application is not probed; give --app-url, or allow probes from inside")
+        raise NoProbesError(
+            "the application is not probed; give --app-url, "
+            "or grant the permissions for the in-cluster prober (`evenkeel chaos role`)"
+        )
     if silent := [name for name, reported in current.items() if not reported]:
         raise NoProbesError(f"there are no current probe results for {', '.join(silent)}")
     return ""

@@ -11,8 +11,13 @@ from promql_parser import AggregateExpr, BinaryExpr, Call, Expr, ParenExpr, Subq
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.wording import join_truncated
 
-COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
-COUNTING = ("absent", "count", "group", "present")  # prefixes of the functions that ignore the values of series
+COMPARISON_OPERATORS = ("==", "!=", "<", "<=", ">", ">=")
+VALUE_IGNORING_FUNCTION_PREFIXES = (
+    "absent",
+    "count",
+    "group",
+    "present",
+)  # prefixes of the functions that ignore the values of series
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*""")  # a string or a comment
 _PLACEHOLDER = re.compile(r'"s(\d+)"')
 
@@ -59,7 +64,7 @@ def alert_firing(prometheus: Prometheus, pattern: str) -> str:
     if firing := sorted({rule.name for rule in rules if rule.firing}):
         return f"{join_truncated(firing)} is firing"
     if not rules:
-        raise PrometheusError(f"{prometheus.address} has no alerting rule of this name")
+        raise PrometheusError(f"{prometheus.address} has no alerting rule of this name; check the name or glob")
     if broken := [rule.name for rule in rules if rule.health != "ok"]:
         raise PrometheusError(f"{prometheus.address} has not evaluated the rule {join_truncated(broken)} successfully")
     return ""
@@ -116,17 +121,19 @@ def _is_absent(expression: Expr) -> bool:
 
 
 def _is_filter(expression: BinaryExpr) -> bool:
-    return str(expression.op) in COMPARISONS and not (expression.modifier and expression.modifier.return_bool)
+    return str(expression.op) in COMPARISON_OPERATORS and not (expression.modifier and expression.modifier.return_bool)
 
 
 def _has_filter(expression: Expr) -> bool:
     """Return whether the values of series that a comparison has selected reach the result."""
     if isinstance(expression, BinaryExpr):
-        if str(expression.op) in COMPARISONS:
+        if str(expression.op) in COMPARISON_OPERATORS:
             return _is_filter(expression)
         return _has_filter(expression.lhs) or (str(expression.op) != "unless" and _has_filter(expression.rhs))
     if isinstance(expression, Call):
-        return not expression.func.name.startswith(COUNTING) and any(map(_has_filter, expression.args))
+        return not expression.func.name.startswith(VALUE_IGNORING_FUNCTION_PREFIXES) and any(
+            map(_has_filter, expression.args)
+        )
     if isinstance(expression, AggregateExpr):
-        return not str(expression.op).startswith(COUNTING) and _has_filter(expression.expr)
+        return not str(expression.op).startswith(VALUE_IGNORING_FUNCTION_PREFIXES) and _has_filter(expression.expr)
     return isinstance(expression, ParenExpr | SubqueryExpr | UnaryExpr) and _has_filter(expression.expr)

@@ -95,7 +95,7 @@ def _create_cluster(progress: ProgressCallback) -> None:
     has_engine = any(map(shutil.which, engine.PROGRAMS))
     if shutil.which("kind") is None or not has_engine:
         missing = "kind (https://kind.sigs.k8s.io)" if has_engine else "Docker or Podman"
-        raise ProviderUnavailableError(f"there is no kind cluster, and to make one {missing} must be installed")
+        raise ProviderUnavailableError(f"there is no kind cluster, and to create one {missing} must be installed")
     if CLUSTER_NAME in _kind("get", "clusters").split():
         raise ClusterError(
             f"kind has a cluster named {CLUSTER_NAME!r}, but the kubeconfig has no context for it: "

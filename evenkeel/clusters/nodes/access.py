@@ -17,7 +17,7 @@ from evenkeel.clusters.nodes.switches.container import ContainerSwitch
 from evenkeel.clusters.nodes.switches.reboot import RebootSwitch, read_node_boot_id
 from evenkeel.clusters.nodes.switches.switch import Switch
 from evenkeel.kube.objects import cluster
-from evenkeel.kube.rest import FROM_CACHE, Rest, quote_name
+from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, quote_name
 from evenkeel.profile import Nodes
 
 NO_SWITCH_REASON = (
@@ -45,7 +45,11 @@ def detect(settings: Nodes, nodes: Sequence[Node], os_images: Sequence[str], res
     def read_boot_id(node: Node) -> str:
         if shell is not None:
             return read_node_boot_id(Machine(node, shell))
-        return rest().get(f"/api/v1/nodes/{quote_name(node.name)}", cluster.Node, FROM_CACHE).status.node_info.boot_id
+        return (
+            rest()
+            .get(f"/api/v1/nodes/{quote_name(node.name)}", cluster.Node, WATCH_CACHE_QUERY)
+            .status.node_info.boot_id
+        )
 
     container_engine = engine.detect(nodes) if settings.shell in ("auto", "container") else None
     shell, no_shell_reason = _select_shell(settings, container_engine, os_images, rest)

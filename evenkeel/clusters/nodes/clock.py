@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from evenkeel.clusters import vdso
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
-from evenkeel.clusters.nodes.processes import FIND_SCRIPT
+from evenkeel.clusters.nodes.processes import FIND_PROCESSES_SCRIPT
 
 PAGE_SIZE = 4096
 # Prints one line for each PID in $@: the PID, the start address of its vDSO, and the vDSO in base64.
@@ -96,7 +96,7 @@ def read_offsets(machine: Machine, program: str) -> dict[int, int]:
 
 def _read_clock_functions(machine: Machine, program: str) -> list[_ClockFunction]:
     """Return the kernel's original `clock_gettime`, followed by the copy in each process of the program."""
-    output = machine.check_output(f"{FIND_SCRIPT}set -- $$ $(find_processes {program})\n{_READ_VDSO_SCRIPT}")
+    output = machine.check_output(f"{FIND_PROCESSES_SCRIPT}set -- $$ $(find_processes {program})\n{_READ_VDSO_SCRIPT}")
     functions = []
     for pid, begin, data in (line.split() for line in output.splitlines()):
         image = b64decode(data)

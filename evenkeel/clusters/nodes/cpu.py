@@ -11,7 +11,7 @@ from evenkeel.clusters.nodes.machine import Machine
 
 TIMEOUT_S = 10.0
 # In a container's cgroup namespace the root group is the container itself.
-SCRIPT = f"""\
+READ_COUNTERS_SCRIPT = f"""\
 cat {pressure.STAT_FILE} {pressure.CPU_PRESSURE_FILE}
 cat /sys/fs/cgroup/cpu.stat 2> /dev/null || echo usage_usec $(( $(cat /sys/fs/cgroup/cpuacct/cpuacct.usage) / 1000 ))
 """
@@ -31,6 +31,6 @@ def usage(machines: Sequence[Machine]) -> pressure.CpuUsage | None:
 
 def _read(machine: Machine) -> str:
     try:
-        return machine.check_output(SCRIPT, TIMEOUT_S)
+        return machine.check_output(READ_COUNTERS_SCRIPT, TIMEOUT_S)
     except ClusterError:
         return ""  # the node is off

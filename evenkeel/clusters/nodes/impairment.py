@@ -17,7 +17,7 @@ from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.clusters.nodes.partition import UPLINKS_SCRIPT, nft_chain, nft_table_script
 from evenkeel.clusters.nodes.program import last_line
 
-TABLE = "inet evenkeel_link"
+NFT_TABLE = "inet evenkeel_link"
 
 
 class _Qdisc(msgspec.Struct):
@@ -42,7 +42,10 @@ def inject_script(machine: Machine, netem: Netem) -> str:
         if not any(word.endswith(f"/{tool}") for word in output):
             raise ClusterError(f"node {machine.name} has no {tool}, so its link can't be impaired: {remedy}")
     if not uplinks:
-        raise ClusterError(f"node {machine.name}: no interface has its address {machine.node.address}")
+        raise ClusterError(
+            f"node {machine.name}: no interface has its address {machine.node.address}; "
+            "compare the Node's addresses with `ip address` on the node"
+        )
     script = ["set -e"]
     if netem.loss_percent:
         script.append(_loss_script(uplinks, netem.loss_percent))
@@ -60,7 +63,7 @@ def inject_script(machine: Machine, netem: Netem) -> str:
 def rollback_script(node: Node) -> str:
     """Return the script that removes the impairment, if there is one."""
     return f"""\
-{UPLINKS_SCRIPT}nft 'add table {TABLE}; delete table {TABLE}'
+{UPLINKS_SCRIPT}nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}'
 for device in $(uplinks {node.address} | sort -u); do
   if tc qdisc show dev "$device" root | grep -q 'netem\\|tbf'; then tc qdisc delete dev "$device" root; fi
 done"""
@@ -73,7 +76,7 @@ def packet_counters(machine: Machine) -> Mapping[str, int]:
         ClusterError: The node cannot be reached.
     """
     output = machine.check_output(
-        f"nft list table {TABLE} 2> /dev/null\necho ---\n{UPLINKS_SCRIPT}"
+        f"nft list table {NFT_TABLE} 2> /dev/null\necho ---\n{UPLINKS_SCRIPT}"
         f"for device in $(uplinks {machine.node.address} | sort -u); do tc -s -j qdisc show dev $device root; done"
     )
     rules, _, queues = output.partition("---")
@@ -120,4 +123,4 @@ def _loss_script(uplinks: list[str], percent: float) -> str:
         content += nft_chain(
             side, hook, [f"{side}ifname {{ {devices} }} counter name met {sampled} counter name lost drop"]
         )
-    return nft_table_script(TABLE, content)
+    return nft_table_script(NFT_TABLE, content)

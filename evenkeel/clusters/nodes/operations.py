@@ -26,15 +26,15 @@ from evenkeel.clusters.nodes.shells.container import ContainerShell
 from evenkeel.clusters.nodes.shells.shell import Shell
 from evenkeel.clusters.nodes.switches.switch import Switch
 from evenkeel.kube.objects import cluster as objects
-from evenkeel.kube.rest import FROM_CACHE, Rest
+from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest
 from evenkeel.profile import Nodes
 
 logger = logging.getLogger("evenkeel.nodes")
 
 # The names under which a node's rollback timer stores faults. A stopped service is stored under its own name.
-PARTITION = "cut"
-LINK_DOWN = "cable"
-IMPAIRMENT = "link"
+PARTITION_TIMER_NAME = "cut"
+LINK_DOWN_TIMER_NAME = "cable"
+IMPAIRMENT_TIMER_NAME = "link"
 
 UNSUPPORTED_REASONS = {
     Capability.NODE_DISKS: "how its nodes are installed is not known, so none can be replaced by a new machine; "
@@ -227,16 +227,16 @@ class NodeOperations(Cluster):
         return clock.read_offsets(self._machine(node), process)
 
     def link_down(self, node: str) -> None:
-        self._isolate_node(self._machine(node), LINK_DOWN, [], Direction.BOTH)
+        self._isolate_node(self._machine(node), LINK_DOWN_TIMER_NAME, [], Direction.BOTH)
 
     def link_up(self, node: str) -> None:
-        self._roll_back(self._machine(node), LINK_DOWN, partition.rollback_script(LINK_DOWN))
+        self._roll_back(self._machine(node), LINK_DOWN_TIMER_NAME, partition.rollback_script(LINK_DOWN_TIMER_NAME))
 
     def link_is_up(self, node: str) -> bool:
         machine = self._machine(node)
         if machine.shell.needs_network:
             return not self._probe_times_out(machine)
-        return machine.run(f"test -e {timer.FOLDER}/{LINK_DOWN}.undo").returncode != 0
+        return machine.run(f"test -e {timer.STATE_DIR}/{LINK_DOWN_TIMER_NAME}.undo").returncode != 0
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
         if self._isolated:
@@ -250,13 +250,16 @@ class NodeOperations(Cluster):
         )
         self._isolated = machines
         self._run_concurrently(
-            machines, lambda machine: self._isolate_node(machine, PARTITION, allowed_addresses, direction)
+            machines, lambda machine: self._isolate_node(machine, PARTITION_TIMER_NAME, allowed_addresses, direction)
         )
 
     def rejoin(self) -> None:
         machines = [Machine(node, self._shell()) for node in self._shell().accessed_nodes(self._known_nodes())]
         self._run_concurrently(
-            machines, lambda machine: self._roll_back(machine, PARTITION, partition.rollback_script(PARTITION))
+            machines,
+            lambda machine: self._roll_back(
+                machine, PARTITION_TIMER_NAME, partition.rollback_script(PARTITION_TIMER_NAME)
+            ),
         )
         self._isolated = []
 
@@ -265,7 +268,7 @@ class NodeOperations(Cluster):
         return sum(
             int(self._probe_times_out(machine))
             if machine.shell.needs_network
-            else partition.dropped_packets(machine, PARTITION)
+            else partition.dropped_packets(machine, PARTITION_TIMER_NAME)
             for machine in self._isolated
         )
 
@@ -273,7 +276,7 @@ class NodeOperations(Cluster):
         machine = self._machine(node)
         self._inject(
             machine,
-            IMPAIRMENT,
+            IMPAIRMENT_TIMER_NAME,
             impairment.inject_script(machine, netem),
             impairment.rollback_script(machine.node),
             disconnects=False,
@@ -281,7 +284,7 @@ class NodeOperations(Cluster):
 
     def unimpair(self, node: str) -> None:
         machine = self._machine(node)
-        self._roll_back(machine, IMPAIRMENT, impairment.rollback_script(machine.node))
+        self._roll_back(machine, IMPAIRMENT_TIMER_NAME, impairment.rollback_script(machine.node))
 
     def impairment_counters(self, node: str) -> Mapping[str, int]:
         return impairment.packet_counters(self._machine(node))
@@ -291,7 +294,7 @@ class NodeOperations(Cluster):
 
     def _list_nodes(self) -> list[objects.Node]:
         """List the Nodes from the API server's cache, which works without etcd quorum, and store them."""
-        node_objects = self.rest().items("/api/v1/nodes", objects.Node, FROM_CACHE)
+        node_objects = self.rest().items("/api/v1/nodes", objects.Node, WATCH_CACHE_QUERY)
         self._nodes = [
             Node(name=n.name, role=n.role, address=n.address, zone=n.zone, provider_id=n.spec.provider_id)
             for n in node_objects
@@ -338,7 +341,7 @@ class NodeOperations(Cluster):
             if node.name == name:
                 self._recorded[name] = node
                 return node
-        raise ClusterError(f"cluster {self.name!r} has no node {name!r}")
+        raise ClusterError(f"cluster {self.name!r} has no node {name!r}; check `kubectl get nodes`")
 
     def _known_nodes(self) -> list[Node]:
         """Return the current nodes, and the recorded machine where a Node was deleted or has another provider id."""
@@ -369,7 +372,7 @@ class NodeOperations(Cluster):
     def _machine(self, name: str) -> Machine:
         shell = self._shell()
         if self.dry_run and shell.needs_api:
-            raise ClusterError(f"only {shell.description} on node {name} could tell, and a dry run starts none")
+            raise ClusterError(f"inspecting node {name} requires {shell.description}, and a dry run starts none")
         return Machine(self._node(name), shell)
 
     def _isolate_node(
@@ -409,7 +412,7 @@ class NodeOperations(Cluster):
         result = self._run_on_neighbour(target, timer.probe_script(target, KUBELET_PORT))
         if result is None:
             raise ClusterError(f"node {target.name} can't be probed: no other node is reachable")
-        return result.returncode == timer.TIMED_OUT
+        return result.returncode == timer.TIMEOUT_EXIT_CODE
 
     def _run_on_neighbour(self, target: Machine, script: str) -> CommandResult | None:
         """Run a script on the first reachable one of up to three other nodes, or return None."""

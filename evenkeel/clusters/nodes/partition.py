@@ -39,7 +39,10 @@ def inject_script(machine: Machine, name: str, allowed_addresses: Sequence[str],
             f"node {machine.name} has neither nft nor iptables, so packets can't be dropped there: install nftables"
         )
     if len(output) < 2:
-        raise ClusterError(f"node {machine.name}: no interface has its address {machine.node.address}")
+        raise ClusterError(
+            f"node {machine.name}: no interface has its address {machine.node.address}; "
+            "compare the Node's addresses with `ip address` on the node"
+        )
     return _SCRIPT_BUILDERS[output[0]](name, output[1:], allowed_addresses, direction)
 
 

@@ -8,7 +8,7 @@ from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
 
 # The kernel truncates process names to 15 characters, so the executable's file name is compared as well.
-FIND_SCRIPT = """\
+FIND_PROCESSES_SCRIPT = """\
 find_processes() {
   for file in $(grep -slx "$(printf %.15s "$1")" /proc/[0-9]*/comm); do
     pid=${file#/proc/}; pid=${pid%/comm}
@@ -32,7 +32,7 @@ def kill(machine: Machine, program: str, signal: str) -> list[int]:
         raise ClusterError(f"invalid program name {program!r} or signal {signal!r}: use only letters and digits")
     kill_command = _DELAYED_KILL if machine.shell.needs_api else "kill -{signal} $pids 2> /dev/null"
     output = machine.check_output(
-        f'{FIND_SCRIPT}pids=$(find_processes {program})\n[ -n "$pids" ] || exit 0\necho $pids\n'
+        f'{FIND_PROCESSES_SCRIPT}pids=$(find_processes {program})\n[ -n "$pids" ] || exit 0\necho $pids\n'
         f"{kill_command.format(signal=signal.removeprefix('SIG'))}\nexit 0"
     )
     return [int(pid) for pid in output.split()]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
 
-UNITS = {
+UNIT_NAMES_BY_SERVICE = {
     "kubelet": (
         *("kubelet", "k3s-agent", "k3s", "rke2-agent", "rke2-server", "k0sworker"),
         "snap.microk8s.daemon-kubelite",
@@ -40,7 +40,7 @@ service() {
 
 def script(verb: str, service: str) -> str:
     """Return the script that applies `verb` (check, stop or start) to a service, whatever its unit name on the node."""
-    return f"{_SERVICE_SCRIPT}service {verb} {' '.join(UNITS[service])}"
+    return f"{_SERVICE_SCRIPT}service {verb} {' '.join(UNIT_NAMES_BY_SERVICE[service])}"
 
 
 def require(machine: Machine, service: str) -> None:
@@ -49,10 +49,11 @@ def require(machine: Machine, service: str) -> None:
     Raises:
         ClusterError: The service is unknown, or the node has no unit for it.
     """
-    if service not in UNITS:
-        raise ClusterError(f"unknown service {service!r}; choose from {', '.join(UNITS)}")
+    if service not in UNIT_NAMES_BY_SERVICE:
+        raise ClusterError(f"unknown service {service!r}; choose from {', '.join(UNIT_NAMES_BY_SERVICE)}")
     if machine.run(script("check", service)).returncode:
         raise ClusterError(
-            f"node {machine.name} has no service unit for its {service} (looked for {', '.join(UNITS[service])}"
-            " of systemd, OpenRC and runit), so it can't be stopped there"
+            f"node {machine.name} has no service unit for its {service} (looked for "
+            f"{', '.join(UNIT_NAMES_BY_SERVICE[service])} of systemd, OpenRC and runit), "
+            "so it can't be stopped there"
         )

@@ -19,18 +19,18 @@ from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.nodes.machine import Machine
 from evenkeel.timing.waiting import attempts
 
-FOLDER = "/run/evenkeel"
+STATE_DIR = "/run/evenkeel"
 WAKEUP_PORT = 47_118
 ROLLBACK_TIMEOUT_S = 180  # longer than any fault that cuts a node off is observed
-GRACE_S = 30.0  # after the timeout, until the node must respond again
+NODE_RESPONSE_GRACE_S = 30.0  # after the timeout, until the node must respond again
 POLL_INTERVAL_S = 1.0
 RESPONSE_TIMEOUT_S = 2.0  # of a reachable node
-WAKEUP_EVERY = 5  # attempts
-TIMED_OUT = 124  # the exit code of `timeout` when the command timed out
+ATTEMPTS_PER_WAKEUP = 5  # attempts
+TIMEOUT_EXIT_CODE = 124  # the exit code of `timeout` when the command timed out
 
 # $1: name of the fault, $2: seconds
 _WAIT_SCRIPT = f"""\
-cd {FOLDER} || exit
+cd {STATE_DIR} || exit
 echo $$ > "$1.pid"
 seconds() {{ read -r up _ < /proc/uptime; echo "${{up%%.*}}"; }}
 knocked() {{
@@ -83,7 +83,7 @@ def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = R
     """
     needs_wakeup = machine.shell.needs_network
     files = {
-        f"{fault}.undo": f"cd {FOLDER}\n{rollback_script}\n{_cleanup_script(fault)}",
+        f"{fault}.undo": f"cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}",
         f"{fault}.wait": _WAIT_SCRIPT,
         f"{fault}.leave": f'{_LEAVE_CGROUPS}exec setsid sh "./$1.wait" "$@"\n',
     }
@@ -91,8 +91,8 @@ def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = R
     machine.check_output(
         f"""\
 set -e
-mkdir -p {FOLDER}
-cd {FOLDER}
+mkdir -p {STATE_DIR}
+cd {STATE_DIR}
 if [ -e {fault}.pid ]; then kill "$(cat {fault}.pid)" 2> /dev/null || :; rm -f {fault}.pid; fi
 {write_files}{_ADD_WAKEUP_RULE if needs_wakeup else ""}
 if [ -d /run/systemd/system ]; then
@@ -126,7 +126,7 @@ def roll_back(
     Raises:
         ClusterError: The rollback script failed, or the node stayed unreachable beyond the timer's timeout.
     """
-    script = f"mkdir -p {FOLDER} && cd {FOLDER}\n{rollback_script}\n{_cleanup_script(fault)}"
+    script = f"mkdir -p {STATE_DIR} && cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}"
     if not machine.shell.needs_network:
         try:
             machine.check_output(script)
@@ -135,17 +135,20 @@ def roll_back(
                 raise
         return
     last_error = ""
-    for attempt in attempts(ROLLBACK_TIMEOUT_S + GRACE_S, POLL_INTERVAL_S):
+    for attempt in attempts(ROLLBACK_TIMEOUT_S + NODE_RESPONSE_GRACE_S, POLL_INTERVAL_S):
         try:
             machine.check_output(script, timeout_s=RESPONSE_TIMEOUT_S)
             return
         except ClusterError as error:
             last_error = str(error)
-        if attempt % WAKEUP_EVERY == 1:
+        if attempt % ATTEMPTS_PER_WAKEUP == 1:
             send_wakeup(machine)
             if is_off(machine.name):
                 return
-    raise ClusterError(f"{last_error}; its own timer should have undone the fault by now")
+    raise ClusterError(
+        f"{last_error}; the node's rollback timer should have undone the fault by now. "
+        "Check the node, and reboot it if the fault persists"
+    )
 
 
 def wakeup_script(target: Machine) -> str:
@@ -172,8 +175,8 @@ def _cleanup_script(fault: str) -> str:
 result=$?
 [ $result = 0 ] || exit $result
 rm -f {fault}.*
-if [ -z "$(ls {FOLDER})" ]; then
-{_REMOVE_WAKEUP_RULE}cd / && rmdir {FOLDER}
+if [ -z "$(ls {STATE_DIR})" ]; then
+{_REMOVE_WAKEUP_RULE}cd / && rmdir {STATE_DIR}
 fi
 exit 0
 """

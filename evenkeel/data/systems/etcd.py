@@ -37,7 +37,7 @@ class Etcd(System):
         self._members = self.endpoints(PORT)
         self._tls: ssl.SSLContext | None = None
         if unknown := self.query.keys() - {"ca", "cert", "key"}:
-            raise DataError(f"unknown option {min(unknown)!r}: there are ca, cert and key")
+            raise DataError(f"unknown option {min(unknown)!r}: the URL may only have the options ca, cert and key")
         if self.scheme == TLS_SCHEME:
             self._tls = ssl.create_default_context(cafile=self.query.get("ca"))
             if "cert" in self.query:

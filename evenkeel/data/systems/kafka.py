@@ -100,7 +100,7 @@ class KafkaConnection(Connection):
         deadline = time.monotonic() + self._system.timeout_s
         while not reports:
             if time.monotonic() > deadline:
-                raise TimeoutError(f"no response within {self._system.timeout_s:g} s")
+                raise TimeoutError(f"Kafka sent no response within {self._system.timeout_s:g} s")
             self._producer.poll(0.1)
         if reports[0] is not None:
             error = self._library.KafkaException(reports[0])
@@ -127,7 +127,7 @@ class KafkaConnection(Connection):
         while offset < high_offset - 1:
             message = consumer.poll(self._system.timeout_s)
             if message is None:
-                raise TimeoutError(f"no message within {self._system.timeout_s:g} s")
+                raise TimeoutError(f"Kafka delivered no message within {self._system.timeout_s:g} s")
             if message.error():
                 raise self._library.KafkaException(message.error())
             offset = message.offset()

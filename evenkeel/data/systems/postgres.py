@@ -11,7 +11,7 @@ from typing import Any
 
 from evenkeel.data.system import Connection, RefusedWriteError, System, shutdown_socket
 
-WRITABLE = "read-write"  # selects the primary among several hosts, unless the URL overrides it
+WRITABLE_SESSION_ATTRS = "read-write"  # selects the primary among several hosts, unless the URL overrides it
 
 
 class Postgres(System):
@@ -26,7 +26,7 @@ class Postgres(System):
         super().__init__(url, run, clients, timeout_s)
         from psycopg.conninfo import conninfo_to_dict
 
-        self.parameters: dict[str, Any] = {"target_session_attrs": WRITABLE, **conninfo_to_dict(url)}
+        self.parameters: dict[str, Any] = {"target_session_attrs": WRITABLE_SESSION_ATTRS, **conninfo_to_dict(url)}
         self.parameters.setdefault("connect_timeout", max(2, round(timeout_s)))
 
     def connect(self) -> PostgresConnection:

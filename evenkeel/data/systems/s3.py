@@ -14,7 +14,7 @@ from typing import Any
 
 from evenkeel.data.system import Connection, DataError, RefusedWriteError, System
 
-CONCURRENCY = 16  # objects that are read or deleted in parallel
+MAX_PARALLEL_REQUESTS = 16  # objects that are read or deleted in parallel
 RETRY_INTERVAL_S = 0.5
 
 
@@ -45,13 +45,15 @@ class S3(System):
         else:
             self.bucket = self.hosts[0]
             if not self.bucket or self.user or self.query:
-                raise DataError("name a bucket, as in s3://bucket/prefix; the rest is where the aws command finds it")
+                raise DataError(
+                    "name a bucket, as in s3://bucket/prefix; endpoint and credentials come from the AWS configuration"
+                )
         self.prefix = "/".join([*path, f"evenkeel-{run}"])
         config = Config(
             connect_timeout=timeout_s,
             read_timeout=timeout_s,
             retries={"total_max_attempts": 1},
-            max_pool_connections=CONCURRENCY,
+            max_pool_connections=MAX_PARALLEL_REQUESTS,
         )
         # The client is thread-safe and connects on demand.
         self.client: Any = boto3.Session().client("s3", config=config, **endpoint_options)
@@ -91,7 +93,7 @@ class S3Connection(Connection):
     def stored_writes(self) -> Iterator[tuple[int, int]]:
         """Yield the writes in key order, the only order that S3 keeps. Failed reads are retried for one timeout."""
         retry_deadline = time.monotonic() + self._system.timeout_s
-        with ThreadPoolExecutor(CONCURRENCY) as pool:
+        with ThreadPoolExecutor(MAX_PARALLEL_REQUESTS) as pool:
             for client in range(self._system.clients + 1):
                 for keys in self._list_keys(f"{self._prefix}/{client}/"):
                     intact = dict(zip(keys, pool.map(self._is_intact, keys), strict=True))
@@ -118,9 +120,9 @@ class S3Connection(Connection):
             for key in keys:
                 self._client.delete_object(Bucket=self._bucket, Key=key)
 
-        with ThreadPoolExecutor(CONCURRENCY) as pool:
+        with ThreadPoolExecutor(MAX_PARALLEL_REQUESTS) as pool:
             for keys in self._list_keys(f"{self._prefix}/"):
-                list(pool.map(delete, (keys[worker::CONCURRENCY] for worker in range(CONCURRENCY))))
+                list(pool.map(delete, (keys[worker::MAX_PARALLEL_REQUESTS] for worker in range(MAX_PARALLEL_REQUESTS))))
 
     def close(self) -> None:
         """Do nothing, because other connections share the client."""

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from evenkeel.impact import causes
 from evenkeel.impact.backend import ASSUMED_LISTEN_DELAY_S, Backend, BackendPod
 from evenkeel.impact.cluster_model import ClusterModel
-from evenkeel.impact.estimate import NO_IMPACT, Estimate, partial_outage, stuck, worst_estimate
+from evenkeel.impact.estimate import NO_IMPACT, Estimate, needs_intervention, partial_outage, worst_estimate
 from evenkeel.impact.replacement import outage_after_eviction, single_node_volume, unschedulable_pod_ids
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
@@ -41,7 +41,7 @@ def estimate(backend: Backend, cluster: ClusterModel) -> Estimate:
             _estimate_drain(node, pods, pod_count, snapshot) for node, pods in backend.by_node.items()
         )
     impact = _estimate_drain("", backend.pods, pod_count, snapshot)
-    return replace(impact, possible=impact.possible or (pod_count > 1 and impact.effect is Effect.OUT))
+    return replace(impact, worst_case_only=impact.worst_case_only or (pod_count > 1 and impact.effect is Effect.OUT))
 
 
 def _estimate_drain(node: str, pods: Sequence[BackendPod], pod_count: int, snapshot: Snapshot) -> Estimate:
@@ -58,7 +58,7 @@ def _estimate_drain(node: str, pods: Sequence[BackendPod], pod_count: int, snaps
     first_pod = pods[0]
     for backend_pod in pods:
         if backend_pod.workload is not None and (blocking := _blocking_budget_cause(backend_pod.workload)):
-            return stuck(failed_unit, blocking)
+            return needs_intervention(failed_unit, blocking)
     if len(pods) < pod_count:
         for backend_pod in pods:
             if not backend_pod.has_probe:
@@ -70,17 +70,17 @@ def _estimate_drain(node: str, pods: Sequence[BackendPod], pod_count: int, snaps
                 )
         return NO_IMPACT
     if any(backend_pod.workload is None for backend_pod in pods):
-        return stuck(failed_unit, causes.unmanaged_pod(first_pod))
+        return needs_intervention(failed_unit, causes.unmanaged_pod(first_pod))
     for backend_pod in pods:
         volume, node_local = single_node_volume(backend_pod, snapshot)
         if node_local:
-            return stuck(failed_unit, causes.node_local_volume(backend_pod, volume))
+            return needs_intervention(failed_unit, causes.node_local_volume(backend_pod, volume))
     if (
         node
         and not snapshot.namespace
         and all(id(backend_pod.pod) in unschedulable_pod_ids(snapshot, [node]) for backend_pod in pods)
     ):
-        return stuck(failed_unit, causes.unschedulable_replacement(first_pod))
+        return needs_intervention(failed_unit, causes.unschedulable_replacement(first_pod))
     if any(
         _requires_healthy_pods(budget, snapshot)
         for m in pods

@@ -16,8 +16,8 @@ from evenkeel.impact.estimate import (
     NO_IMPACT,
     Estimate,
     full_outage,
+    needs_intervention,
     partial_outage,
-    stuck,
     worst_estimate,
 )
 from evenkeel.impact.replacement import recovery_after_node_failure
@@ -38,7 +38,7 @@ def estimate(backend: Backend, cluster: ClusterModel) -> Estimate:
     """
     if not cluster.snapshot.live:
         return _estimate_from_manifests(backend, cluster, "node")
-    domains = _candidate_domains(backend.by_node, cluster.leader_node, backend)
+    domains = _candidate_domains(backend.by_node, cluster.controller_leader_node, backend)
     return worst_estimate(_estimate_failure("node", node, [node], pods, backend, cluster) for node, pods in domains)
 
 
@@ -55,7 +55,7 @@ def estimate_zone(backend: Backend, cluster: ClusterModel) -> Estimate:
     if len(zones) < 2:
         raise NotApplicable("the cluster has fewer than two zones")
     domains = _candidate_domains(
-        backend.by_zone, cluster.snapshot.derive(zone_by_node).get(cluster.leader_node, ""), backend
+        backend.by_zone, cluster.snapshot.derive(zone_by_node).get(cluster.controller_leader_node, ""), backend
     )
     return worst_estimate(
         _estimate_failure("zone", zone, zones[zone], pods, backend, cluster) for zone, pods in domains
@@ -145,7 +145,9 @@ def _estimate_failure(
         )
     all_causes = [redundancy_cause, *([delay_cause] if delay_cause else [])]
     return (
-        stuck(failed_unit, *all_causes) if seconds == INDEFINITE_S else full_outage(seconds, failed_unit, *all_causes)
+        needs_intervention(failed_unit, *all_causes)
+        if seconds == INDEFINITE_S
+        else full_outage(seconds, failed_unit, *all_causes)
     )
 
 
@@ -155,7 +157,9 @@ def _estimate_from_manifests(backend: Backend, cluster: ClusterModel, topology: 
         return _estimate_failure(topology, "", (), backend.pods[:1], backend, cluster)
     if not backend.pods:
         return NO_IMPACT
-    return replace(_estimate_failure(topology, "", (), backend.pods, backend, cluster), possible=len(backend.pods) > 1)
+    return replace(
+        _estimate_failure(topology, "", (), backend.pods, backend, cluster), worst_case_only=len(backend.pods) > 1
+    )
 
 
 def _is_spread(workload: Workload, topology: str) -> bool:

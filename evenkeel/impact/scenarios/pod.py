@@ -5,7 +5,14 @@ from __future__ import annotations
 from evenkeel.impact import causes, leaders
 from evenkeel.impact.backend import ASSUMED_LISTEN_DELAY_S, Backend, BackendPod
 from evenkeel.impact.cluster_model import ClusterModel
-from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, partial_outage, stuck, worst_estimate
+from evenkeel.impact.estimate import (
+    NO_IMPACT,
+    Estimate,
+    full_outage,
+    needs_intervention,
+    partial_outage,
+    worst_estimate,
+)
 from evenkeel.impact.replacement import deadlocking_webhook
 
 
@@ -26,9 +33,9 @@ def _estimate_pod_failure(backend_pod: BackendPod, backend: Backend, cluster: Cl
     pod_count = len(backend.pods)
     if pod_count == 1:
         if backend_pod.workload is None:
-            return stuck(failed_unit, causes.unmanaged_pod(backend_pod))
+            return needs_intervention(failed_unit, causes.unmanaged_pod(backend_pod))
         if webhook := deadlocking_webhook(backend_pod, cluster.snapshot):
-            return stuck(failed_unit, causes.webhook_deadlock(webhook))
+            return needs_intervention(failed_unit, causes.webhook_deadlock(webhook))
         return full_outage(backend_pod.startup_s, failed_unit, causes.single_replica(backend_pod))
     if (election := leaders.find_election(backend_pod, cluster.snapshot)) is not None:
         return election.outage_if_killed(backend_pod, pod_count, failed_unit)

@@ -7,7 +7,14 @@ from evenkeel.audit.application.rollout import rollout_bounds
 from evenkeel.impact import causes
 from evenkeel.impact.backend import ASSUMED_LISTEN_DELAY_S, Backend, BackendPod
 from evenkeel.impact.cluster_model import ClusterModel
-from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, partial_outage, stuck, worst_estimate
+from evenkeel.impact.estimate import (
+    NO_IMPACT,
+    Estimate,
+    full_outage,
+    needs_intervention,
+    partial_outage,
+    worst_estimate,
+)
 from evenkeel.impact.replacement import outage_after_eviction, surge_pod_fits
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.snapshot.views.workloads import Workload
@@ -38,7 +45,7 @@ def _estimate_update(backend_pod: BackendPod, workload: Workload, backend: Backe
         and not bounds.unavailable
         and not surge_pod_fits(backend_pod, cluster.snapshot)
     ):
-        return stuck("", causes.unschedulable_surge_pod(backend_pod))
+        return needs_intervention("", causes.unschedulable_surge_pod(backend_pod))
     workload_pod_count = len(backend.by_workload[workload])
     if workload_pod_count == pod_count:
         if bounds is not None and bounds.problem and bounds.unavailable >= bounds.replicas:

@@ -13,7 +13,7 @@ from evenkeel.kube.access import ClusterError
 
 RETRY_DELAYS_S = (0.0, 1.0, 2.0, 4.0, 10.0)  # between refreshes, for as long as they do not help
 REFRESH_AHEAD_S = 60.0  # the most by which `refresh_ahead` precedes the expiry
-REJECTED = "the API server rejected the credentials (401)"
+REJECTED_MESSAGE = "the API server rejected the credentials (401)"
 
 
 class CredentialsError(ClusterError):
@@ -35,7 +35,7 @@ class Credentials(msgspec.Struct, frozen=True, kw_only=True):
         return "Credentials(…)"
 
 
-class Lapse(msgspec.Struct):
+class AuthenticationOutage(msgspec.Struct):
     """A period without valid credentials or a usable proxy, on the monotonic clock; `end` may be infinite."""
 
     start: float
@@ -47,7 +47,7 @@ class Cache:
     """The credentials of one user, shared by threads. `fetch` obtains new ones or raises `CredentialsError`."""
 
     def __init__(self, fetch: Callable[[], Credentials]) -> None:
-        self.lapses: list[Lapse] = []
+        self.lapses: list[AuthenticationOutage] = []
         self._fetch = fetch
         self._lock = threading.Lock()
         self._attempts = 0  # since credentials were last accepted
@@ -77,7 +77,7 @@ class Cache:
                 self._attempts += 1
                 self._refresh()
             if self.latest is old and self._error:
-                self.rejected(self._error, began)
+                self.record_failure(self._error, began)
                 raise CredentialsError(self._error)
             return self.latest
 
@@ -88,16 +88,16 @@ class Cache:
                 self._refresh()
                 self._schedule()
 
-    def accepted(self) -> None:
+    def record_success(self) -> None:
         """Record that the server accepted the credentials."""
         self._attempts = 0
         if self.lapses and self.lapses[-1].end == math.inf:
             self.lapses[-1].end = time.monotonic()
 
-    def rejected(self, reason: str = REJECTED, since: float | None = None) -> None:
-        """Record that a request failed for lack of valid credentials, or for another reason on our side."""
+    def record_failure(self, reason: str = REJECTED_MESSAGE, since: float | None = None) -> None:
+        """Record that a request failed on the client side, for example for lack of valid credentials."""
         if not self.lapses or self.lapses[-1].end < math.inf:
-            self.lapses.append(Lapse(since or time.monotonic(), reason))
+            self.lapses.append(AuthenticationOutage(since or time.monotonic(), reason))
 
     def _refresh(self) -> None:
         try:

@@ -26,7 +26,7 @@ class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
     def __repr__(self) -> str:
         return f"Endpoint({self.url!r})"
 
-    def serves(self, url: str) -> bool:
+    def contains_url(self, url: str) -> bool:
         """Return whether `url` is at or below this server's URL, so that it may be sent the credentials."""
         ours = urlsplit(self.url)
         theirs = urlsplit(url)
@@ -50,7 +50,7 @@ class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return stream
 
-    def secure(self, stream: socket.socket) -> socket.socket:
+    def start_tls(self, stream: socket.socket) -> socket.socket:
         """Return a connection from `dial` after the TLS handshake, or unchanged for an http:// server.
 
         Raises:

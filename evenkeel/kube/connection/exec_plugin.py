@@ -26,7 +26,7 @@ from evenkeel.kube.tls import Tls
 
 TIMEOUT_S = 30.0  # a rollback may be waiting for a refresh
 LOGIN_TIMEOUT_S = 300.0  # the first run may wait for a person and a browser
-DIRECTORY_VARIABLE = "EVENKEEL_PLUGIN_DIRECTORY"
+WORKING_DIRECTORY_ENV_VAR = "EVENKEEL_PLUGIN_DIRECTORY"
 """The variable that tells the watchdog the user's working directory, to which a plugin's arguments may be relative."""
 
 
@@ -55,7 +55,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
         raise CredentialsError(f"{name} has `interactiveMode: Always`, but there is no terminal")
     attended = os.isatty(2) and not detached  # plugins print login instructions there
     timeout_s = LOGIN_TIMEOUT_S if first and attended else TIMEOUT_S
-    directory = Path(os.environ.get(DIRECTORY_VARIABLE, "."))
+    directory = Path(os.environ.get(WORKING_DIRECTORY_ENV_VAR, "."))
     environment = _environment(plugin, server, interactive)
     # kubectl searches its own PATH, not the one that the plugin's `env` may set.
     executable = plugin.command if os.sep in plugin.command else shutil.which(plugin.command)
@@ -109,20 +109,20 @@ def _decode(stdout: bytes) -> Any:
     try:
         return bounded_yaml.load(stdout.decode(errors="replace"))
     except yaml.YAMLError:
-        raise ValueError("it is neither JSON nor YAML") from None  # the parser's message quotes the output
+        raise ValueError("the output is neither JSON nor YAML") from None  # the parser's message quotes the output
 
 
 def _parse(stdout: bytes, plugin: Exec) -> Credentials:
     output = msgspec.convert(_decode(stdout), _Output)
     status = output.status
     if output.api_version != plugin.api_version:
-        raise ValueError(f"its apiVersion is {output.api_version}, the kubeconfig's {plugin.api_version}")
+        raise ValueError(f"its apiVersion is {output.api_version}, but the kubeconfig expects {plugin.api_version}")
     file = None
     if status.client_certificate_data or status.client_key_data:
         file = key_files.store(f"{status.client_certificate_data}\n{status.client_key_data}".encode())
         Tls(cert_file=file, verify=False).context()  # a broken pair must not look like a failed handshake later
     elif not status.token:
-        raise ValueError("it has neither a token nor a client certificate")
+        raise ValueError("the output has neither a token nor a client certificate")
     return Credentials(
         authorization=f"Bearer {status.token.strip()}" if status.token else "",
         certificate_file=file,

@@ -33,9 +33,9 @@ class Server(_Fields, frozen=True, rename="kebab"):
 
     def __post_init__(self) -> None:
         if self.certificate_authority and self.certificate_authority_data:
-            raise ValueError("`certificate-authority` and `certificate-authority-data` exclude each other")
+            raise ValueError("`certificate-authority` and `certificate-authority-data` exclude each other; remove one")
         if self.insecure_skip_tls_verify and (self.certificate_authority or self.certificate_authority_data):
-            raise ValueError("`insecure-skip-tls-verify` and a certificate authority exclude each other")
+            raise ValueError("`insecure-skip-tls-verify` and a certificate authority exclude each other; remove one")
 
 
 class Variable(_Fields, frozen=True):
@@ -66,7 +66,7 @@ class AuthProvider(_Fields, frozen=True):
 
     def __post_init__(self) -> None:
         if self.name != "oidc":
-            raise ValueError(f"kubectl has replaced auth-provider {self.name!r} by an exec plugin, as has Evenkeel")
+            raise ValueError(f"auth-provider {self.name!r} is not supported; use an exec plugin, as for kubectl")
 
 
 class User(_Fields, frozen=True, rename="kebab"):
@@ -97,9 +97,9 @@ class User(_Fields, frozen=True, rename="kebab"):
         }
         for pair, conflict in conflicts.items():
             if conflict:
-                raise ValueError(f"{pair} exclude each other")
+                raise ValueError(f"{pair} exclude each other; remove one")
         if self.has_certificate != bool(self.client_key or self.client_key_data):
-            raise ValueError("a client certificate and a client key need each other")
+            raise ValueError("a client certificate and a client key must be given together")
         if self.password and not self.username:
             raise ValueError("`password` needs `username`")
         if (self.as_uid or self.as_groups or self.as_user_extra) and not self.as_user:

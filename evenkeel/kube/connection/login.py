@@ -16,7 +16,9 @@ from evenkeel.kube.connection.credentials import Cache, Credentials, Credentials
 from evenkeel.kube.connection.fields import Server, User, pem
 from evenkeel.kube.tls import Tls
 
-REREAD_S = 60.0  # token and certificate files are replaced before they expire, as the kubelet does in a pod
+CREDENTIAL_FILE_REREAD_S = (
+    60.0  # token and certificate files are replaced before they expire, as the kubelet does in a pod
+)
 
 _shared: dict[bytes, Cache] = {}
 _lock = threading.Lock()
@@ -68,7 +70,7 @@ class _Source:
         authorization = f"Bearer {self._token}" if self._token else ""
         if user.username:
             authorization = f"Basic {b64encode(f'{user.username}:{user.password}'.encode()).decode()}"
-        expires = time.time() + REREAD_S if user.token_file or user.client_certificate else math.inf
+        expires = time.time() + CREDENTIAL_FILE_REREAD_S if user.token_file or user.client_certificate else math.inf
         return Credentials(authorization=authorization, certificate_file=self._certificate_file, expires=expires)
 
     def _read_token(self) -> None:

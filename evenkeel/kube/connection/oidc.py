@@ -24,7 +24,7 @@ from evenkeel.kube.connection.fields import AuthProvider, pem
 from evenkeel.kube.connection.pool import Pool
 from evenkeel.kube.tls import Tls
 
-TIMEOUT = urllib3.Timeout(connect=10, read=10)
+REQUEST_TIMEOUT = urllib3.Timeout(connect=10, read=10)
 
 
 def fetch(provider: AuthProvider) -> Credentials:
@@ -92,7 +92,7 @@ def _request(url: str, tls: Tls, headers: dict[str, str], form: dict[str, str] |
     body = urlencode(form).encode() if form else None
     fields = [*headers.items(), ("Content-Type", "application/x-www-form-urlencoded")]
     with Pool(Endpoint(url=origin, tls=tls, proxy=proxy.choose(url))) as pool:
-        response = pool.send(method, url.removeprefix(origin), fields, TIMEOUT, body)
+        response = pool.send(method, url.removeprefix(origin), fields, REQUEST_TIMEOUT, body)
         content = response.read(MIB)
     if response.status != 200:
         raise CredentialsError(f"{redact.address(url)} responded with {response.status}; log in again")

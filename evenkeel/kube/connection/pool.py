@@ -13,7 +13,7 @@ from urllib3.exceptions import ConnectTimeoutError, HTTPError, ProtocolError, SS
 from evenkeel.kube.connection import proxy
 from evenkeel.kube.connection.endpoint import Endpoint
 
-CONNECTIONS = 32
+MAX_POOLED_CONNECTIONS = 32
 
 
 class NotSentError(HTTPError):
@@ -33,7 +33,7 @@ class _Connection(HTTPConnection):
         except OSError as error:
             raise HTTPError(f"no connection to {self.host}:{self.port}: {error}") from error
         try:
-            self.sock = self._endpoint.secure(stream)
+            self.sock = self._endpoint.start_tls(stream)
         except TimeoutError as error:
             raise ConnectTimeoutError("the TLS handshake timed out") from error
         except ssl.SSLError as error:
@@ -49,7 +49,7 @@ class Pool(urllib3.HTTPConnectionPool):
 
     def __init__(self, endpoint: Endpoint) -> None:
         host, port = proxy.address(endpoint.url)
-        super().__init__(host, port, maxsize=CONNECTIONS, endpoint=endpoint)
+        super().__init__(host, port, maxsize=MAX_POOLED_CONNECTIONS, endpoint=endpoint)
         self.tls = endpoint.tls
         self._url = urlsplit(endpoint.url)
 

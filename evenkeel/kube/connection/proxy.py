@@ -20,7 +20,7 @@ from urllib.parse import unquote, urlsplit
 from evenkeel.confidentiality import redact
 from evenkeel.kube.tls import Tls
 
-PORTS = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
+DEFAULT_PORT_BY_SCHEME = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _CHUNK = 65536  # more than a TLS record, so that no decrypted bytes wait where `select` can't see them
 _LOGIN_HINT = "check the user and password in the proxy's URL"
 
@@ -39,7 +39,7 @@ def choose(url: str, proxy_url: str = "") -> str:
     with suppress(ValueError):  # its message may quote a password
         parts = urlsplit(chosen)
         misplaced_login = "@" in parts.path + parts.query + parts.fragment  # a password with an unescaped / ? or #
-        if not chosen or (parts.scheme in PORTS and address(chosen)[0] and not misplaced_login):
+        if not chosen or (parts.scheme in DEFAULT_PORT_BY_SCHEME and address(chosen)[0] and not misplaced_login):
             return chosen
     origin = "`proxy-url`" if proxy_url else f"${urlsplit(url).scheme.upper()}_PROXY"
     raise ValueError(f"{origin} must be a valid http://, https:// or socks5:// URL")
@@ -48,7 +48,7 @@ def choose(url: str, proxy_url: str = "") -> str:
 def address(url: str) -> tuple[str, int]:
     """Return the host and the port of a URL."""
     parts = urlsplit(url)
-    return parts.hostname or "", parts.port or PORTS[parts.scheme]
+    return parts.hostname or "", parts.port or DEFAULT_PORT_BY_SCHEME[parts.scheme]
 
 
 def is_loopback(host: str) -> bool:

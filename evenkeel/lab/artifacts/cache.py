@@ -29,7 +29,7 @@ def cache_root() -> Path:
 
 
 def key(parts: Iterable[str | bytes]) -> str:
-    """Return 16 hex digits that change if any part changes or a boundary between two parts moves."""
+    """Return a cache key of 16 hex digits for `parts`. The keys of `["ab", "c"]` and `["a", "bc"]` differ."""
     digest = hashlib.sha256()
     for part in parts:
         raw = part.encode() if isinstance(part, str) else part

@@ -44,7 +44,7 @@ class Package(msgspec.Struct, frozen=True, kw_only=True):
             ArtifactError: This machine is not x86-64, has no conda client, or the installation fails.
         """
         if architecture() != "amd64":
-            raise ArtifactError(f"{self.name} is taken from conda-forge, and only for x86-64")
+            raise ArtifactError(f"{self.name} comes from conda-forge, and the lab supports it only on x86-64")
         if not (program := find_client()):
             raise ArtifactError(
                 f"{self.name} comes from conda-forge, and {', '.join(_CLIENTS)} are not on PATH: install one of them"

@@ -117,7 +117,9 @@ class Apt:
             if not remove:
                 return install
             hidden |= remove
-        raise ArtifactError(f"apt would have to remove {', '.join(sorted(remove))}")
+        raise ArtifactError(
+            f"apt would have to remove {', '.join(sorted(remove))}: they conflict with the packages that the lab needs"
+        )
 
     def extract(self, versions: Mapping[str, str], target: Path) -> None:
         """Download packages and unpack them into a directory."""

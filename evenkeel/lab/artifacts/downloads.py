@@ -129,4 +129,4 @@ def _download(url: str, into: IO[bytes]) -> None:
         with urllib.request.urlopen(url, timeout=_READ_TIMEOUT_S) as response:
             shutil.copyfileobj(response, into)
     except OSError as error:
-        raise ArtifactError(f"{url} could not be fetched: {error}") from error
+        raise ArtifactError(f"{url} could not be fetched: {error}; check the network and proxy settings") from error

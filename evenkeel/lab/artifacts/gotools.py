@@ -18,7 +18,7 @@ import psutil
 from evenkeel.lab.artifacts.artifacts import ArtifactError, Progress, architecture, run_tool
 from evenkeel.lab.artifacts.cache import atomic_directory, cache_root, key
 from evenkeel.lab.artifacts.downloads import download_verified
-from evenkeel.lab.artifacts.products import MODULES, Binary, Product
+from evenkeel.lab.artifacts.products import GO_MODULES_DIR, Binary, Product
 
 # The toolchain that is downloaded from the module proxy if the host's Go is missing or too old.
 TOOLCHAIN = "1.26.8"
@@ -130,7 +130,7 @@ class Toolchain:
 
 def required_version() -> tuple[int, ...]:
     """Return the newest Go version that any of the modules requires, such as (1, 26, 4)."""
-    return max(_version(module.read_text(), r"^go ([\d.]+)$") for module in MODULES.glob("*/go.mod"))
+    return max(_version(module.read_text(), r"^go ([\d.]+)$") for module in GO_MODULES_DIR.glob("*/go.mod"))
 
 
 def parse_version(output: str) -> tuple[int, ...]:

@@ -7,13 +7,13 @@ from pathlib import Path
 
 from evenkeel.lab.artifacts.artifacts import ArtifactError, run_tool
 
-RUNTIME = "default-jre-headless"  # the Debian package
-MAVEN = Path(__file__).parent / "maven"
+JRE_PACKAGE = "default-jre-headless"  # the Debian package
+MAVEN_FILES_DIR = Path(__file__).parent / "maven"
 
 
 def checksum_file(name: str) -> Path:
     """Return the path of the file with the checksums of the named server's jars."""
-    return MAVEN / f"{name}.sha256"
+    return MAVEN_FILES_DIR / f"{name}.sha256"
 
 
 def download_jars(name: str, target: Path) -> None:
@@ -25,7 +25,7 @@ def download_jars(name: str, target: Path) -> None:
     if shutil.which("mvn") is None:
         raise ArtifactError(f"{name} comes from Maven's repository, and mvn is not on PATH: install Maven")
     target.mkdir(parents=True, exist_ok=True)
-    copy = ["mvn", "--quiet", "--batch-mode", f"--file={MAVEN / name}.pom", "dependency:copy-dependencies"]
+    copy = ["mvn", "--quiet", "--batch-mode", f"--file={MAVEN_FILES_DIR / name}.pom", "dependency:copy-dependencies"]
     run_tool(f"mvn failed for the jars of {name}", [*copy, f"-DoutputDirectory={target}"], cwd=target)
     run_tool(
         f"the jars of {name} do not match their checksums",

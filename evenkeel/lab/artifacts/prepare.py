@@ -27,22 +27,24 @@ _DPKG_STATUS = Path("/var/lib/dpkg/status")
 _SOURCE_MODULES = (images, dockersave, template, versions)  # a change in one of them rebuilds the template
 
 
-class Origin(msgspec.Struct, frozen=True):
+class ImageOrigin(msgspec.Struct, frozen=True):
     """The source of the lab's images: pulled from their registry, or assembled from binaries."""
 
-    pulled: bool = False
-    packaged: bool = False  # whether Kubernetes comes from conda-forge
+    from_registry: bool = False
+    from_conda_forge: bool = False  # whether Kubernetes comes from conda-forge
 
     @property
-    def needed(self) -> binaries.BinaryList:
+    def required_binaries(self) -> binaries.BinaryList:
         """The binaries that a lab of this origin needs."""
-        return binaries.required(self.pulled, self.packaged)
+        return binaries.required(self.from_registry, self.from_conda_forge)
 
     @property
     def template(self) -> Path:
         """The cache directory of the containerd template with this origin's images."""
         sources = [Path(inspect.getfile(module)).read_bytes() for module in _SOURCE_MODULES]
-        contents = ["pulled"] if self.pulled else [binaries.combined_key(self.needed), debian.home().name]
+        contents = (
+            ["pulled"] if self.from_registry else [binaries.combined_key(self.required_binaries), debian.home().name]
+        )
         return cache_root() / "template" / key([*contents, *sources])
 
 
@@ -61,16 +63,16 @@ def prepare(progress: Progress) -> Artifacts:
         registry = f"https://{versions.REGISTRY}"
         if downloads.reachable(f"{registry}/v2/"):
             try:
-                return _prepare_from(Origin(pulled=True), progress)
+                return _prepare_from(ImageOrigin(from_registry=True), progress)
             except template.PullError as error:
                 progress(f"{error}; the images are assembled from binaries instead")
         else:
             progress(f"{registry} can't be reached from here: the images are assembled from binaries instead")
-        origin = Origin()
-        if binaries.missing(origin.needed) and conda_kubernetes.is_preferred():
+        origin = ImageOrigin()
+        if binaries.missing(origin.required_binaries) and conda_kubernetes.is_preferred():
             try:
                 conda_kubernetes.fetch(conda_kubernetes.KUBERNETES.home, progress)
-                origin = Origin(packaged=True)
+                origin = ImageOrigin(from_conda_forge=True)
             except ArtifactError as error:
                 progress(f"{error}; Kubernetes is built instead")
         return _prepare_from(origin, progress)
@@ -80,40 +82,44 @@ def absent() -> list[str]:
     """Return the names of what `prepare` would have to download, build or assemble, without changing anything."""
     if _prepared_origin():
         return []
-    missing_binaries = [binary.name for _, binary in binaries.missing(Origin().needed)]
+    missing_binaries = [binary.name for _, binary in binaries.missing(ImageOrigin().required_binaries)]
     packages = [] if debian.home().is_dir() else ["Debian's packages"]
     return [*missing_binaries, *packages, "the images"]
 
 
-def _prepared_origin() -> Origin | None:
+def _prepared_origin() -> ImageOrigin | None:
     """Return the origin that an earlier run prepared completely, or None."""
-    origins = [Origin(pulled=True), Origin(), *([] if conda_kubernetes.newest_requested() else [Origin(packaged=True)])]
+    origins = [
+        ImageOrigin(from_registry=True),
+        ImageOrigin(),
+        *([] if conda_kubernetes.newest_requested() else [ImageOrigin(from_conda_forge=True)]),
+    ]
     return next((origin for origin in origins if origin.template.is_dir()), None)
 
 
-def _prepare_from(origin: Origin, progress: Progress) -> Artifacts:
-    if binaries.missing(origin.needed):
-        requirements.check_free_disk(cache_root(), requirements.DISK_TO_BUILD)
+def _prepare_from(origin: ImageOrigin, progress: Progress) -> Artifacts:
+    if binaries.missing(origin.required_binaries):
+        requirements.check_free_disk(cache_root(), requirements.DISK_BYTES_TO_BUILD)
     elif not origin.template.is_dir():
-        requirements.check_free_disk(cache_root(), requirements.DISK_WHEN_BUILT)
+        requirements.check_free_disk(cache_root(), requirements.DISK_BYTES_TO_ASSEMBLE_IMAGES)
     debian.ensure_unpacked(progress)  # takes seconds, so do it before the minutes of building
-    artifacts = _verified_artifacts(origin, binaries.collect(origin.needed, progress), progress)
+    artifacts = _verified_artifacts(origin, binaries.collect(origin.required_binaries, progress), progress)
 
     def fill(staging: Path) -> None:
-        source = artifacts.images.values() if origin.pulled else images.recipes(artifacts)
+        source = artifacts.images.values() if origin.from_registry else images.recipes(artifacts)
         template.build(staging, list(source), artifacts, progress)
 
     ensure_entry(artifacts.template, fill)
     return artifacts
 
 
-def _verified_artifacts(origin: Origin, binaries_dir: Path, progress: Progress) -> Artifacts:
+def _verified_artifacts(origin: ImageOrigin, binaries_dir: Path, progress: Progress) -> Artifacts:
     """Return the artifacts after checking that every program runs. Packages are unpacked again if the host changed."""
     unpacked = debian.ensure_unpacked(progress)
     # Only a change of the host's own packages can break what once ran.
     dpkg_mtime = str(_DPKG_STATUS.stat().st_mtime_ns)
     marker = unpacked / ".verified"
-    kubernetes = versions.PACKAGED_KUBERNETES if origin.packaged else versions.KUBERNETES
+    kubernetes = versions.PACKAGED_KUBERNETES if origin.from_conda_forge else versions.KUBERNETES
     path = programs.search_path(binaries_dir, unpacked)
     try:
         artifacts = Artifacts(

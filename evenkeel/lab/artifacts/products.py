@@ -10,7 +10,7 @@ from evenkeel.clusters.versions import AGNHOST, KUBERNETES, METRICS_SERVER
 from evenkeel.lab.artifacts.artifacts import architecture
 from evenkeel.lab.artifacts.cache import cache_root, key
 
-MODULES = Path(__file__).parent / "go"
+GO_MODULES_DIR = Path(__file__).parent / "go"
 _CLIENT_VERSION = "-X k8s.io/client-go/pkg/version.gitVersion"
 
 
@@ -42,7 +42,7 @@ class Product(msgspec.Struct, frozen=True):
     @property
     def module(self) -> Path:
         """The directory of the product's go.mod."""
-        return MODULES / (self.folder or self.name)
+        return GO_MODULES_DIR / (self.folder or self.name)
 
     @property
     def home(self) -> Path:

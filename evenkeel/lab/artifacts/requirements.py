@@ -11,8 +11,8 @@ from evenkeel.lab.artifacts.artifacts import ArtifactError
 from evenkeel.lab.artifacts.cache import cache_root
 
 _GIB = 1 << 30
-DISK_TO_BUILD = 12 * _GIB  # Go's caches are most of it
-DISK_WHEN_BUILT = 4 * _GIB
+DISK_BYTES_TO_BUILD = 12 * _GIB  # Go's caches are most of it
+DISK_BYTES_TO_ASSEMBLE_IMAGES = 4 * _GIB
 DISK_TO_RUN = 3 * _GIB
 _TOOLS = ("apt-get", "dpkg-deb", "unshare", "nsenter", "pivot_root", "ip", "mount")
 

@@ -19,13 +19,13 @@ from evenkeel.lab.systems.system import Component, System
 app = typer.Typer()
 _MIB = 1 << 20
 
-Names = Annotated[list[str], typer.Argument(metavar="NAME…", help="As `evenkeel lab systems` shows them.")]
+Names = Annotated[list[str], typer.Argument(metavar="NAME…", help="System names from `evenkeel lab systems`.")]
 
 
 @app.command()
 @exit_on_error(ClusterError, code=EXIT_FAILED)
 def add(names: Names) -> None:
-    """Start systems of the reference architecture in the lab, with those that they need, and wait until they serve.
+    """Start systems of the reference architecture in the lab, with their dependencies, and wait until they are ready.
 
     The first time an image is assembled from Debian's packages, which takes a minute or two.
     """
@@ -33,7 +33,7 @@ def add(names: Names) -> None:
     for system in with_dependencies(names):
         started_at = time.monotonic()
         deploy.add(lab, system, print_stderr)
-        print_stderr(f"{system.title} serves after {time.monotonic() - started_at:.1f} s")
+        print_stderr(f"{system.title} is ready after {time.monotonic() - started_at:.1f} s")
         if isinstance(system, System):
             print_stderr(f"  `evenkeel lab url {system.name}` prints the URL that clients use")
 
@@ -41,7 +41,7 @@ def add(names: Names) -> None:
 @app.command()
 @exit_on_error(ClusterError, code=EXIT_FAILED)
 def remove(names: Names) -> None:
-    """Remove systems from the lab, with all that they have stored."""
+    """Remove systems from the lab, and delete their data."""
     lab, selected = _open(names)
     for system in selected:
         deploy.remove(lab, system)
@@ -50,7 +50,7 @@ def remove(names: Names) -> None:
 
 @app.command("systems")
 def list_(as_json: Json = False) -> None:
-    """List the systems that `evenkeel lab add` knows."""
+    """List the systems that `evenkeel lab add` can deploy."""
     rows = []
     for system in systems().values():
         pods, memory = system.size()
@@ -68,11 +68,11 @@ def list_(as_json: Json = False) -> None:
 
 @app.command()
 @exit_on_error(ClusterError, code=EXIT_FAILED)
-def url(name: Annotated[str, typer.Argument(help="As `evenkeel lab systems` shows it.")]) -> None:
+def url(name: Annotated[str, typer.Argument(help="A system name from `evenkeel lab systems`.")]) -> None:
     """Print the URL that clients on this machine use, with the password in it."""
     lab, (system,) = _open([name])
     if not isinstance(system, System):
-        exit_with_error(f"{system.title} has no clients of its own")
+        exit_with_error(f"{system.title} has no client URL")
     try:
         typer.echo(system.client_url(deploy.system_access(lab)))
     except RestError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 _STATUS = "api/v2/status"
@@ -20,7 +20,7 @@ def require_settled(access: SystemAccess) -> None:
     members = access.pod_responses(access.pods("alertmanager"), 9093, _STATUS)
     statuses = [member["cluster"]["status"] for member in members]
     if set(statuses) != {"ready"}:
-        raise RestError(f"not all members of Alertmanager have settled: {', '.join(statuses) or 'none answers'}")
+        raise RestError(f"not all members of Alertmanager have settled: {', '.join(statuses) or 'none responds'}")
 
 
 def leader(access: SystemAccess) -> str:
@@ -34,7 +34,7 @@ def leader(access: SystemAccess) -> str:
         if peers := member["cluster"].get("peers"):
             first = min(peers, key=lambda peer: peer["name"])["address"].rpartition(":")[0]
             return next((pod.name for pod in pods if pod.status.pod_ip == first), "")
-    raise RestError("no member of Alertmanager knows the others")
+    raise RestError("no Alertmanager replica reports any peers; retry when its pods are Ready")
 
 
 def probe(access: SystemAccess) -> Target:
@@ -42,7 +42,7 @@ def probe(access: SystemAccess) -> Target:
     return probe_target("alertmanager", f"http://{access.address(SYSTEM.node_port)}/{_STATUS}", expect='"versionInfo"')
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="alertmanager",
     title="Alertmanager ×3",
     purpose="alerts",

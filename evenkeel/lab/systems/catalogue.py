@@ -9,7 +9,7 @@ from pkgutil import iter_modules
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.lab import systems as package
-from evenkeel.lab.systems.system import Component, ElectingSystem
+from evenkeel.lab.systems.system import Component, LeaderElectedSystem
 from evenkeel.wording import did_you_mean
 
 
@@ -41,9 +41,9 @@ def with_dependencies(names: Iterable[str]) -> list[Component]:
     return list(ordered.values())
 
 
-def leader_based_systems() -> dict[str, ElectingSystem]:
+def leader_based_systems() -> dict[str, LeaderElectedSystem]:
     """Return the systems that elect a leader, by name."""
-    return {name: system for name, system in systems().items() if isinstance(system, ElectingSystem)}
+    return {name: system for name, system in systems().items() if isinstance(system, LeaderElectedSystem)}
 
 
 def find(name: str) -> Component:

@@ -19,7 +19,7 @@ from evenkeel.lab.layout import CONTROL_PLANE
 from evenkeel.lab.machines.node import kubectl
 from evenkeel.lab.machines.processes import require_success
 from evenkeel.lab.systems import volumes
-from evenkeel.lab.systems.system import Component, ElectingSystem, NotBuiltError
+from evenkeel.lab.systems.system import Component, LeaderElectedSystem, NotBuiltError
 
 _READY_TIMEOUT_S = 240.0
 _SETUP_TIMEOUT_S = 60.0
@@ -57,7 +57,7 @@ def add(lab: Lab, system: Component, progress: Progress) -> None:
     if system.post_deploy:
         set_up = system.post_deploy
         readiness.wait_for(f"{system.title} to settle", lambda: set_up(access), _SETUP_TIMEOUT_S)
-    if isinstance(system, ElectingSystem):
+    if isinstance(system, LeaderElectedSystem):
         leader = system.leader
         readiness.wait_for(
             f"a leader of {system.title}", lambda: [] if leader(access) else ["no leader is elected"], _SETUP_TIMEOUT_S

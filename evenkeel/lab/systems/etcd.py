@@ -13,7 +13,7 @@ from evenkeel.clusters import versions
 from evenkeel.clusters.systems import SystemAccess
 from evenkeel.lab.artifacts import products
 from evenkeel.lab.artifacts.extras import program
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 _INITIAL_KEY = "traefik/http/services/none/loadBalancer/passHostHeader"
@@ -49,7 +49,7 @@ def probe(access: SystemAccess) -> Target:
     return probe_target("etcd", url, method="POST", body=body, expect='"revision"')
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="etcd",
     title="etcd ×3 for services",
     purpose="registry",

@@ -10,7 +10,7 @@ from evenkeel.installation.version import install_hint
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import ElectingSystem
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 TOPIC = "orders"
 
@@ -29,7 +29,7 @@ def _prepare(root: Path) -> None:
 
 IMAGE = packages.image(
     "docker.io/apache/kafka:4.4.0",
-    [java.RUNTIME],
+    [java.JRE_PACKAGE],
     user=("appuser", 1000),
     prepare=_prepare,
     locks=(java.checksum_file("kafka"),),
@@ -73,11 +73,11 @@ def leader(access: SystemAccess) -> str:
         raise RestError(f"Kafka did not return the metadata of topic {TOPIC}: {error}") from error
     leaders = [partition.leader for partition in topic.partitions.values() if partition.leader >= 0]
     if not leaders:
-        raise RestError(f"no broker leads topic {TOPIC}")
+        raise RestError(f"Kafka topic {TOPIC} has no leader; retry after the election")
     return f"kafka-{leaders[0]}"
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="kafka",
     title="Kafka ×3",
     purpose="queue",

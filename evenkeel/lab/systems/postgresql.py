@@ -7,7 +7,7 @@ from pathlib import Path
 from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 _PATRONI_PORT = 30103  # node port of Patroni's own API
@@ -40,7 +40,7 @@ def leader(access: SystemAccess) -> str:
     endpoints = access.rest.get(f"{access.path('endpoints')}/postgresql", dict)
     holder = endpoints["metadata"].get("annotations", {}).get("leader", "")
     if not holder:
-        raise RestError("PostgreSQL has no leader at the moment")
+        raise RestError("PostgreSQL has no leader at the moment; retry after the failover")
     return str(holder)
 
 
@@ -49,7 +49,7 @@ def probe(access: SystemAccess) -> Target:
     return probe_target("postgresql", f"http://{access.address(_PATRONI_PORT)}/primary")
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="postgresql",
     title="PostgreSQL ×3 with Patroni",
     purpose="SQL",

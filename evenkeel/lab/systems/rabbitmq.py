@@ -9,7 +9,7 @@ from pathlib import Path
 
 from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 QUEUE = "orders"
@@ -73,7 +73,7 @@ def probe(access: SystemAccess) -> Target:
     )
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="rabbitmq",
     title="RabbitMQ ×3 with quorum queues",
     purpose="queue",

@@ -7,7 +7,7 @@ import re
 from evenkeel.clusters.systems import LABEL, ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 IMAGE = packages.image(
@@ -29,7 +29,7 @@ def leader(access: SystemAccess) -> str:
     request = f"AUTH {access.secret('redis')}\r\nSENTINEL get-master-addr-by-name main\r\n"
     match = _ADDRESS.search(access.tcp_request(_SENTINEL_PORT, request))
     if match is None:
-        raise RestError("no Sentinel knows a leader of Redis")
+        raise RestError("no Sentinel reports a Redis primary; retry after the failover")
     services = access.rest.get(access.path("services"), dict, {"labelSelector": f"{LABEL}=redis"})["items"]
     return next((service["metadata"]["name"] for service in services if service["spec"]["clusterIP"] == match[1]), "")
 
@@ -40,7 +40,7 @@ def probe(access: SystemAccess) -> Target:
     return probe_target("redis", f"tcp://{access.address(SYSTEM.node_port)}", body=body, expect="+OK\r\n+OK\r\n+OK")
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="redis",
     title="Redis ×3 with Sentinel",
     purpose="cache",

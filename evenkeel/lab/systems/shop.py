@@ -9,7 +9,7 @@ from evenkeel.installation import content
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
-PROGRAMS = content.folder("fixtures") / "applications" / "shop"
+SOURCE_DIR = content.folder("fixtures") / "applications" / "shop"
 IMAGE = packages.image(
     "localhost/shop:2",
     ["python3", "python3-redis", "python3-psycopg2", "python3-amqp"],
@@ -22,7 +22,7 @@ class Shop(Component, frozen=True, kw_only=True):
     """The shop, whose source files in `fixtures/applications` are deployed as a ConfigMap."""
 
     def objects(self) -> list[dict[str, Any]]:
-        programs = [*PROGRAMS.glob("*.py"), PROGRAMS.parent / "web.py"]
+        programs = [*SOURCE_DIR.glob("*.py"), SOURCE_DIR.parent / "web.py"]
         config = {
             "apiVersion": "v1",
             "kind": "ConfigMap",

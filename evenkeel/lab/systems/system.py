@@ -90,7 +90,7 @@ class System(Component, frozen=True, kw_only=True):
         return self.url.format(password=password, address=access.address(self.node_port))
 
 
-class ElectingSystem(System, frozen=True, kw_only=True):
+class LeaderElectedSystem(System, frozen=True, kw_only=True):
     """A system whose members elect a leader. It implements `evenkeel.clusters.systems.LeaderBasedSystem`."""
 
     leader: Callable[[SystemAccess], str]

@@ -13,7 +13,7 @@ import msgspec
 from evenkeel.lab import templates
 from evenkeel.lab.systems.system import parse_documents
 
-FOLDER = "/var/lib/kubelet/evenkeel-volumes"  # on one of the node's persistent disks
+HOST_PATH_ROOT = "/var/lib/kubelet/evenkeel-volumes"  # on one of the node's persistent disks
 
 
 class Disk(msgspec.Struct, frozen=True, kw_only=True):
@@ -32,7 +32,7 @@ class Disk(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def path(self) -> str:
         """The directory's path on the node."""
-        return f"{FOLDER}/{self.name}"
+        return f"{HOST_PATH_ROOT}/{self.name}"
 
 
 def objects(disks: Sequence[Disk]) -> list[dict[str, Any]]:
@@ -65,11 +65,11 @@ def _iter_claims(item: Mapping[str, Any]) -> Iterator[tuple[int, str, Mapping[st
 
 
 def host_paths(system_objects: Iterable[Mapping[str, Any]]) -> list[str]:
-    """Return the hostPath directories under `FOLDER` that the system's DaemonSets use on every node."""
+    """Return the hostPath directories under `HOST_PATH_ROOT` that the system's DaemonSets use on every node."""
     return [
         volume["hostPath"]["path"]
         for item in system_objects
         if item["kind"] == "DaemonSet"
         for volume in item["spec"]["template"]["spec"].get("volumes", ())
-        if volume.get("hostPath", {}).get("path", "").startswith(f"{FOLDER}/")
+        if volume.get("hostPath", {}).get("path", "").startswith(f"{HOST_PATH_ROOT}/")
     ]

@@ -8,7 +8,7 @@ from evenkeel.clusters.systems import ApiPermission, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import ElectingSystem, probe_target
+from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
 from evenkeel.prober.config import Target
 
 
@@ -24,7 +24,7 @@ def _prepare(root: Path) -> None:
 
 IMAGE = packages.image(
     "docker.io/library/zookeeper:3.8",
-    ["libzookeeper-java", java.RUNTIME],
+    ["libzookeeper-java", java.JRE_PACKAGE],
     user=("zookeeper", 1000),
     prepare=_prepare,
 )
@@ -39,7 +39,7 @@ def leader(access: SystemAccess) -> str:
     for response in access.pod_responses(access.pods("zookeeper"), 8080, "commands/leader"):
         if leader_id := response.get("leader_id"):  # the server id in the configuration; 0 without a leader
             return f"zookeeper-{leader_id - 1}"
-    raise RestError("no member of ZooKeeper knows a leader")
+    raise RestError("no ZooKeeper member reports a leader; retry after the election")
 
 
 def probe(access: SystemAccess) -> Target:
@@ -47,7 +47,7 @@ def probe(access: SystemAccess) -> Target:
     return probe_target("zookeeper", f"tcp://{access.address(SYSTEM.node_port)}", body="srvr", expect="Mode: ")
 
 
-SYSTEM = ElectingSystem(
+SYSTEM = LeaderElectedSystem(
     name="zookeeper",
     title="ZooKeeper ×3",
     purpose="registry",

@@ -19,13 +19,13 @@ POD_CPU = "60m"  # each pod's request and limit; the autoscaler targets 60 % of 
 PEAK_RATE = 40.0  # requests a second
 BASE_RATE = 4.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
-HOLD_S = 60.0
+PEAK_DURATION_S = 60.0
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
-OWN_WARM_S = 20.0
-OWN_HOLD_S = 240.0
-OWN_COOL_S = 420.0
+OWN_SERVICE_WARMUP_S = 20.0
+OWN_SERVICE_PEAK_DURATION_S = 240.0
+OWN_SERVICE_COOLDOWN_S = 420.0
 TRAFFIC_BY_VARIANT: dict[str, dict[str, Any]] = {
-    "reference": {"shape": "step", "warm": 6, "hold": HOLD_S, "cool": 60},
+    "reference": {"shape": "step", "warm": 6, "hold": PEAK_DURATION_S, "cool": 60},
     "no-requests": {"shape": "step", "warm": 4, "hold": 30, "cool": 1},
     "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20, "parameters": {"teeth": 3}},
 }
@@ -43,7 +43,7 @@ class Autoscaling(LoadScenario):
         OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --host: loaded, but not changed",
         "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
     }
-    takes_s = 150
+    estimated_duration_s = 150
 
     def run(self, context: LoadContext) -> None:
         if context.variant == OWN_SERVICE_VARIANT:
@@ -65,8 +65,10 @@ class Autoscaling(LoadScenario):
             )
         context.values["hold_s"] = traffic.hold
         locust = context.start_traffic(subject.deployment, traffic)
-        context.wait("the load is at its peak", lambda: any(s.asked >= traffic.peak for s in locust.seconds()), 60)
-        peak_start = next(float(s.t) for s in locust.seconds() if s.asked >= traffic.peak)
+        context.wait(
+            "the load is at its peak", lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()), 60
+        )
+        peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
         context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
         locust.wait()
         context.mark("ended", "the observation ends")
@@ -76,20 +78,22 @@ class Autoscaling(LoadScenario):
         peak_start, _ = recording.span
         peak_end = peak_start + recording.values["hold_s"]
         min_replicas = int(recording.values.get("least", MIN_REPLICAS))
-        sizes = [sample.wanted or 0 for sample in track.samples_between(peak_start, peak_end)] or [0]
+        sizes = [sample.desired_replicas or 0 for sample in track.samples_between(peak_start, peak_end)] or [0]
         _evaluate_scale_up(track, peak_start, peak_end, sizes, evaluation)
         evaluation.control = "ELA-02"
         if sizes[-1] <= min_replicas:
             evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
             return
-        scaled_down_at = track.first_time(peak_end + 1, lambda sample: sample.wanted == sample.total == min_replicas)
+        scaled_down_at = track.first_time(
+            peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas
+        )
         evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, scaled_down_at, 60)
         evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
         direction_changes = track.direction_changes(peak_start)
         evaluation.add_figure(
             "turns", f"the number of replicas changed direction {direction_changes} time(s)", direction_changes, 1
         )
-        decided_at = track.first_time(peak_end + 1, lambda sample: (sample.wanted or sizes[-1]) < sizes[-1])
+        decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or sizes[-1]) < sizes[-1])
         if decided_at is not None and "least" not in recording.values:  # the user's own window is not known
             waited = round(decided_at - peak_end, 2)
             description = f"it began to scale down {waited:.1f} s after the load had ended"
@@ -105,7 +109,7 @@ def _evaluate_scale_up(
     before = track.samples_between(end=peak_start)
     final = sizes[-1]
     initial = before[-1].total if before else MIN_REPLICAS
-    decided_at = track.first_time(peak_start, lambda sample: (sample.decided or 0) > initial)
+    decided_at = track.first_time(peak_start, lambda sample: (sample.hpa_desired_replicas or 0) > initial)
     all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
     evaluation.add_duration("decision", "the autoscaler asked for more pods", peak_start, decided_at, 35, "detected")
     first_ready_at = track.first_time(peak_start, lambda sample: sample.ready > initial)
@@ -144,7 +148,7 @@ def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
         peak=settings.load_peak,
         base=settings.load_base,
         parameters={"path": settings.load_path},
-        warm=OWN_WARM_S,
-        hold=OWN_HOLD_S,
-        cool=OWN_COOL_S,
+        warm=OWN_SERVICE_WARMUP_S,
+        hold=OWN_SERVICE_PEAK_DURATION_S,
+        cool=OWN_SERVICE_COOLDOWN_S,
     )

@@ -26,7 +26,7 @@ class ManualScaling(LoadScenario):
         "graceful": "pods that keep serving until clients know that they are terminating",
         "careless": "pods without a readiness probe or a grace period: requests are lost",
     }
-    takes_s = 45
+    estimated_duration_s = 45
 
     def run(self, context: LoadContext) -> None:
         deployment, service = context.manifest()

@@ -30,12 +30,13 @@ class NodeScaling(LoadScenario):
     title = "A node is added for a pod that fits on no other"
     controls = ("ELA-09",)
     variants = {"one-too-many": "pods as large as a node, one more than there are nodes"}
-    takes_s = 300
+    estimated_duration_s = 300
 
     def run(self, context: LoadContext) -> None:
         if all(context.rest.find(path, Object) is None for path in AUTOSCALER_PATHS):
             raise NotApplicableError(
-                "no node autoscaler was found in the cluster (neither Karpenter nor cluster-autoscaler)"
+                "no node autoscaler was found in the cluster (neither Karpenter nor cluster-autoscaler); "
+                "this test needs one"
             )
         before = _workers(context.rest)
         context.values["nodes-before"] = len(before)

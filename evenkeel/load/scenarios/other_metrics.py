@@ -14,15 +14,15 @@ from evenkeel.load.sampler import Workload
 from evenkeel.load.scenario import LoadScenario
 from evenkeel.load.traffic import Traffic
 
-MEGABYTES = 250
-CONSUME_S = 35
+MEMORY_LOAD_MB = 250
+MEMORY_LOAD_DURATION_S = 35
 TARGET_RATE_PER_POD = 10.0  # the autoscaler's target, in requests a second
 REQUESTS_PER_S = 25.0
-HOLD_S = 50.0
+PEAK_DURATION_S = 50.0
 SCALE_DOWN_TIMEOUT_S = 75.0
 
 
-class OtherMetrics(LoadScenario):
+class NonCpuAutoscaling(LoadScenario):
     """A scenario that scales one pod up by a metric other than CPU, and back down after the load."""
 
     name = "other-metrics"
@@ -34,7 +34,7 @@ class OtherMetrics(LoadScenario):
         "memory": "memory from the metrics API: one pod uses 250 MB, the target is 100 MB",
         "unserved": "a metric that does not exist: the autoscaler never acts",
     }
-    takes_s = 130
+    estimated_duration_s = 130
 
     def run(self, context: LoadContext) -> None:
         if context.variant == "memory":
@@ -55,7 +55,7 @@ class OtherMetrics(LoadScenario):
                 context.apply(*context.manifest("by-metric", per_pod=TARGET_RATE_PER_POD))
             service = _watch_until_ready(context, "sleeper")
             context.wait_until_serving()
-            hold = HOLD_S / 2 if context.variant == "unserved" else HOLD_S
+            hold = PEAK_DURATION_S / 2 if context.variant == "unserved" else PEAK_DURATION_S
             locust = context.start_traffic(
                 service.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=hold)
             )
@@ -75,7 +75,7 @@ class OtherMetrics(LoadScenario):
         start, end = recording.span
         max_ready = max((sample.ready for sample in track.samples_between(start)), default=None)
         evaluation.add_figure("grown", f"{max_ready} pod(s) Ready at the most", max_ready, 2, at_least=True)
-        decided_at = track.first_time(start, lambda sample: (sample.wanted or 0) > 1)
+        decided_at = track.first_time(start, lambda sample: (sample.desired_replicas or 0) > 1)
         evaluation.add_duration("decision", "the autoscaler asked for more pods", start, decided_at, 60, "detected")
         ready_at = track.first_time(start, lambda sample: sample.ready > 1)
         evaluation.add_duration("first-pod-ready", "a second pod was Ready", start, ready_at, 60, "acted")
@@ -94,9 +94,9 @@ def _watch_until_ready(context: LoadContext, service: str) -> Workload:
 
 
 def _consume_memory(context: LoadContext) -> None:
-    """Make the only pod allocate memory for `CONSUME_S` seconds, and wait until it releases it."""
+    """Make the only pod allocate memory for `MEMORY_LOAD_DURATION_S` seconds, and wait until it releases it."""
     pool = urllib3.PoolManager(retries=False, timeout=2.0)
-    url = f"{context.node_port_url()}/ConsumeMem?megabytes={MEGABYTES}&durationSec={CONSUME_S}"
+    url = f"{context.node_port_url()}/ConsumeMem?megabytes={MEMORY_LOAD_MB}&durationSec={MEMORY_LOAD_DURATION_S}"
     context.wait("the pod accepts the request to use memory", lambda: pool.request("POST", url).status == 200, 20, 0.5)
-    context.mark("load", f"{MEGABYTES} MB for {CONSUME_S} s, target 100 MB per pod")
-    time.sleep(CONSUME_S)
+    context.mark("load", f"{MEMORY_LOAD_MB} MB for {MEMORY_LOAD_DURATION_S} s, target 100 MB per pod")
+    time.sleep(MEMORY_LOAD_DURATION_S)

@@ -15,10 +15,10 @@ from evenkeel.load.seconds import quantile
 from evenkeel.load.traffic import Traffic
 
 SERVICE = "kiosk"
-BULK = "bulk"
-FRAGILE = "fragile"
-BASELINE_S = 4.0
-FLOOD_S = 15.0
+BULK_TRAFFIC_NAME = "bulk"
+FRAGILE_TRAFFIC_NAME = "fragile"
+BASELINE_DURATION_S = 4.0
+OVERLOAD_DURATION_S = 15.0
 CORE_RATE = 20.0
 BULK_RATE = 150.0  # the service can serve about 25 of these a second
 FRAGILE_RATE = 10.0
@@ -37,7 +37,7 @@ class Overload(LoadScenario):
         "haproxy-without-limits": "HAProxy forwards every request",
         "envoy-without-limits": "Envoy forwards every request",
     }
-    takes_s = 45
+    estimated_duration_s = 45
 
     def run(self, context: LoadContext) -> None:
         context.apply(*context.manifest(SERVICE, **gateway_variables(context.variant)))
@@ -46,16 +46,18 @@ class Overload(LoadScenario):
         context.wait_ready(service, REPLICAS)
         context.wait_until_serving(within_s=30, path="/core")
         host = context.node_port_url()
-        lasts_s = FLOOD_S + 3 * BASELINE_S  # each locust takes some seconds to start
+        lasts_s = OVERLOAD_DURATION_S + 3 * BASELINE_DURATION_S  # each locust takes some seconds to start
         core = context.start_traffic(
             SERVICE, Traffic(host=host, peak=CORE_RATE, hold=lasts_s, parameters={"path": "/core /core /list"})
         )
-        time.sleep(BASELINE_S)
+        time.sleep(BASELINE_DURATION_S)
         began = context.mark("load", f"{BULK_RATE:g} bulk requests a second")
-        for track, rate in ((BULK, BULK_RATE), (FRAGILE, FRAGILE_RATE)):
-            flood = Traffic(host=host, peak=rate, per_user=2, hold=FLOOD_S, parameters={"path": f"/{track}"})
+        for track, rate in ((BULK_TRAFFIC_NAME, BULK_RATE), (FRAGILE_TRAFFIC_NAME, FRAGILE_RATE)):
+            flood = Traffic(
+                host=host, peak=rate, per_user=2, hold=OVERLOAD_DURATION_S, parameters={"path": f"/{track}"}
+            )
             context.start_traffic(track, flood)
-        for track in (BULK, FRAGILE):
+        for track in (BULK_TRAFFIC_NAME, FRAGILE_TRAFFIC_NAME):
             context.traffic[track].wait()
         context.mark("ended", f"the flood, after {time.monotonic() - began:.0f} s")
         pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": f"app={SERVICE}"})
@@ -65,12 +67,12 @@ class Overload(LoadScenario):
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
-        bulk = recording.track(BULK).stats_between()
-        fragile = recording.track(FRAGILE).stats_between()
+        bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()
+        fragile = recording.track(FRAGILE_TRAFFIC_NAME).stats_between()
         refused, short_circuited = (
             stats.statuses.get(429, 0) + stats.statuses.get(503, 0) for stats in (bulk, fragile)
         )
-        refusal_p99 = quantile(bulk.slow, 0.99) if refused else None
+        refusal_p99 = quantile(bulk.failed_latency, 0.99) if refused else None
         description = (
             f"{refused} of {bulk.requests} bulk requests refused with 429 or 503, "
             f"99 % of them within {refusal_p99 or 0:.3f} s"

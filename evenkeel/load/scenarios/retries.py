@@ -14,10 +14,10 @@ from evenkeel.load.recording import Recording
 from evenkeel.load.scenario import LoadScenario
 from evenkeel.load.traffic import Traffic
 
-ORDERS = "orders"
-GATEWAY = "gateway"
-LEDGER = "orders.ledger"
-REPLICAS = {ORDERS: 3, GATEWAY: 2}
+ORDERS_SERVICE = "orders"
+GATEWAY_SERVICE = "gateway"
+LEDGER_FILE = "orders.ledger"
+REPLICAS = {ORDERS_SERVICE: 3, GATEWAY_SERVICE: 2}
 ORDERS_PER_S = 12.0
 RETRY_TIMEOUT_S = 20.0  # how long a client retries one order
 POD_FAULTS_DURATION_S = 18.0
@@ -34,10 +34,10 @@ class Retries(LoadScenario):
         "idempotent": "the service creates one order per idempotency key",
         "naive": "the service creates an order for every attempt: retries create duplicates",
     }
-    takes_s = 90
+    estimated_duration_s = 90
 
     def run(self, context: LoadContext) -> None:
-        context.apply(*context.manifest(ORDERS, habit=context.variant))
+        context.apply(*context.manifest(ORDERS_SERVICE, habit=context.variant))
         for app in REPLICAS:
             context.watch(context.workload(app))
             _wait_ready(context, app)
@@ -45,20 +45,20 @@ class Retries(LoadScenario):
         fail_node = context.variant == "idempotent" and can_inject(context, "F-04")
         hold_s = NODE_FAULT_DURATION_S if fail_node else POD_FAULTS_DURATION_S
         locust = context.start_traffic(
-            ORDERS,
+            ORDERS_SERVICE,
             Traffic(
                 user="orders",
                 host=context.node_port_url(),
                 peak=ORDERS_PER_S,
                 per_user=2,
                 hold=hold_s,
-                parameters={"ledger": LEDGER, "timeout": 2, "patience": RETRY_TIMEOUT_S},
+                parameters={"ledger": LEDGER_FILE, "timeout": 2, "patience": RETRY_TIMEOUT_S},
             ),
         )
         began = context.mark("load", f"{ORDERS_PER_S:g} orders a second, each retried for up to {RETRY_TIMEOUT_S:g} s")
         # SIGKILL: a deleted pod gets SIGTERM even without a grace period, and finishes its requests.
         crash = ("F-02", "any") if can_inject(context, "F-02") else ("F-01", "kill")
-        for number, app in enumerate((ORDERS, GATEWAY, ORDERS, ORDERS)):
+        for number, app in enumerate((ORDERS_SERVICE, GATEWAY_SERVICE, ORDERS_SERVICE, ORDERS_SERVICE)):
             time.sleep(max(0.0, began + 1 + 3 * number - time.monotonic()))
             _wait_ready(context, app)
             with injected_fault(context, *crash, app):
@@ -66,14 +66,14 @@ class Retries(LoadScenario):
         if fail_node:
             for app in REPLICAS:
                 _wait_ready(context, app)
-            with injected_fault(context, "F-04", "worker", ORDERS):
+            with injected_fault(context, "F-04", "worker", ORDERS_SERVICE):
                 time.sleep(max(3.0, began + hold_s - time.monotonic()))
         locust.wait()
         context.mark("ended", "the last client has finished")
         path = resource_path("configmaps", context.namespace)
         query = {"labelSelector": "kind=order"}
         stored_orders: dict[str, Any] = context.rest.get(path, dict, query, timeout_s=15.0)  # with a quorum
-        orders = operations.read(locust.record / LEDGER)
+        orders = operations.read(locust.record / LEDGER_FILE)
         context.values |= operations.count_outcomes(orders, [order["data"]["key"] for order in stored_orders["items"]])
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:

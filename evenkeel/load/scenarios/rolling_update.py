@@ -33,7 +33,7 @@ class RollingUpdate(LoadScenario):
         "reference": "update, restart, two updates at once, a bad image, a version that never gets ready, and back",
         "naive": "all pods at once, without readiness probe or graceful termination: requests are lost",
     }
-    takes_s = 120
+    estimated_duration_s = 120
 
     def run(self, context: LoadContext) -> None:
         deployment, service = context.manifest()
@@ -106,10 +106,10 @@ def _evaluate_bad_version(
     track: ServiceRecording, version: str, start: float, end: float, evaluation: Evaluation
 ) -> None:
     """Add a figure for the pods of a bad version that became endpoints of the Service; none may."""
-    samples = [sample for sample in track.samples_between(start, end) if sample.serving is not None]
+    samples = [sample for sample in track.samples_between(start, end) if sample.ready_endpoints is not None]
     before = {p.name for sample in track.samples_between(start - 1.0, start) for p in sample.pods}
     new = {p.name for sample in samples for p in sample.pods} - before
-    served = {pod for sample in samples for pod in sample.serving or ()} & new
+    served = {pod for sample in samples for pod in sample.ready_endpoints or ()} & new
     description = f"{version}: {len(served)} of {len(new)} new pod(s) got traffic in {len(samples)} reads"
     value = len(served) if new else None
     evaluation.add_figure("kept-out", description, value, 0, unit="pods", detail=", ".join(sorted(served)))

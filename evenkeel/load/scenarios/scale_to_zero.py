@@ -11,7 +11,7 @@ from evenkeel.load.traffic import Traffic
 
 SERVICE = "sleeper"
 REQUESTS_PER_S = 4.0
-HOLD_S = 12.0
+PEAK_DURATION_S = 12.0
 
 
 class ScaleToZero(LoadScenario):
@@ -24,7 +24,7 @@ class ScaleToZero(LoadScenario):
         "holding": "the gateway holds requests until a pod is Ready",
         "refusing": "the gateway does not hold requests: the first ones fail",
     }
-    takes_s = 90
+    estimated_duration_s = 90
 
     def run(self, context: LoadContext) -> None:
         keda.require(context)
@@ -36,7 +36,11 @@ class ScaleToZero(LoadScenario):
         context.wait_ready(service, 0)
         context.mark("ready", "0 pods: no requests")
         traffic = Traffic(
-            host=context.node_port_url(), peak=REQUESTS_PER_S, per_user=1, hold=HOLD_S, parameters={"timeout": 30}
+            host=context.node_port_url(),
+            peak=REQUESTS_PER_S,
+            per_user=1,
+            hold=PEAK_DURATION_S,
+            parameters={"timeout": 30},
         )
         context.start_traffic(SERVICE, traffic).wait()
         context.mark("ended", "the requests end")
@@ -47,7 +51,7 @@ class ScaleToZero(LoadScenario):
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         track = recording.subject
         idle_at, ended, idle_again_at = (recording.mark_time(kind) or 0.0 for kind in ("ready", "ended", "recovered"))
-        began = next((float(s.t) for s in track.seconds if s.asked), idle_at)
+        began = next((float(s.t) for s in track.seconds if s.planned_requests), idle_at)
         if any(sample.ready for sample in track.samples_between(idle_at, began)):
             evaluation.add_figure("cold-start", "a pod was still Ready when the first request came", None, 15)
             return

@@ -11,7 +11,7 @@ from evenkeel.load.recording import Recording
 from evenkeel.load.scenario import LoadScenario
 from evenkeel.load.traffic import Traffic
 
-NEIGHBOUR = "neighbour"
+NEIGHBOUR_SERVICE = "neighbour"
 REPLICAS = 2
 SCALED_REPLICAS = 4
 REQUESTS_PER_S = 80.0
@@ -28,13 +28,13 @@ class ServiceIsolation(LoadScenario):
         "reference": "each service has manifests and versions of its own",
         "one-version": "a chart that writes the release's version into every service: all are updated",
     }
-    takes_s = 60
+    estimated_duration_s = 60
 
     def run(self, context: LoadContext) -> None:
         subject = context.deploy(*context.manifest())
-        neighbour = context.deploy(*context.manifest(name=NEIGHBOUR, node_port=NODE_PORTS[1]), port_index=1)
+        neighbour = context.deploy(*context.manifest(name=NEIGHBOUR_SERVICE, node_port=NODE_PORTS[1]), port_index=1)
         context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=180))
-        context.start_traffic(NEIGHBOUR, Traffic(host=context.node_port_url(1), peak=NEIGHBOUR_RATE, hold=180))
+        context.start_traffic(NEIGHBOUR_SERVICE, Traffic(host=context.node_port_url(1), peak=NEIGHBOUR_RATE, hold=180))
         time.sleep(4)
         context.mark(
             "load", f"{REQUESTS_PER_S:g} requests a second at the service, {NEIGHBOUR_RATE:g} at its neighbour"
@@ -55,7 +55,7 @@ class ServiceIsolation(LoadScenario):
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         start, end = recording.span
-        neighbour = recording.track(NEIGHBOUR)
+        neighbour = recording.track(NEIGHBOUR_SERVICE)
         samples = neighbour.samples_between(start, end)
         generations = len({sample.generation for sample in samples})
         pods = sorted({pod.name for sample in samples for pod in sample.pods})

@@ -21,13 +21,13 @@ class ThroughputScaling(LoadScenario):
     """A scenario that saturates CPU-limited pods, and compares the throughput of N replicas with that of 2N."""
 
     name = "twice-the-pods"
-    title = "Twice the pods answer twice as many requests"
+    title = "Twice the pods serve twice as many requests"
     controls = ("ELA-04",)
     variants = {
         "reference": "each pod is limited by its own CPU quota",
         "no-room": "a ResourceQuota that allows only half of the pods",
     }
-    takes_s = 60
+    estimated_duration_s = 60
 
     def run(self, context: LoadContext) -> None:
         deployment, service = context.manifest()

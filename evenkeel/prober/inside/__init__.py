@@ -74,9 +74,9 @@ def request_entry(target: Target) -> bytes:
     request = b"" if target.url.startswith("dns:") else _encode_request(target)
     expected = target.expect.encode()
     if len(expected) > MAX_EXPECTED_BYTES:
-        raise ValueError(f"from inside, the expected text may have at most {MAX_EXPECTED_BYTES} bytes")
+        raise ValueError(f"the in-cluster prober supports an expected text of at most {MAX_EXPECTED_BYTES} bytes")
     if len(request) > MAX_REQUEST_BYTES:
-        raise ValueError(f"from inside, a request may have at most {MAX_REQUEST_BYTES} bytes")
+        raise ValueError(f"the in-cluster prober supports requests of at most {MAX_REQUEST_BYTES} bytes")
     interval = round(target.interval_s * 1e6)
     timeout = round(target.timeout_s * 1e6)
     return (
@@ -103,7 +103,7 @@ class LogLine(msgspec.Struct, frozen=True):
     """One line of the prober's log. Times are seconds since the prober started."""
 
     number: int
-    written: float
+    written_at: float
     samples: list[Sample]
 
 
@@ -129,7 +129,7 @@ def parse_log(text: str, key: str) -> list[LogLine]:
             except ValueError:
                 continue
         elif not lines and line:
-            raise LogError(f"its prober did not start: {line[:200]}")
+            raise LogError(f"the in-cluster prober did not start: {line[:200]}")
     return lines
 
 

@@ -16,7 +16,7 @@ from prometheus_client.openmetrics.exposition import generate_latest
 from prometheus_client.registry import Collector
 
 from evenkeel.report import points, wording
-from evenkeel.report.points import Kind, Point
+from evenkeel.report.points import Kind, SubjectResult
 from evenkeel.result.model import Run, Verdict, parse_timestamp
 
 STATE_VALUES = {Verdict.UNKNOWN: 1, Verdict.FAIL: 2}
@@ -59,7 +59,7 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
     """Yield the name, help text and samples of each gauge."""
     run_points = points.extract(run)
 
-    def samples(kind: Kind, get_value: Callable[[Point], float | None], *labels: str) -> Samples:
+    def samples(kind: Kind, get_value: Callable[[SubjectResult], float | None], *labels: str) -> Samples:
         return [
             (dict(zip(labels, (point.subject.name, point.subject.part), strict=False)), value)
             for point in run_points
@@ -80,12 +80,12 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
     yield (
         "loss_state",
         f"Estimated impact of a scenario on a service: {STATE_HELP}.",
-        samples(Kind.LOSS, _state, "service", "loss"),
+        samples(Kind.SCENARIO, _state, "service", "loss"),
     )
     yield (
         "loss_seconds",
         "Estimated duration of the impact of a scenario on a service.",
-        samples(Kind.LOSS, seconds, "service", "loss"),
+        samples(Kind.SCENARIO, seconds, "service", "loss"),
     )
     yield "control_state", f"Verdict of a control: {STATE_HELP}.", samples(Kind.CONTROL, _state, "control")
     yield (
@@ -102,5 +102,5 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
     )
 
 
-def _state(point: Point) -> float:
+def _state(point: SubjectResult) -> float:
     return STATE_VALUES.get(point.verdict, 0)

@@ -12,13 +12,20 @@ from evenkeel.kube.client import Client
 from evenkeel.kube.connection.pool import Pool
 from evenkeel.snapshot.snapshot import Unreadable
 
-PATHS = ("/api/v1/namespaces", "/api/v1/secrets", "/api/v1/nodes", "/apis/apps/v1/deployments", "/metrics", "/healthz")
-PREFIX_BYTES = 4096  # enough of a response to tell what it contains
+PROBED_API_PATHS = (
+    "/api/v1/namespaces",
+    "/api/v1/secrets",
+    "/api/v1/nodes",
+    "/apis/apps/v1/deployments",
+    "/metrics",
+    "/healthz",
+)
+RESPONSE_PREFIX_BYTES = 4096  # enough of a response to tell what it contains
 _DATA = re.compile(rb'"kind"\s*:\s*"(\w+List)"|^# (?:HELP|TYPE) ', re.MULTILINE)
 
 
 def collect(client: Client) -> dict[str, Any]:
-    """Request each of `PATHS` without a token or client certificate, and return `{path: {status, shows}}`.
+    """Request each of `PROBED_API_PATHS` without a token or client certificate, and return `{path: {status, shows}}`.
 
     `shows` is the kind of the returned list, or `metrics`. It is omitted for an error, and for a page served by
     something in front of the API server.
@@ -30,7 +37,7 @@ def collect(client: Client) -> dict[str, Any]:
         raise Unreadable("the API is reached through a proxy, which may add credentials of its own")
     with Pool(client.anonymous) as pool:
         try:
-            return {path: _probe(pool, path) for path in PATHS}
+            return {path: _probe(pool, path) for path in PROBED_API_PATHS}
         except HTTPError as error:
             raise Unreadable(f"the API did not respond to a request without credentials: {error}") from error
 
@@ -38,7 +45,7 @@ def collect(client: Client) -> dict[str, Any]:
 def _probe(pool: Pool, path: str) -> dict[str, Any]:
     response = pool.send("GET", path, [], urllib3.Timeout(connect=5, read=10))
     try:
-        prefix = response.read(PREFIX_BYTES)  # covers a whole error body, so the connection can be reused
+        prefix = response.read(RESPONSE_PREFIX_BYTES)  # covers a whole error body, so the connection can be reused
         match = _DATA.search(prefix) if response.status == 200 else None
         exposed = {"shows": (match[1] or b"metrics").decode()} if match else {}
         return {"status": response.status, **exposed}

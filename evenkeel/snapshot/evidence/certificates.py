@@ -13,7 +13,7 @@ from evenkeel.snapshot.evidence import api, etcd, forward
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER
 
-PORTS = {API_SERVER: 6443, CONTROLLER_MANAGER: 10257, SCHEDULER: 10259, ETCD: 2379}
+TLS_PORT_BY_COMPONENT = {API_SERVER: 6443, CONTROLLER_MANAGER: 10257, SCHEDULER: 10259, ETCD: 2379}
 KUBELET_TTL_METRICS = (
     "kubelet_certificate_manager_client_ttl_seconds",
     "kubelet_certificate_manager_server_ttl_seconds",
@@ -32,7 +32,7 @@ def collect(client: Client) -> dict[str, Any]:
             certificates.append(_entry("API endpoint", redact.address(client.host), _endpoint_certificate(client)))
         except (OSError, ValueError) as error:
             errors.append(f"certificate of the API endpoint: {error}")
-    for component, port in PORTS.items():
+    for component, port in TLS_PORT_BY_COMPONENT.items():
         try:
             for pod in api.ready_component_pods(client, component):
                 try:
@@ -50,7 +50,7 @@ def collect(client: Client) -> dict[str, Any]:
 def _endpoint_certificate(client: Client) -> bytes:
     """Return the certificate (DER) that the API endpoint presents to this client."""
     endpoint = client.endpoint()
-    with endpoint.secure(endpoint.dial(10)) as stream:
+    with endpoint.start_tls(endpoint.dial(10)) as stream:
         assert isinstance(stream, ssl.SSLSocket)
         return stream.getpeercert(binary_form=True) or b""
 

@@ -19,7 +19,7 @@ from evenkeel.snapshot.evidence import api, forward
 from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.cluster_dns import NAMESPACE
 
-SERVICE = "kube-dns"
+DNS_SERVICE_NAME = "kube-dns"
 QUERY_NAME = "kubernetes.default.svc"
 QUERIES_PER_POD = 5
 TIMEOUT_S = 5.0
@@ -36,14 +36,14 @@ def collect(client: Client) -> dict[str, Any]:
         Unreadable: No Ready DNS pod was found.
     """
     namespace_path = f"/api/v1/namespaces/{NAMESPACE}"
-    body = api.get(client, f"{namespace_path}/services/{SERVICE}")
+    body = api.get(client, f"{namespace_path}/services/{DNS_SERVICE_NAME}")
     service = msgspec.json.decode(body, type=Service) if body else Service()
     if not service.spec.selector:
-        raise Unreadable(f"no Service {NAMESPACE}/{SERVICE} with a selector: the DNS pods are not known")
+        raise Unreadable(f"no Service {NAMESPACE}/{DNS_SERVICE_NAME} with a selector: the DNS pods are not known")
     selector = ",".join(f"{key}={value}" for key, value in service.spec.selector.items())
     ready = [p for p in api.items(client, f"{namespace_path}/pods", Pod, {"labelSelector": selector}) if p.ready]
     if not ready:
-        raise Unreadable(f"no pod behind {NAMESPACE}/{SERVICE} is Ready")
+        raise Unreadable(f"no pod behind {NAMESPACE}/{DNS_SERVICE_NAME} is Ready")
     body = api.get(client, f"{namespace_path}/configmaps/coredns")
     corefile = msgspec.json.decode(body, type=ConfigMap) if body else ConfigMap()
     domain = _DOMAIN.search((corefile.data or {}).get("Corefile", ""))
@@ -97,7 +97,7 @@ def _read_exactly(stream: Any, count: int) -> bytes:
     while len(data) < count:
         chunk = stream.recv(count - len(data))
         if not chunk:
-            raise OSError("closed before the response was complete")
+            raise OSError("the connection was closed before the response was complete")
         data += chunk
     return data
 

@@ -19,7 +19,7 @@ from evenkeel.snapshot.views.control_plane import ETCD, NAMESPACE, flag_values, 
 
 TIMEOUT_S = 5
 METRICS_PORT = 2381
-METRICS = (
+METRIC_NAMES = (
     "etcd_server_leader_changes_seen_total",
     "process_start_time_seconds",
     "etcd_disk_wal_fsync_duration_seconds_bucket",
@@ -83,7 +83,7 @@ def _run(client: Client, pod: Pod, command: list[str]) -> tuple[Any, list[str]]:
 
 
 def collect_metrics(client: Client) -> dict[str, Any]:
-    """Return `{pod: {sample: value}}` for the series in `METRICS`.
+    """Return `{pod: {sample: value}}` for the series in `METRIC_NAMES`.
 
     Raises:
         Unreadable: No member's metrics could be read.
@@ -94,9 +94,9 @@ def collect_metrics(client: Client) -> dict[str, Any]:
         urls = [url for url in flag_values(pod, "listen-metrics-urls") if url.startswith("http://")]
         try:
             if not urls:
-                raise Unreadable(f"{pod.name}: no plain --listen-metrics-urls")
+                raise Unreadable(f"{pod.name}: --listen-metrics-urls has no http:// address")
             text = forward.http_get(client, pod, urlsplit(urls[0]).port or METRICS_PORT, "/metrics")
-            samples_by_pod[pod.name] = parse_samples(text, METRICS)
+            samples_by_pod[pod.name] = parse_samples(text, METRIC_NAMES)
         except Unreadable as error:
             failures.append(str(error))
     if not samples_by_pod:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from evenkeel.inputs.limits import MIB, RESPONSE_MIB
+from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.kube import pod_stream
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
@@ -52,8 +52,8 @@ def read_until_closed(stream: Any) -> bytes:
         while part := stream.recv(65536):
             parts.append(part)
             size += len(part)
-            if size > RESPONSE_MIB.value * MIB:
-                raise Unreadable(str(RESPONSE_MIB.exceeded("a pod's response is longer than")))
+            if size > MAX_RESPONSE_MIB.value * MIB:
+                raise Unreadable(str(MAX_RESPONSE_MIB.exceeded("a pod's response is longer than")))
     return b"".join(parts)
 
 
@@ -90,7 +90,7 @@ def serving_certificate(client: Client, pod: Pod, port: int) -> bytes:
             secured.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
             read_until_closed(secured)
         except (OSError, ValueError) as error:
-            raise Unreadable(f"{pod.name}:{port}: no TLS: {error}") from error
+            raise Unreadable(f"{pod.name}:{port}: the TLS connection failed: {error}") from error
     if not certificate:
-        raise Unreadable(f"{pod.name}:{port}: no certificate")
+        raise Unreadable(f"{pod.name}:{port} presented no TLS certificate")
     return certificate

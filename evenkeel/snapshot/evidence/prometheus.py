@@ -11,7 +11,7 @@ from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.snapshot.evidence import api
 from evenkeel.snapshot.snapshot import Unreadable
 
-SELECTORS = ("operated-prometheus=true", "app.kubernetes.io/name=prometheus", "app=prometheus")
+SERVICE_LABEL_SELECTORS = ("operated-prometheus=true", "app.kubernetes.io/name=prometheus", "app=prometheus")
 TIMEOUT_S = 20.0
 
 
@@ -26,7 +26,7 @@ def collect(client: Client, config: MonitoringServer | None = None) -> dict[str,
     if config is not None:
         return _read(client, config)
     failures = []
-    for selector in SELECTORS:
+    for selector in SERVICE_LABEL_SELECTORS:
         for service in api.items(client, "/api/v1/services", Service, {"labelSelector": selector}):
             port = next((p.name or str(p.port) for p in service.spec.ports or ()), "9090")
             base = f"/api/v1/namespaces/{service.namespace}/services/{service.name}:{port}/proxy"
@@ -34,7 +34,7 @@ def collect(client: Client, config: MonitoringServer | None = None) -> dict[str,
                 return _read(client, MonitoringServer(url=base))
             except Unreadable as error:
                 failures.append(str(error).replace(client.host + base, f"{service.namespace}/{service.name}"))
-    reason = "; ".join(failures) or f"no Service labelled {' or '.join(SELECTORS)}"
+    reason = "; ".join(failures) or f"no Service labelled {' or '.join(SERVICE_LABEL_SELECTORS)}"
     raise Unreadable(f"Prometheus could not be queried: {reason}")
 
 

@@ -20,23 +20,23 @@ class PodLookupResult(msgspec.Struct, frozen=True):
     """The result of the test queries to one DNS pod (see `evenkeel.snapshot.evidence.dns`)."""
 
     pod: str
-    seconds: list[float] = []
-    code: int = 0
+    latencies_s: list[float] = msgspec.field(default_factory=list, name="seconds")
+    response_code: int = msgspec.field(default=0, name="code")
     addresses: list[str] = []
     error: str = ""  # set if the pod did not respond
-    refused: str = ""  # set if the pod could not be queried
+    not_queried_reason: str = msgspec.field(default="", name="refused")  # set if the pod could not be queried
 
     @property
     def median_s(self) -> float:
         """The median latency of the queries in seconds, or 0 if none completed."""
-        return median(self.seconds) if self.seconds else 0.0
+        return median(self.latencies_s) if self.latencies_s else 0.0
 
 
 class LookupResults(msgspec.Struct, frozen=True):
     """The name that was queried, and the result from each Ready DNS pod."""
 
     name: str
-    answers: list[PodLookupResult] = []
+    pod_results: list[PodLookupResult] = msgspec.field(default_factory=list, name="answers")
 
 
 class ClusterDNS(View):

@@ -17,9 +17,9 @@ SCHEDULER = "kube-scheduler"
 CLOUD_CONTROLLER = "cloud-controller-manager"
 ETCD = "etcd"
 COMPONENTS = (API_SERVER, CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER, ETCD)
-LEADER_ELECTED = (CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER)
+LEADER_ELECTED_COMPONENTS = (CONTROLLER_MANAGER, SCHEDULER, CLOUD_CONTROLLER)
 _NAME_LABELS = ("component", "k8s-app", "app.kubernetes.io/name", "app")
-LOOPBACK = ("127.0.0.1", "localhost", "::1")
+LOOPBACK_HOSTS = ("127.0.0.1", "localhost", "::1")
 
 
 def flags(pod: Pod) -> dict[str, str]:
@@ -87,17 +87,22 @@ class ControlPlane(View):
     """
 
     @property
-    def hidden(self) -> bool:
+    def provider_managed(self) -> bool:
         """Whether the profile says that a provider manages the control plane."""
         return self.profile.control_plane == "hidden"
 
     def _must_be_visible(self) -> None:
-        if self.hidden:
+        if self.provider_managed:
             raise NotApplicable(f"profile {self.profile.name}: the provider runs the control plane")
 
     @property
     def nodes(self) -> list[Node]:
-        """The nodes that have a control-plane role label."""
+        """The nodes that have a control-plane role label.
+
+        Raises:
+            NotApplicable: The profile says that a provider manages the control plane.
+            Unreadable: No node has the label.
+        """
         self._must_be_visible()
         nodes = [node for node in self.snapshot.list_objects(Node) if node.control_plane]
         if not nodes:
@@ -117,14 +122,14 @@ class ControlPlane(View):
         return by_component.get(component, ())
 
     @property
-    def stacked(self) -> bool:
+    def has_stacked_etcd(self) -> bool:
         """Whether etcd runs on the control-plane nodes: it has pods, or an API server connects to it on such a node.
 
         Source: Kubernetes documentation, "Options for Highly Available Topology".
         """
         if self.pods(ETCD):
             return True
-        local_addresses = {address for node in self.nodes for address in node.addresses} | set(LOOPBACK)
+        local_addresses = {address for node in self.nodes for address in node.addresses} | set(LOOPBACK_HOSTS)
         return any(
             host_of(server) in local_addresses
             for pod in self.pods(API_SERVER)

@@ -38,7 +38,7 @@ class Leases(View):
         """Return the seconds since the Lease was renewed, by the cluster's clock, or None if it never was."""
         return self.snapshot.age_s(lease.spec.renew_time)
 
-    def stale(self, lease: Lease) -> bool:
+    def is_expired(self, lease: Lease) -> bool:
         """Return whether the Lease has expired, allowing `CLOCK_SKEW_S` for differences between clocks."""
         age = self.age_s(lease)
         return age is None or age > (lease.spec.lease_duration_seconds or 0) + CLOCK_SKEW_S

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from evenkeel.kube.kinds import ALL
+from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Object
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.permissions import by_account
@@ -43,7 +43,7 @@ def _custom_resources(snapshot: Snapshot, namespace: str) -> Iterator[Object]:
         yield from (
             obj for obj in snapshot.other_objects if _may_create_pods(obj) and (obj.namespace or "default") == namespace
         )
-        for kind in ALL:
+        for kind in ALL_KINDS:
             if kind.creates_pods:
                 yield from snapshot.list_in_namespace(kind.model, namespace)
 

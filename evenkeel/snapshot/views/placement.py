@@ -13,7 +13,7 @@ from evenkeel.kube.objects.cluster import Node, Taint
 from evenkeel.kube.objects.pod import NodeSelectorTerm, PodSpec, Requirement, SpreadConstraint, Toleration
 from evenkeel.snapshot.snapshot import Snapshot
 
-HOSTNAME = "kubernetes.io/hostname"
+HOSTNAME_LABEL = "kubernetes.io/hostname"
 _BLOCKING_EFFECTS = ("NoSchedule", "NoExecute")
 _CORDON_TAINT = Taint(key="node.kubernetes.io/unschedulable", effect="NoSchedule")
 _PREFIX = "node.kubernetes.io"
@@ -109,7 +109,7 @@ class Placement:
         self._domains: dict[tuple[bytes, str], Counter[str]] = {}
         self._eligible_domain_counts: dict[tuple[bytes, str, bool, bool], int] = {}
 
-    def usable(self, spec: PodSpec) -> list[Node]:
+    def eligible_nodes(self, spec: PodSpec) -> list[Node]:
         """Return the Ready nodes whose labels and taints allow the pod. Resources and other pods are ignored."""
         key = _constraints_key(spec)
         if key not in self._usable_nodes:
@@ -120,11 +120,11 @@ class Placement:
             ]
         return self._usable_nodes[key]
 
-    def domains(self, spec: PodSpec, topology_key: str) -> Counter[str]:
+    def node_count_by_domain(self, spec: PodSpec, topology_key: str) -> Counter[str]:
         """Return the number of usable nodes in each topology domain. Nodes without the label are not counted."""
         key = (_constraints_key(spec), topology_key)
         if key not in self._domains:
-            labelled = (node for node in self.usable(spec) if topology_key in node.labels)
+            labelled = (node for node in self.eligible_nodes(spec) if topology_key in node.labels)
             self._domains[key] = Counter(node.labels[topology_key] for node in labelled)
         return self._domains[key]
 
@@ -136,8 +136,8 @@ class Placement:
 
     def anti_affinity_capacity(self, spec: PodSpec, topology_key: str) -> PodCapacity:
         """Return the capacity under a required anti-affinity between the pods, which allows one pod per domain."""
-        domains = self.domains(spec, topology_key)
-        if domains.total() < len(self.usable(spec)):
+        domains = self.node_count_by_domain(spec, topology_key)
+        if domains.total() < len(self.eligible_nodes(spec)):
             return PodCapacity(None, None)  # a node without the label accepts any number of pods
         failed_domains = 1 if 1 in domains.values() else 0
         return PodCapacity(len(domains), len(domains) - failed_domains)
@@ -150,7 +150,7 @@ class Placement:
 
         Source: Kubernetes documentation, "Pod Topology Spread Constraints".
         """
-        domains = self.domains(spec, constraint.topology_key)
+        domains = self.node_count_by_domain(spec, constraint.topology_key)
         eligible_domains = self._eligible_domain_count(spec, constraint)
         failed_domains = 1 if 1 in domains.values() else 0
         ignored_domains = failed_domains if constraint.node_taints_policy == "Honor" else 0

@@ -76,7 +76,7 @@ class Services(View):
             families[family][address] = endpoint
         return max(families.values(), key=len, default={})
 
-    def targets(self, service: Service) -> set[str]:
+    def ready_endpoint_names(self, service: Service) -> set[str]:
         """Return the pod names of the ready endpoints, or the address for an endpoint without a pod."""
         return {endpoint.name for _, _, endpoint in self._ready(service)}
 

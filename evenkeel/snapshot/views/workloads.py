@@ -24,7 +24,7 @@ from evenkeel.snapshot.snapshot import Snapshot, View, cached_per_snapshot
 from evenkeel.snapshot.views import indexes
 
 WorkloadObject = Deployment | StatefulSet | ReplicaSet | ReplicationController | DaemonSet | Job | CronJob
-REPLICATED = (Deployment, StatefulSet, ReplicaSet, ReplicationController)
+REPLICATED_KINDS = (Deployment, StatefulSet, ReplicaSet, ReplicationController)
 """The workload kinds that have `spec.replicas`."""
 
 HELM_HOOK_ANNOTATION = "helm.sh/hook"
@@ -55,7 +55,7 @@ class Workload:
         )
         self.spec: PodSpec = self.template.spec
         self.pod_labels = self.template.metadata.labels or {}
-        self.replicated = isinstance(obj, REPLICATED)
+        self.replicated = isinstance(obj, REPLICATED_KINDS)
         # The field path of the pod spec, for findings.
         self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(obj, CronJob) else "spec.template.spec"
         self.containers = _long_running_containers(self.spec, self.spec_path)
@@ -80,7 +80,7 @@ class Workload:
     @property
     def replicas(self) -> int:
         """The value of `spec.replicas`, which defaults to 1. It is 0 for kinds without replicas."""
-        if not isinstance(self.object, REPLICATED):
+        if not isinstance(self.object, REPLICATED_KINDS):
             return 0
         replicas = self.object.spec.replicas
         return 1 if replicas is None else replicas
@@ -116,12 +116,12 @@ class Workload:
                 return f"{scaled.reference} spec.minReplicaCount", scaled.spec.min_replica_count
             case HorizontalPodAutoscaler() as scaler:
                 return f"{scaler.reference} spec.minReplicas", scaler.spec.min_replicas
-        return "spec.replicas", self.object.spec.replicas if isinstance(self.object, REPLICATED) else None
+        return "spec.replicas", self.object.spec.replicas if isinstance(self.object, REPLICATED_KINDS) else None
 
     @property
     def observed_status(self) -> WorkloadStatus | None:
         """The status that the controller last reported, or None for kinds without replicas."""
-        return self.object.status if isinstance(self.object, REPLICATED) else None
+        return self.object.status if isinstance(self.object, REPLICATED_KINDS) else None
 
     @property
     def pods(self) -> Sequence[Pod]:
@@ -186,16 +186,16 @@ class Workloads(View):
         return [w for w in self.all() if w.replicated and not _owned_by_knative(w)]
 
     @cached_per_snapshot
-    def serving(self) -> Sequence[Workload]:
+    def replicated_nonzero(self) -> Sequence[Workload]:
         """Return the replicated workloads in scope that are not scaled to zero."""
         self.snapshot.derive(indexes.autoscalers)  # records their kinds as read, even without workloads
         return [w for w in self.replicated() if w.effective_replicas > 0]
 
     @cached_per_snapshot
     def long_running(self) -> Sequence[Workload]:
-        """Return the workloads in scope that should run continuously: the serving ones and DaemonSets."""
-        serving = set(self.serving())
-        return [w for w in self.all() if w.kind == "DaemonSet" or w in serving]
+        """Return the workloads in scope that should run continuously: DaemonSets and those with replicas."""
+        with_replicas = set(self.replicated_nonzero())
+        return [w for w in self.all() if w.kind == "DaemonSet" or w in with_replicas]
 
 
 def _owned_by_knative(workload: Workload) -> bool:

@@ -80,8 +80,8 @@ def test_wall_clock_change_affects_only_displayed_times(tmp_path: Path) -> None:
     header = msgspec.json.decode(first) | {"wall_ns": 0}
     path.write_bytes(gzip.compress(msgspec.json.encode(header) + b"\n" + rest))
     after = evaluate(path)
-    assert after.silence_from != before.silence_from
-    assert msgspec.structs.replace(after, silence_from=before.silence_from) == before
+    assert after.longest_unacknowledged_since != before.longest_unacknowledged_since
+    assert msgspec.structs.replace(after, longest_unacknowledged_since=before.longest_unacknowledged_since) == before
 
 
 def test_stored_writes_missing_from_the_history_are_unknown(tmp_path: Path) -> None:

@@ -65,7 +65,7 @@ def test_replayed_write_is_reported_as_duplicated(server: Server, writer: Writer
     readback.read_back(writer.path, url(server))
     summary = evaluate(writer.path)
     assert verdict(summary) is Verdict.FAIL
-    assert summary.troubles == {DUPLICATED: 1}
+    assert summary.anomaly_counts == {DUPLICATED: 1}
 
 
 def test_empty_replacement_server_loses_every_write(server: Server, writer: Writer) -> None:
@@ -78,7 +78,7 @@ def test_empty_replacement_server_loses_every_write(server: Server, writer: Writ
             other.kill()
     summary = evaluate(writer.path)
     assert verdict(summary) is Verdict.FAIL
-    assert summary.troubles == {LOST: summary.acknowledged}
+    assert summary.anomaly_counts == {LOST: summary.acknowledged}
     assert "another server" in " ".join(explain(summary))
 
 

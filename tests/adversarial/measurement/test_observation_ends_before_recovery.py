@@ -11,7 +11,7 @@ from evenkeel.chaos.faults.observation import Step
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.observing.observer import PODS
-from evenkeel.chaos.result import unix
+from evenkeel.chaos.result import parse_timestamp
 from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection, signal_prober
 
@@ -30,4 +30,6 @@ def test_unobserved_recovery_is_unknown_when_the_prober_was_killed(
     assert "killed by SIGKILL" in result.reason
     assert result.injected is not None
     assert result.healed is not None
-    assert unix(result.healed) - unix(result.injected) < 3.0, "as long as the observation lasts otherwise"
+    assert parse_timestamp(result.healed) - parse_timestamp(result.injected) < 3.0, (
+        "as long as the observation lasts otherwise"
+    )

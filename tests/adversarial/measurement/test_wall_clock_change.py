@@ -7,7 +7,7 @@ import time
 import pytest
 
 from evenkeel.chaos import runner
-from evenkeel.chaos.result import unix
+from evenkeel.chaos.result import parse_timestamp
 from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.fake_api import FakeApi
@@ -32,4 +32,4 @@ def test_wall_clock_change_does_not_affect_the_verdict(
     assert result.verdict == verdict, result.reason
     assert result.started is not None
     assert result.finished is not None
-    assert 0.0 < unix(result.finished) - unix(result.started) < 60.0
+    assert 0.0 < parse_timestamp(result.finished) - parse_timestamp(result.started) < 60.0

@@ -35,4 +35,4 @@ def record_traffic(
 def traffic_second(t: int, *, sent: int = 50, took_s: float = 0.02) -> TrafficStats:
     """Return one second of statistics for ten users with a target rate of 50 requests per second."""
     bucket = round(math.log(took_s / seconds.BUCKET_BASE_S, seconds.BUCKET_GROWTH))
-    return TrafficStats(t=t, users=10, asked=50, ok=sent, latency={bucket: sent} if sent else {}, cpu=0.2)
+    return TrafficStats(t=t, users=10, planned_requests=50, ok=sent, latency={bucket: sent} if sent else {}, cpu=0.2)

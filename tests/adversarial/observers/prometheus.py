@@ -101,18 +101,20 @@ class PrometheusHarness:
             settings=SimpleNamespace(prometheus_url=self.prometheus.address),
             context=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
             profile=profiles.load("lab"),
-            clock=SimpleNamespace(wall=lambda monotonic: monotonic + DAY),
+            clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
             injected=INJECTED,
             healthy=HEALTHY,
             steady_since=INJECTED - 5,
             probed_until=NEVER,
         )
         corroboration, checks = corroborate.corroborate(cast("ExperimentRun", run), [])
-        return corroboration, next(check for check in checks if check.name == corroborate.NAME)
+        return corroboration, next(check for check in checks if check.name == corroborate.RECOVERY_CHECK)
 
     def assert_rejected(self, reason: str) -> None:
         """Assert that Prometheus is rejected as unreliable for the given reason."""
         corroboration, check = self.corroborate()
-        assert (check.verdict, check.judged, corroboration.statements) == ("not-applicable", False, []), check.message
+        assert (check.verdict, check.affects_verdict, corroboration.observations) == ("not-applicable", False, []), (
+            check.message
+        )
         assert "can't be relied on" in corroboration.reason
         assert reason in corroboration.reason, corroboration.reason

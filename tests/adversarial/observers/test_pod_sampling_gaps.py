@@ -23,8 +23,8 @@ METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/reference/pods"
 
 def recording(*sample_times: float) -> Recording:
     samples = [WorkloadSample(at=at) for at in sample_times]
-    failed = [WorkloadSample(at=12.0, trouble="GET pods: no answer")]
-    recording = ServiceRecording(name="subject", workload="reference/web", looks=[*samples, *failed])
+    failed = [WorkloadSample(at=12.0, read_error="GET pods: no answer")]
+    recording = ServiceRecording(name="subject", workload="reference/web", workload_samples=[*samples, *failed])
     return Recording(
         tracks=[recording],
         marks=[TimelineMark(at=0.0, kind="load", what=""), TimelineMark(at=30.0, kind="ended", what="")],

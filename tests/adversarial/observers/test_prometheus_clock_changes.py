@@ -20,4 +20,4 @@ def test_prometheus_clock_change_rejects_prometheus(harness: PrometheusHarness) 
 
 def test_cached_responses_with_a_frozen_clock_are_rejected(harness: PrometheusHarness) -> None:
     harness.prometheus.ahead = lambda: QUERIED - harness.time.now  # always the same time
-    harness.assert_rejected("does a cache answer instead?")
+    harness.assert_rejected("the responses may come from a cache")

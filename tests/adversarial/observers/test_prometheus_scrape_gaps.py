@@ -21,7 +21,7 @@ def test_prometheus_with_a_gap_around_the_fault_is_rejected(harness: PrometheusH
 def test_stopped_exporter_makes_its_statement_unknown(harness: PrometheusHarness) -> None:
     harness.prometheus.scraped = lambda metric, at: metric != REPLICAS or at <= INJECTED
     corroboration, _ = harness.corroborate()
-    [readiness] = [statement for statement in corroboration.statements if statement.name == "readiness"]
+    [readiness] = [statement for statement in corroboration.observations if statement.name == "readiness"]
     assert readiness.verdict == "unknown"
     assert "not exported any more since" in readiness.message
 
@@ -29,4 +29,4 @@ def test_stopped_exporter_makes_its_statement_unknown(harness: PrometheusHarness
 def test_prometheus_without_gaps_corroborates_the_result(harness: PrometheusHarness) -> None:
     corroboration, check = harness.corroborate()
     assert check.verdict == "pass", check.message
-    assert {statement.name: statement.verdict for statement in corroboration.statements}["readiness"] == "pass"
+    assert {statement.name: statement.verdict for statement in corroboration.observations}["readiness"] == "pass"

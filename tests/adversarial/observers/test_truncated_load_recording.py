@@ -25,7 +25,7 @@ def truncate_traffic_stats(recording: Recording) -> None:
 
 def truncate_pod_samples(recording: Recording) -> None:
     neighbour = recording.track("neighbour")
-    neighbour.looks = neighbour.looks[:36]
+    neighbour.workload_samples = neighbour.workload_samples[:36]
 
 
 def result_after(change: Callable[[Recording], None]) -> Result:

@@ -30,5 +30,5 @@ def test_unmeasured_target_is_reported_as_unknown() -> None:
 
 
 def test_informational_check_is_ignored() -> None:
-    informational = Check(name="prometheus-agrees", verdict="unknown", message="two stories", judged=False)
+    informational = Check(name="prometheus-agrees", verdict="unknown", message="two stories", affects_verdict=False)
     assert evaluate_failed_result(informational).unknown_reasons == []

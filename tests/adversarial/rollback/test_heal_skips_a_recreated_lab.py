@@ -14,7 +14,7 @@ import pytest
 from evenkeel import clusters
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import HEAL, Journal
+from evenkeel.safety.journal import HEAL_ROLE, Journal
 from evenkeel.safety.rollback import Rollback
 
 
@@ -34,6 +34,6 @@ def test_rollbacks_for_a_deleted_lab_are_not_applied_to_its_successor(
         reopened.append(reference)
         return clusters.reopen(reference)
 
-    healed = heal(journal, HEAL, timeout_s=1.0, open_cluster=reopen)
+    healed = heal(journal, HEAL_ROLE, timeout_s=1.0, open_cluster=reopen)
     assert reopened == [old_lab]
     assert (healed.undone, healed.failed) == (["switch master-1 on"], [])

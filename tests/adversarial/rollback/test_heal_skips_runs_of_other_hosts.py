@@ -19,7 +19,7 @@ def test_run_on_another_host_is_not_rolled_back(tmp_path: Path) -> None:
     fault_marker.touch()
     remote_process = msgspec.structs.replace(Process.current(), host="other-host")
     journal = Journal(tmp_path / "run.jsonl")
-    opened = journals.Opened(role=journals.RUNNER, process=remote_process, at="2026-01-01T00:00:00Z")
+    opened = journals.Opened(role=journals.RUNNER_ROLE, process=remote_process, at="2026-01-01T00:00:00Z")
     journal.path.write_bytes(msgspec.json.encode(opened) + b"\n")
     journal.record("F-00", rollback(remove, "mend", args={"path": str(fault_marker)}))
     [leftover] = find([journal.path])

@@ -8,7 +8,7 @@ from tests.adversarial.writes.writes import StubApi, acknowledged, check_writes,
 def test_missing_writes_are_unknown_when_the_run_lease_is_gone_too() -> None:
     check = check_writes(StubApi(lambda _: page(), lease=False), acknowledged())
     assert check.verdict == "unknown"
-    assert "somebody deleted namespace evenkeel, or another cluster answers" in check.message
+    assert "somebody deleted namespace evenkeel, or a different cluster now responds" in check.message
 
 
 def test_missing_writes_fail_when_the_run_lease_still_exists() -> None:

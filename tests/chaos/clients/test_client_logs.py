@@ -28,7 +28,7 @@ pytestmark = pytest.mark.timed
 @pytest.fixture
 def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Client]:
     """Yield a started client that probes DNS, once its first log line has been read."""
-    monkeypatch.setattr(clients, "READ_BACK_TIMEOUT_S", 1.0)
+    monkeypatch.setattr(clients, "FINAL_LOG_READ_TIMEOUT_S", 1.0)
     rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
     dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET], tmp_path / "samples")
     dns_client.create_pod(60)

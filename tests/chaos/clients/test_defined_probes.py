@@ -22,7 +22,7 @@ from evenkeel.audit.session import profile_header
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import health
 from evenkeel.chaos.procedure import clients
-from evenkeel.chaos.result import Result, unix
+from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.run import run
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import result_text
@@ -110,7 +110,7 @@ def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
         result = run(replace(chosen, observe_s=(0.8, 30)), with_probes(settings, ORDER), fault)
     assert result.injected, result.reason
     assert result.healed, result.reason
-    assert unix(result.healed) - unix(result.injected) > 5
+    assert parse_timestamp(result.healed) - parse_timestamp(result.injected) > 5
 
 
 def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
@@ -288,9 +288,9 @@ def test_dry_run_names_the_missing_permission_to_create_secrets(
 def test_only_a_real_request_of_the_user_is_functional(url: str, probe: str, functional: bool) -> None:
     container = {"readinessProbe": {"httpGet": {"path": "up"}}, "livenessProbe": {"httpGet": {}}}
     template = msgspec.convert({"spec": {"containers": [container]}}, PodTemplate)
-    target = health.classified(Target(name="app", url=url), template, by_user=True)
+    target = health.classify_target(Target(name="app", url=url), template, by_user=True)
     assert (target.probe, target.functional) == (probe, functional)
-    assert not health.classified(target, template, by_user=False).functional
+    assert not health.classify_target(target, template, by_user=False).functional
 
 
 def test_reports_get_the_profile_and_the_command_without_secrets() -> None:

@@ -125,7 +125,7 @@ def test_verdict_is_unknown_when_the_clients_were_paused(
     result = runner.run("pod-kill", with_outage_limit(1, settings, tmp_path))
     web = target(result, "service reference/web")
     assert (result.verdict, web.verdict) == ("unknown", "unknown"), result.reason
-    assert any(hole.why == "no probe was sent" for hole in web.holes)
+    assert any(hole.why == "no probe was sent" for hole in web.probe_gaps)
 
 
 def test_fault_is_not_injected_when_the_service_is_unreachable_in_the_cluster(

@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.nodes.clock_skew import SKEWS, ClockSkew, check_no_takeover
+from evenkeel.chaos.faults.nodes.clock_skew import SKEW_BY_TARGET, ClockSkew, check_no_takeover
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import Change
 from evenkeel.clusters.cluster import Cluster
@@ -39,7 +39,7 @@ def test_skew_is_verified_by_the_renew_time_of_the_lease(before: Evidence, after
 
 
 def test_every_target_has_its_skew() -> None:
-    assert set(ClockSkew.targets) == set(SKEWS)
+    assert set(ClockSkew.targets) == set(SKEW_BY_TARGET)
 
 
 def test_a_takeover_for_a_wrong_clock_alone_is_a_failure() -> None:

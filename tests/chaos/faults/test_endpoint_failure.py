@@ -7,7 +7,7 @@ import pytest
 from evenkeel import profile
 from evenkeel.chaos.faults.network.endpoint_failure import (
     FAILURE_DURATION_S,
-    RESPONDING_PODS,
+    RESPONDING_PODS_OBSERVATION_KEY,
     EndpointFailure,
     check_ejected,
     filter_script,
@@ -35,7 +35,7 @@ def injection_record(*, fails_until: float, probed_until: float = 60.0) -> Injec
         profile=profile.load("lab"),
         samples={"app": samples},
         injected=INJECTED,
-        in_place=INJECTED + FAILURE_DURATION_S + 0.5,
+        injection_finished=INJECTED + FAILURE_DURATION_S + 0.5,
     )
 
 
@@ -54,7 +54,10 @@ def test_ejection_is_unknown_when_the_prober_ended_early() -> None:
 
 
 def responding_pods(*polls: tuple[float, str]) -> list[Change]:
-    return [Change(at=at, subject=RESPONDING_PODS, old=None, new=frozenset(names.split())) for at, names in polls]
+    return [
+        Change(at=at, subject=RESPONDING_PODS_OBSERVATION_KEY, old=None, new=frozenset(names.split()))
+        for at, names in polls
+    ]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.chaos.faults.pods import endpoints
 from evenkeel.chaos.faults.pods.endpoint_loss import EndpointLoss
-from evenkeel.chaos.faults.pods.endpoints import SUBJECT, ServicePoll
+from evenkeel.chaos.faults.pods.endpoints import SERVICE_OBSERVATION_KEY, ServicePoll
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import Change
 from evenkeel.safety.run_namespace import NAMESPACE
@@ -17,7 +17,7 @@ ALL_PODS = "abc"
 
 def poll(number: int, listed: str, reached: str = "") -> ServicePoll:
     now = frozenset(listed)
-    return ServicePoll(began=number - 0.4, listed=now, reached=frozenset(reached))
+    return ServicePoll(started_at=number - 0.4, ready_endpoints=now, responding_pods=frozenset(reached))
 
 
 def timed_polls(*states: tuple[str, str]) -> list[tuple[float, ServicePoll]]:
@@ -79,14 +79,17 @@ def test_check_is_unknown_when_no_pod_responded() -> None:
 
 
 def changes(*states: tuple[str, str]) -> list[Change]:
-    return [Change(at=at, subject=SUBJECT, old=None, new=service_poll) for at, service_poll in timed_polls(*states)]
+    return [
+        Change(at=at, subject=SERVICE_OBSERVATION_KEY, old=None, new=service_poll)
+        for at, service_poll in timed_polls(*states)
+    ]
 
 
 def test_only_the_last_poll_before_the_injection_counts() -> None:
     polls = endpoints.polls(
         observation_of(changes(("", ""), ("a", ""), (ALL_PODS, ""), ("bc", ""), (ALL_PODS, "")), 2.5)
     )
-    assert [len(service_poll.listed) for _, service_poll in polls] == [3, 2, 3]
+    assert [len(service_poll.ready_endpoints) for _, service_poll in polls] == [3, 2, 3]
 
 
 def test_poll_in_flight_at_the_injection_is_ignored() -> None:

@@ -77,7 +77,7 @@ def test_a_lost_control_plane_is_verified_by_power_member_and_node() -> None:
 
 def test_quorum_loss_is_verified_by_no_leader_and_both_processes_gone() -> None:
     before = {"etcd leader": "master-1", "etcd's process on master-1": "8", "etcd's process on master-2": "9"}
-    gone = dict.fromkeys(before, members.NONE)
+    gone = dict.fromkeys(before, members.ABSENT_EVIDENCE)
     assert EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, gone)
     assert not EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, {**gone, "etcd leader": "master-3"})
     assert not EtcdQuorumLoss().verify(CONTROL_PLANE_NODE, before, {**gone, "etcd's process on master-2": "31"})
@@ -86,8 +86,10 @@ def test_quorum_loss_is_verified_by_no_leader_and_both_processes_gone() -> None:
 
 def test_restore_is_verified_only_when_every_member_lost_its_data() -> None:
     before = {"data of etcd on master-1": "5", "data of etcd on master-2": "6"}
-    assert EtcdRestore().verify(CONTROL_PLANE_NODE, before, dict.fromkeys(before, members.NONE))
-    assert not EtcdRestore().verify(CONTROL_PLANE_NODE, before, {**before, "data of etcd on master-1": members.NONE})
+    assert EtcdRestore().verify(CONTROL_PLANE_NODE, before, dict.fromkeys(before, members.ABSENT_EVIDENCE))
+    assert not EtcdRestore().verify(
+        CONTROL_PLANE_NODE, before, {**before, "data of etcd on master-1": members.ABSENT_EVIDENCE}
+    )
 
 
 @pytest.mark.parametrize(
@@ -133,7 +135,9 @@ def test_faults_that_stop_api_writes_declare_a_total_loss(fault: EtcdQuorumLoss 
 
 
 def leader_change(at: float, old: tuple[int, int], new: tuple[int, int]) -> Change:
-    return Change(at=at, subject=members.LEADER_SUBJECT, old=members.LeaderTerm(*old), new=members.LeaderTerm(*new))
+    return Change(
+        at=at, subject=members.LEADER_OBSERVATION_KEY, old=members.LeaderTerm(*old), new=members.LeaderTerm(*new)
+    )
 
 
 @pytest.mark.parametrize("elected", [3, 2], ids=["another", "the one that was killed, back already"])

@@ -13,9 +13,9 @@ from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.pods import autoscaled, metrics_gone
 from evenkeel.chaos.faults.pods.autoscaled import ScalingState
 from evenkeel.chaos.faults.pods.metrics_gone import (
-    METRICS_API,
-    METRICS_SERVER,
-    PROMETHEUS,
+    METRICS_API_SERVICE,
+    METRICS_SERVER_TARGET,
+    PROMETHEUS_TARGET,
     MetricsGone,
     check_nothing_changed,
 )
@@ -28,7 +28,7 @@ from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, 
 
 FAULT = MetricsGone()
 VICTIM = Victim(
-    kind="Deployment", name="metrics-server", namespace="kube-system", target=METRICS_SERVER, tag="scaled-1"
+    kind="Deployment", name="metrics-server", namespace="kube-system", target=METRICS_SERVER_TARGET, tag="scaled-1"
 )
 
 
@@ -92,7 +92,7 @@ def test_injection_is_verified_only_while_the_victim_is_gone_and_not_replaced(af
 def test_only_prometheus_needs_more_than_the_api() -> None:
     assert (FAULT.requirements.capabilities, FAULT.requirements.target_capabilities) == (
         frozenset(),
-        {PROMETHEUS: frozenset({Capability.MONITORING})},
+        {PROMETHEUS_TARGET: frozenset({Capability.MONITORING})},
     )
 
 
@@ -109,7 +109,7 @@ class FakeRest:
         self.merged: list[tuple[str, Any]] = []
 
     def get(self, path: str, kind: type[Any], query: Any = None, *, timeout_s: float = 5.0) -> Any:
-        if path.endswith(METRICS_API):
+        if path.endswith(METRICS_API_SERVICE):
             if not self.served:
                 raise RestError("404", 404)
             status = self.available.pop(0) if len(self.available) > 1 else self.available[0]
@@ -139,7 +139,7 @@ def context(api: FakeRest, prometheus: str | None = None) -> ExperimentContext:
 
 
 def test_metrics_deployment_is_found_through_its_service() -> None:
-    victim = FAULT.select(context(FakeRest(available=["True"])), METRICS_SERVER)
+    victim = FAULT.select(context(FakeRest(available=["True"])), METRICS_SERVER_TARGET)
     assert (victim.name, victim.tag[:7]) == ("server", "scaled-")
 
 
@@ -153,13 +153,13 @@ def test_metrics_deployment_is_found_through_its_service() -> None:
 )
 def test_no_victim_is_selected_without_a_metrics_deployment(api: FakeRest, message: str) -> None:
     with pytest.raises(NoVictimError, match=message):
-        FAULT.select(context(api), METRICS_SERVER)
+        FAULT.select(context(api), METRICS_SERVER_TARGET)
 
 
 @pytest.mark.parametrize("url", [None, "http://127.0.0.1:9"])
 def test_a_prometheus_that_does_not_answer_is_not_stopped(url: str | None) -> None:
-    with pytest.raises(NoVictimError, match="no Prometheus responds"):
-        FAULT.select(context(FakeRest(available=["True"]), url), PROMETHEUS)
+    with pytest.raises(NoVictimError, match=r"Prometheus that monitors .* does not respond"):
+        FAULT.select(context(FakeRest(available=["True"]), url), PROMETHEUS_TARGET)
 
 
 def scale_back(api: FakeRest, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -176,7 +176,7 @@ def test_rollback_waits_until_the_metrics_api_is_available(monkeypatch: pytest.M
 
 def test_a_metrics_api_that_does_not_come_back_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(metrics_gone, "AVAILABLE_TIMEOUT_S", 0.0)
-    with pytest.raises(RollbackError, match=f"APIService {METRICS_API} is not available"):
+    with pytest.raises(RollbackError, match=f"APIService {METRICS_API_SERVICE} is not available"):
         scale_back(FakeRest(available=["False"]), monkeypatch)
 
 

@@ -11,7 +11,7 @@ import pytest
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.cluster import several_at_once
 from evenkeel.chaos.faults.cluster.several_at_once import SeveralAtOnce, one_at_a_time
-from evenkeel.chaos.faults.cluster.whole_cluster_power_cut import DNS_POLLER, WholeClusterPowerCut
+from evenkeel.chaos.faults.cluster.whole_cluster_power_cut import DNS_POLLER_NAME, WholeClusterPowerCut
 from evenkeel.chaos.faults.elections import ELECTED_COMPONENTS
 from evenkeel.chaos.faults.observers import has_recovered, pollers, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -92,7 +92,7 @@ def rolling_context(
 
 
 def test_next_node_is_rebooted_once_the_cluster_is_healthy(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(several_at_once, "SETTLE_S", 0.1)
+    monkeypatch.setattr(several_at_once, "FAILURE_DETECTION_DELAY_S", 0.1)
     cluster = FakeCluster()
     SeveralAtOnce().inject(rolling_context(cluster, []), ROLLING)
     assert cluster.rebooted == ["w1", "w2"]
@@ -153,12 +153,12 @@ def test_whole_cluster_power_cut_is_verified_by_new_boot_ids_of_all_nodes(after:
 def test_cluster_has_recovered_when_leaders_replicas_and_dns_have() -> None:
     up, down = AppPod("u", "web-1", "worker-1", True), AppPod("u", "web-1", "worker-1", False)
     changes = [
-        change(1.0, DNS_POLLER, "answered", "silent"),
+        change(1.0, DNS_POLLER_NAME, "answered", "silent"),
         change(10.0, "lease/kube-controller-manager", ("m_1", 1), ("m_2", 2)),
         change(11.0, "lease/kube-scheduler", ("m_1", 1), ("m_2", 2)),
         change(12.0, "pods/web", frozenset({up}), frozenset({down})),
         change(14.0, "pods/web", frozenset({down}), frozenset({up})),
-        change(16.0, DNS_POLLER, "silent", "answered"),
+        change(16.0, DNS_POLLER_NAME, "silent", "answered"),
     ]
     observation = observation_of(changes, 0.5, CLUSTER)
     assert list(required_steps(WholeClusterPowerCut(), observation).values()) == [9.5, 10.5, 13.5, 15.5]
@@ -176,4 +176,4 @@ def test_failed_dns_poll_is_recorded_as_silent(monkeypatch: pytest.MonkeyPatch) 
     [poller] = pollers(
         WholeClusterPowerCut().observers, cast(ExperimentContext, SimpleNamespace(app_pods=fail, rest=Rest))
     )
-    assert poller.poll() == {DNS_POLLER: "silent"}
+    assert poller.poll() == {DNS_POLLER_NAME: "silent"}

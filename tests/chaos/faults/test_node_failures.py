@@ -12,7 +12,12 @@ from evenkeel.chaos.faults.nodes.node_power_cut import NodePowerCut
 from evenkeel.chaos.faults.nodes.node_reboot import NodeReboot
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.faults.pods.container_kill import ContainerKill
-from evenkeel.chaos.faults.replacements import ALL_GONE, CREATED, NOT_READY, RESTORED
+from evenkeel.chaos.faults.replacements import (
+    ALL_PODS_DELETED_EVENT,
+    POD_NOT_READY_EVENT,
+    REPLACEMENT_CREATED_EVENT,
+    REPLICAS_RESTORED_EVENT,
+)
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import AppPod, Change
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, observed_steps, required_steps
@@ -49,7 +54,9 @@ def event_times(changes: list[Change], injected: float = 0.5) -> dict[str, float
 
 def test_pods_of_a_failed_node_with_a_stale_ready_status_are_not_recovered() -> None:
     """There is one replacement, and the second lost pod is Ready only because its failure is not detected yet."""
-    assert RESTORED not in event_times(pod_changes({a, b, c}, {not_ready(a), b, c}, {not_ready(a), b, c, new_1}))
+    assert REPLICAS_RESTORED_EVENT not in event_times(
+        pod_changes({a, b, c}, {not_ready(a), b, c}, {not_ready(a), b, c, new_1})
+    )
 
 
 def test_the_application_is_back_when_the_last_lost_pod_is_replaced() -> None:
@@ -58,7 +65,12 @@ def test_the_application_is_back_when_the_last_lost_pod_is_replaced() -> None:
             {a, b, c}, {not_ready(a), not_ready(b), c}, {not_ready(a), not_ready(b), c, new_1}, {c, new_1, new_2}
         )
     )
-    assert times == {NOT_READY: 1.0, CREATED: 2.0, RESTORED: 3.0, ALL_GONE: 3.0}
+    assert times == {
+        POD_NOT_READY_EVENT: 1.0,
+        REPLACEMENT_CREATED_EVENT: 2.0,
+        REPLICAS_RESTORED_EVENT: 3.0,
+        ALL_PODS_DELETED_EVENT: 3.0,
+    }
 
 
 def test_pods_that_restart_in_place_count_as_recovered() -> None:
@@ -67,11 +79,11 @@ def test_pods_that_restart_in_place_count_as_recovered() -> None:
             {a, b, c}, {not_ready(a), not_ready(b), c}, {restarted(a), not_ready(b), c}, {restarted(a), restarted(b), c}
         )
     )
-    assert times == {NOT_READY: 1.0, RESTORED: 3.0}
+    assert times == {POD_NOT_READY_EVENT: 1.0, REPLICAS_RESTORED_EVENT: 3.0}
 
 
 def test_restart_between_two_polls_is_detected_by_the_restart_count() -> None:
-    assert event_times(pod_changes({a, c}, {restarted(a), c}))[RESTORED] == 1.0
+    assert event_times(pod_changes({a, c}, {restarted(a), c}))[REPLICAS_RESTORED_EVENT] == 1.0
 
 
 def test_no_events_are_derived_without_changes() -> None:

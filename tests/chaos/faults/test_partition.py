@@ -12,7 +12,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.etcd.etcd import Leadership
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.network.partition import LINK, Partition
+from evenkeel.chaos.faults.network.partition import LINK_VICTIM_KIND, Partition
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod
@@ -20,7 +20,7 @@ from evenkeel.clusters.cluster import Cluster, Direction, Node
 from evenkeel.safety.rollback import resolve
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps
 
-WORKER = Victim(kind=LINK, name="worker-1", nodes=("worker-1",), replicas=1)
+WORKER = Victim(kind=LINK_VICTIM_KIND, name="worker-1", nodes=("worker-1",), replicas=1)
 LEADER = Victim(kind="Network", name="master-1", nodes=("master-1",), leader_of=("kube-scheduler",))
 ISOLATED_ZONE = Victim(
     kind="Network", name="master-1 with worker-1", nodes=("master-1", "worker-1"), reason="master-1 leads etcd"
@@ -76,7 +76,7 @@ def test_isolated_etcd_member_is_never_queried(
 
 
 def test_link_failure_is_verified_by_the_link_state() -> None:
-    victim = Victim(kind=LINK, name="worker-1", nodes=("worker-1",))
+    victim = Victim(kind=LINK_VICTIM_KIND, name="worker-1", nodes=("worker-1",))
     state = "link of worker-1"
     assert Partition().verify(victim, {state: "up"}, {state: "down"})
     assert not Partition().verify(victim, {state: "up"}, {state: "up"})

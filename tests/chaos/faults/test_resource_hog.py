@@ -14,7 +14,14 @@ import pytest
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.faults.nodes.neighbours import Neighbour
-from evenkeel.chaos.faults.nodes.resource_hog import CPU, DISK, INODES, MEMORY, ResourceHog, check_cannot_start
+from evenkeel.chaos.faults.nodes.resource_hog import (
+    CPU_TARGET,
+    DISK_TARGET,
+    INODES_TARGET,
+    MEMORY_TARGET,
+    ResourceHog,
+    check_cannot_start,
+)
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.clusters.cluster import Capability, Cluster, CommandResult
@@ -71,7 +78,7 @@ def disruptions(new: Neighbour | None, *, old: Neighbour = HEALTHY) -> list[str]
     return [
         description
         for _, description in neighbours.disruptions(
-            observation_of([change(3.0, "neighbour/shop/web", old, new)], 0.5, victim(CPU))
+            observation_of([change(3.0, "neighbour/shop/web", old, new)], 0.5, victim(CPU_TARGET))
         )
     ]
 
@@ -103,7 +110,7 @@ def test_neighbour_check_is_unknown_without_neighbours() -> None:
 )
 def test_no_pod_may_start_on_a_node_without_free_inodes(states: Sequence[str], verdict: str) -> None:
     changes = [change(float(n), "own/hog-inodes-1", None, state) for n, state in enumerate(states, 1)]
-    assert check_cannot_start(observation_of(changes, 0.5, victim(INODES))).verdict == verdict
+    assert check_cannot_start(observation_of(changes, 0.5, victim(INODES_TARGET))).verdict == verdict
 
 
 def test_memory_and_disk_hogs_end_when_the_hog_is_terminated() -> None:
@@ -111,21 +118,24 @@ def test_memory_and_disk_hogs_end_when_the_hog_is_terminated() -> None:
         change(1.0, "own/hog-memory-1", None, "Pending"),
         change(2.5, "own/hog-memory-1", "Pending", "OOMKilled"),
     ]
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(MEMORY))) == {"hog-ended": 2.0}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(MEMORY_TARGET))) == {"hog-ended": 2.0}
     assert "the kernel terminated the hog" in {
-        s.description for s in recovery_steps(FAULT.observers, observation_of(changes, 0.5, victim(MEMORY)))
+        s.description for s in recovery_steps(FAULT.observers, observation_of(changes, 0.5, victim(MEMORY_TARGET)))
     }
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(DISK))) == {"hog-ended": None}
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(CPU))) == {}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(DISK_TARGET))) == {"hog-ended": None}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(CPU_TARGET))) == {}
 
 
 def test_only_the_inodes_target_needs_node_access() -> None:
     assert FAULT.requirements.capabilities == frozenset()
-    assert FAULT.requirements.target_capabilities == {INODES: frozenset({Capability.NODE_EXEC})}
+    assert FAULT.requirements.target_capabilities == {INODES_TARGET: frozenset({Capability.NODE_EXEC})}
 
 
 def test_the_images_are_those_that_the_lab_has() -> None:
-    assert {helper_pods.AGNHOST, helper_pods.RESOURCE_CONSUMER} == {IMAGES["agnhost"], IMAGES["resource-consumer"]}
+    assert {helper_pods.AGNHOST_IMAGE, helper_pods.RESOURCE_CONSUMER_IMAGE} == {
+        IMAGES["agnhost"],
+        IMAGES["resource-consumer"],
+    }
 
 
 class LocalNode:

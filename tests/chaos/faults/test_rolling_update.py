@@ -62,7 +62,7 @@ def apply_patch(document: dict[str, Any], patch: revisions.Patch) -> dict[str, A
 @pytest.mark.parametrize("annotations", [{}, {"team": "shop"}])
 def test_reverse_patch_restores_the_pod_template(annotations: dict[str, str], never_ready: bool) -> None:
     before = template(**annotations)
-    forward, reverse = revisions.patches(before, "good-1", never_ready=never_ready)
+    forward, reverse = revisions.revision_and_revert_patches(before, "good-1", never_ready=never_ready)
     patched = apply_patch(before, forward)
     assert patched["metadata"]["annotations"] == {**annotations, TAG_ANNOTATION: "good-1"}
     ports = [c.get("readinessProbe", {}).get("tcpSocket", {}).get("port") for c in patched["spec"]["containers"]]
@@ -71,12 +71,12 @@ def test_reverse_patch_restores_the_pod_template(annotations: dict[str, str], ne
 
 
 def test_reverse_patch_does_not_contain_other_template_fields() -> None:
-    _, reverse = revisions.patches(template(), "bad-1", never_ready=True)
+    _, reverse = revisions.revision_and_revert_patches(template(), "bad-1", never_ready=True)
     assert "s3cr3t" not in str(reverse)
 
 
 def test_reverse_patch_fails_on_a_template_that_was_changed_since() -> None:
-    forward, reverse = revisions.patches(template(), "good-1", never_ready=False)
+    forward, reverse = revisions.revision_and_revert_patches(template(), "good-1", never_ready=False)
     patched = apply_patch(template(), forward)
     patched["metadata"]["annotations"][TAG_ANNOTATION] = "good-2"
     with pytest.raises(KeyError):

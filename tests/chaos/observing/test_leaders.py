@@ -34,7 +34,7 @@ def test_takeover_reports_its_time_error_bar_and_lease_expiry() -> None:
     [leader] = leaders.from_leases(polls, INJECTED, wall_time)
     assert (leader.component, leader.before, leader.after, leader.transitions) == ("kube-scheduler", "a", "b", 1)
     assert (leader.takeover_s, leader.error_bar_s, leader.lease_s) == (3.2, 0.2, 3.0)
-    assert leader.ran_out_s == 2.9
+    assert leader.lease_expired_s == 2.9
 
 
 def test_a_leader_that_stays_has_no_takeover() -> None:
@@ -54,7 +54,7 @@ def test_a_component_that_was_not_seen_before_the_fault_is_left_out() -> None:
 
 def test_etcd_terms_come_from_etcd_and_the_takeover_time_from_prometheus() -> None:
     observation = PrometheusObservation(
-        name="etcd leader", query="q", verdict="pass", message="m", resolution_s=2.0, back_s=2.4
+        name="etcd leader", query="q", verdict="pass", message="m", resolution_s=2.0, recovered_s=2.4
     )
     before, after = Raft(leader="a", term=3), Raft(leader="b", term=4)
     [leader] = leaders.from_etcd(before, after, [observation])
@@ -73,7 +73,7 @@ def test_another_member_leading_is_seen_in_the_metrics() -> None:
         scraped(lambda t: 0, node="master-3"),
     ]
     leader = etcd_leader(query_period(), series)
-    assert (leader.verdict, leader.back_s) == ("pass", 3.0)
+    assert (leader.verdict, leader.recovered_s) == ("pass", 3.0)
     assert "master-2 leads, before it master-1" in leader.message
 
 

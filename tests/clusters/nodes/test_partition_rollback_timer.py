@@ -74,7 +74,7 @@ def test_wakeup_packet_from_a_peer_ends_a_partition_that_blocks_the_shell(
     with pytest.raises(ClusterError, match="can't be reached"):
         node_one.check_output("true")
     probe = node_two.run(timer.probe_script(node_one, 10250))
-    assert probe.returncode == timer.TIMED_OUT
+    assert probe.returncode == timer.TIMEOUT_EXIT_CODE
     started_at = time.monotonic()
     timer.roll_back(
         node_one,

@@ -42,7 +42,7 @@ class UnreachableCluster(NodeOperations):
 @pytest.fixture(autouse=True)
 def short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timer, "ROLLBACK_TIMEOUT_S", 0)
-    monkeypatch.setattr(timer, "GRACE_S", 0)
+    monkeypatch.setattr(timer, "NODE_RESPONSE_GRACE_S", 0)
     monkeypatch.setattr(timer, "POLL_INTERVAL_S", 0.01)
 
 

@@ -34,8 +34,8 @@ def test_unreplicated_messages_are_reported_lost_with_acks_1(brokers: Brokers, t
 
     summary, _ = check(f"{brokers.url}?acks=1", tmp_path, disrupt)
     assert evaluation.verdict(summary) is Verdict.FAIL
-    assert summary.troubles.keys() == {LOST}
-    assert summary.troubles[LOST] >= 20
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert summary.anomaly_counts[LOST] >= 20
 
 
 def test_no_message_is_lost_with_acks_all(brokers: Brokers, tmp_path: Path) -> None:

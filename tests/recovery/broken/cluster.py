@@ -60,7 +60,7 @@ def proxy_hangs(lab: Lab) -> Iterator[None]:
 
     def hang() -> None:
         nonlocal hanging
-        pods = len(helper_pods.ready_endpoints(rest, endpoints.SERVICE))
+        pods = len(helper_pods.ready_endpoints(rest, endpoints.SERVICE_NAME))
         if not hanging and pods == endpoints.REPLICAS:
             time.sleep(1.0)  # until every node has the rules
             _signal(lab, nodes, "STOP")
@@ -106,7 +106,7 @@ def webhook_is_put_back(lab: Lab) -> Iterator[None]:
 def scaled_down_without_metrics(lab: Lab) -> Iterator[None]:
     """Somebody's automation takes "no metrics" for "no load"."""
     rest = Rest.for_cluster(lab)
-    ours = {"labelSelector": f"{helper_pods.ROLE_LABEL}={autoscaled.ROLE}"}
+    ours = {"labelSelector": f"{helper_pods.ROLE_LABEL}={autoscaled.POD_ROLE}"}
 
     def shrink() -> None:
         for scaler in msgspec.json.decode(rest.request("GET", autoscaled.AUTOSCALERS_PATH, ours))["items"]:
@@ -132,7 +132,9 @@ def busy_node_is_emptied(lab: Lab) -> Iterator[None]:
     rest, seen = Rest.for_cluster(lab), set[str]()
 
     def evict() -> None:
-        hogs = rest.items(helper_pods.PODS_PATH, Pod, {"labelSelector": f"{helper_pods.ROLE_LABEL}={resource_hog.HOG}"})
+        hogs = rest.items(
+            helper_pods.PODS_PATH, Pod, {"labelSelector": f"{helper_pods.ROLE_LABEL}={resource_hog.HOG_POD_ROLE}"}
+        )
         for hog in hogs:
             if hog.status.phase != "Running" or hog.name in seen:
                 continue
@@ -152,8 +154,8 @@ def certificate_is_young(lab: Lab) -> Iterator[None]:
     user = settings["users"][0]["user"]
     old = x509.load_pem_x509_certificate(base64.b64decode(user["client-certificate-data"]))
     master = members.running_control_planes(lab)[0]
-    authority = certificates.read(lab, master, f"{certificates.PKI}/ca.crt")
-    key = shell(lab, master, f"cat {certificates.PKI}/ca.key").encode()
+    authority = certificates.read(lab, master, f"{certificates.PKI_DIRECTORY}/ca.crt")
+    key = shell(lab, master, f"cat {certificates.PKI_DIRECTORY}/ca.key").encode()
     young = certificates.reissue(old, authority, key, 24 * 3600.0)
     user["client-certificate-data"] = base64.b64encode(young).decode()
     try:

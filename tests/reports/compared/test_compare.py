@@ -102,14 +102,14 @@ def test_a_takeover_that_never_happened_misses_its_limit() -> None:
     )
     assert "F-10 takeover of kube-scheduler (not seen)" in comparison_text.summary(comparison, 0)
     [row] = [row for row in comparison.faults[0].rows if row.kind == "time"]
-    assert row.figures[1].seconds == 3.3
+    assert row.durations[1].seconds == 3.3
 
 
 def test_phases_are_matched_by_node_role_and_not_by_node_name() -> None:
     comparison = compare_timings(
         control_plane_power_cut(3.0, 16.2, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
     )
-    steps = {row.what: [f.seconds for f in row.figures] for row in comparison.faults[0].rows if row.kind == "step"}
+    steps = {row.label: [f.seconds for f in row.durations] for row in comparison.faults[0].rows if row.kind == "step"}
     assert steps == {
         "detected: node-not-ready (control-plane)": [3.0, 2.2],
         "acted: takeover of kube-scheduler": [4.0, 3.2],
@@ -126,7 +126,7 @@ def test_static_pods_of_a_component_are_matched_across_nodes() -> None:
         )
 
     rows = compare_timings(killed("master-2", 6.8), killed("master-1", 5.8)).faults[0].rows
-    assert {row.what: [f.seconds for f in row.figures] for row in rows} == {
+    assert {row.label: [f.seconds for f in row.durations] for row in rows} == {
         "restart": [6.8, 5.8],
         "detected: pod-not-ready": [6.8, 5.8],
     }
@@ -163,7 +163,7 @@ def test_fields_missing_from_an_older_run_are_shown_as_not_recorded() -> None:
         phases=[msgspec.structs.replace(phase, event="", subject="", node="") for phase in old.phases],
     )
     rows = {
-        row.what: [f.seconds or f.missing for f in row.figures]
+        row.label: [f.seconds or f.missing_reason for f in row.durations]
         for row in compare_timings(old, control_plane_power_cut(2.2, 3.3, Verdict.PASS)).faults[0].rows
     }
     assert rows == {
@@ -181,14 +181,14 @@ def test_the_slowest_of_several_checks_with_the_same_name_is_used() -> None:
     late = msgspec.structs.replace(takeover, seconds=9.0, verdict=Verdict.FAIL)
     experiment = msgspec.structs.replace(experiment, checks=[late, takeover])
     [row] = [row for row in compare_timings(experiment, experiment).faults[0].rows if row.kind == "time"]
-    assert [f.seconds for f in row.figures] == [9.0, 9.0]
+    assert [f.seconds for f in row.durations] == [9.0, 9.0]
 
 
 def test_times_over_the_default_recovery_objective_are_listed_regardless_of_their_limit() -> None:
     comparison = compare_timings(
         control_plane_power_cut(6.0, 16.2, Verdict.FAIL), control_plane_power_cut(2.2, 3.3, Verdict.PASS)
     )
-    assert {row.what for _, row in comparison.over_default_limit()} == {
+    assert {row.label for _, row in comparison.over_default_limit()} == {
         "api-write out",
         "takeover of kube-scheduler",
         "detected: node-not-ready (control-plane)",
@@ -199,21 +199,21 @@ def test_times_over_the_default_recovery_objective_are_listed_regardless_of_thei
 def test_a_fault_missing_from_one_run_is_shown_as_not_run() -> None:
     comparison = compare(run("default", control_plane_power_cut(3.0, 16.2, Verdict.FAIL)), run("fast"))
     assert comparison.faults[0].verdicts == (Verdict.FAIL, None)
-    assert all(row.figures[1].missing == "not run" for row in comparison.faults[0].rows)
+    assert all(row.durations[1].missing_reason == "not run" for row in comparison.faults[0].rows)
 
 
 def test_the_same_fault_twice_is_matched_in_order() -> None:
     slow = [control_plane_power_cut(1.0, 2.0, Verdict.PASS), control_plane_power_cut(3.0, 4.0, Verdict.PASS)]
     fast = [control_plane_power_cut(0.1, 0.2, Verdict.PASS), control_plane_power_cut(0.3, 0.4, Verdict.PASS)]
     comparison = compare(run("default", *slow), run("fast", *fast))
-    outages = [[f.seconds for f in fault.rows[0].figures] for fault in comparison.faults]
+    outages = [[f.seconds for f in fault.rows[0].durations] for fault in comparison.faults]
     assert outages == [[1.0, 0.1], [3.0, 0.3]]
 
 
 def test_an_experiment_without_injection_has_no_measurements() -> None:
     refused = Experiment(name="master-power-cut", fault="F-10", verdict=Verdict.UNKNOWN, reason="refused")
     comparison = compare_timings(refused, control_plane_power_cut(2.2, 3.3, Verdict.PASS))
-    assert all(row.figures[0].seconds is None for row in comparison.faults[0].rows)
+    assert all(row.durations[0].seconds is None for row in comparison.faults[0].rows)
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ SHOP = Cluster(name="shop", provider="kubeconfig")
 
 
 def run(name: str, *cells: Cell, down: str = "", verdict: str = "pass") -> Run:
-    rows = [Row(name="shop/web", down=down, cells=list(cells))]
+    rows = [Row(name="shop/web", down_reason=down, cells=list(cells))]
     controls = [Control(id="APP-01", title="A claim", verdict=Verdict(verdict))]
     result = Run(id=name, started="2026-01-31T09:30:00.000Z", state=State.FINISHED, cluster=SHOP, controls=controls)
     result.matrix = Matrix(rows=rows)
@@ -25,7 +25,7 @@ def run(name: str, *cells: Cell, down: str = "", verdict: str = "pass") -> Run:
 
 
 def cell(effect: str, seconds: float | None = None, *, possible: bool = False) -> Cell:
-    return Cell(loss=Scenario.NODE, effect=Effect(effect), seconds=seconds, possible=possible, allowed_s=5)
+    return Cell(scenario=Scenario.NODE, effect=Effect(effect), seconds=seconds, possible=possible, allowed_s=5)
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def cell(effect: str, seconds: float | None = None, *, possible: bool = False) -
 )
 def test_a_cell_with_a_greater_impact_is_worse(before: Cell, after: Cell, worse: bool) -> None:
     [change] = changes.matrix_changes(run("a", before), run("b", after))
-    assert (change.service, change.loss, change.worse) == ("shop/web", Scenario.NODE, worse)
+    assert (change.service, change.scenario, change.worse) == ("shop/web", Scenario.NODE, worse)
 
 
 def test_a_different_duration_alone_is_not_a_change() -> None:
@@ -50,7 +50,7 @@ def test_a_different_duration_alone_is_not_a_change() -> None:
 
 def test_a_service_that_went_down_is_one_change() -> None:
     [change] = changes.matrix_changes(run("a", cell("ok")), run("b", down="no pod is Ready"))
-    assert (change.loss, change.worse) == (None, True)
+    assert (change.scenario, change.worse) == (None, True)
 
 
 def test_a_scenario_estimated_in_only_one_run_is_not_a_change() -> None:
@@ -59,7 +59,7 @@ def test_a_scenario_estimated_in_only_one_run_is_not_a_change() -> None:
 
 def test_every_report_shows_the_changes_since_the_previous_run() -> None:
     now = run("b", cell("out", 50), verdict="pass")
-    now.earlier = changes.diff_runs(run("a", cell("ok"), verdict="fail"), now)
+    now.diff_from_earlier = changes.diff_runs(run("a", cell("ok"), verdict="fail"), now)
     for report in (html.render, markdown.render, text.render):
         assert "Since 2026-01-31 09:30: 1 cell worse, 1 control better." in " ".join(unescape(report(now)).split())
     assert "1 of 1 failed control fixed" in html.render(now)

@@ -25,26 +25,26 @@ from evenkeel.clusters.cluster import Capability
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal, survivors
+from evenkeel.safety.preflight import Permission, Refusal, require_surviving_nodes
 from evenkeel.safety.rollback import Rollback
 
-PAIR = "pair"
-ROLLING = "rolling"
+PAIR_TARGET = "pair"
+ROLLING_TARGET = "rolling"
 REBOOT_TIMEOUT_S = 90.0
-SETTLE_S = 3.0  # a failed node can go undetected this long, and the cluster looks healthy meanwhile
+FAILURE_DETECTION_DELAY_S = 3.0  # a failed node can go undetected this long, and the cluster looks healthy meanwhile
 
 
 def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return refusals if the cluster cannot spare both nodes of a pair, or each worker of a rolling reboot."""
-    if victim.target == PAIR:
+    if victim.target == PAIR_TARGET:
         return node_failures.require_spare_nodes(context, victim)
     cluster_state = context.cluster_state()
-    return [refusal for node in victim.nodes for refusal in survivors(cluster_state, [node])]
+    return [refusal for node in victim.nodes for refusal in require_surviving_nodes(cluster_state, [node])]
 
 
 def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return one footprint for a pair, or one for each worker of a rolling reboot."""
-    if victim.target == PAIR:
+    if victim.target == PAIR_TARGET:
         return node_failures.node_footprints(context, victim)
     return [Footprint(nodes=[node]) for node in victim.nodes]
 
@@ -69,21 +69,21 @@ def one_at_a_time(observation: Observation) -> Check:
 
 
 def _is_rolling(observation: Observation) -> bool:
-    return observation.victim.target == ROLLING
+    return observation.victim.target == ROLLING_TARGET
 
 
 class SeveralAtOnce(Fault):
     """Several nodes fail, at once or in turn.
 
-    Target pair cuts the power of the control-plane node of etcd's leader and of the busiest worker together. Target
-    rolling reboots every worker, one after another, each when the cluster is healthy again.
+    The target `pair` powers off two nodes together: the control-plane node of etcd's leader and the busiest worker. The
+    target `rolling` reboots every worker, one after another, each when the cluster is healthy again.
     """
 
     id = "F-29"
     title = "lose several nodes"
     targets = {
-        PAIR: "the node of etcd's leader and the worker that runs most pods of the application, at once",
-        ROLLING: "every worker is rebooted, one after another, each when the cluster is healthy again",
+        PAIR_TARGET: "the node of etcd's leader and the worker that runs most pods of the application, at once",
+        ROLLING_TARGET: "every worker is rebooted, one after another, each when the cluster is healthy again",
     }
     requirements = Requirements(
         capabilities={Capability.NODE_POWER},
@@ -93,7 +93,7 @@ class SeveralAtOnce(Fault):
     timing = Timing(observe_s=(10, 460), healthy_within_s=240)
     observers = (
         Steps(node_failures.untimed_failure_steps),
-        Until(lambda observation: _is_rolling(observation) or node_failures.all_detected(observation)),
+        Until(lambda observation: _is_rolling(observation) or node_failures.all_nodes_became_not_ready(observation)),
     )
     checks = (
         SingleLeader(),
@@ -101,11 +101,11 @@ class SeveralAtOnce(Fault):
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == PAIR:
+        if target == PAIR_TARGET:
             leader = etcd.leadership(context).leader
             worker = node_failures.busiest_worker(context).name
             pair = node_failures.nodes_with_leaders(context, [leader, worker], leader, "Nodes")
-            return msgspec.structs.replace(node_failures.with_replicas(context, pair), target=target)
+            return msgspec.structs.replace(node_failures.with_lost_replica_count(context, pair), target=target)
         nodes = tuple(sorted(node.name for node in context.nodes() if not node.control_plane))
         if len(nodes) < 2:
             raise NoVictimError(
@@ -115,7 +115,7 @@ class SeveralAtOnce(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Cut the power of a pair, or reboot each worker and return when the last one is back in service."""
-        if victim.target == PAIR:
+        if victim.target == PAIR_TARGET:
             node_failures.power_off(context, victim)
             return
         for node in victim.nodes:
@@ -136,7 +136,7 @@ def _reboot_and_wait(context: ExperimentContext, node: str) -> None:
     node_failures.wait_until_healthy(
         lambda: context.health_problems() or rebooted.poll(context) or _stale_status(context, node, containers),
         REBOOT_TIMEOUT_S,
-        SETTLE_S,
+        FAILURE_DETECTION_DELAY_S,
         f"the reboot of {node}",
     )
 

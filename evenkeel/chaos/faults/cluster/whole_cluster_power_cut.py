@@ -23,10 +23,10 @@ from evenkeel.clusters.cluster import Capability
 from evenkeel.kube.rest import RestError
 from evenkeel.safety.rollback import Rollback
 
-POWER_OFF_S = 2.0
-DNS_POLLER = "names"
-RESOLVED = "answered"
-UNRESOLVED = "silent"
+POWER_OFF_DURATION_S = 2.0
+DNS_POLLER_NAME = "names"
+DNS_RESOLVED = "answered"
+DNS_UNRESOLVED = "silent"
 
 
 def dns_poller(context: ExperimentContext) -> Poller:
@@ -34,18 +34,20 @@ def dns_poller(context: ExperimentContext) -> Poller:
 
     def poll() -> Mapping[str, Any]:
         try:
-            return {DNS_POLLER: RESOLVED if pod_dns.resolves(context) else UNRESOLVED}
+            return {DNS_POLLER_NAME: DNS_RESOLVED if pod_dns.resolves(context) else DNS_UNRESOLVED}
         except RestError:
-            return {DNS_POLLER: UNRESOLVED}
+            return {DNS_POLLER_NAME: DNS_UNRESOLVED}
 
-    return Poller(DNS_POLLER, poll)
+    return Poller(DNS_POLLER_NAME, poll)
 
 
 def dns_steps(observation: Observation) -> list[Step]:
     """Return the required step in which a pod can resolve a name again."""
-    resolved = observation.first_time(DNS_POLLER, lambda state: state == RESOLVED)
+    resolved = observation.first_time(DNS_POLLER_NAME, lambda state: state == DNS_RESOLVED)
     text = "a pod resolves a name and reaches its ClusterIP"
-    return [Step("recovered", resolved, "name-resolved", text, poller=DNS_POLLER, objective="names", transient=True)]
+    return [
+        Step("recovered", resolved, "name-resolved", text, poller=DNS_POLLER_NAME, objective="names", transient=True)
+    ]
 
 
 class WholeClusterPowerCut(Fault):
@@ -70,7 +72,7 @@ class WholeClusterPowerCut(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         nodes = tuple(sorted(node.name for node in context.cluster.nodes()))
         if not nodes:
-            raise NoVictimError(f"the provider of {context.cluster.name} knows none of its nodes")
+            raise NoVictimError(f"the provider of {context.cluster.name} lists no nodes to power off; skip this fault")
         pod_dns.require_baseline(context)
         return Victim(
             "Cluster",
@@ -83,7 +85,7 @@ class WholeClusterPowerCut(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         node_failures.power_off(context, victim)
-        time.sleep(POWER_OFF_S)
+        time.sleep(POWER_OFF_DURATION_S)
         node_failures.power_on(context.cluster, victim.nodes)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:

@@ -23,8 +23,8 @@ from evenkeel.safety.rollback import Rollback
 class ZoneOutage(Fault):
     """A zone loses power.
 
-    All its nodes fail at once, control-plane nodes and workers. Target leader is the zone of etcd's leader, and target
-    follower is another one.
+    All its nodes fail at once, control-plane nodes and workers. The target `leader` is the zone of etcd's leader, and
+    the target `follower` is another one.
     """
 
     id = "F-09"
@@ -38,7 +38,7 @@ class ZoneOutage(Fault):
     )
     disruption = node_failures.SOAK_SAFE_DISRUPTION
     timing = Timing(observe_s=(8, 460), healthy_within_s=240)
-    observers = (Steps(node_failures.untimed_failure_steps), Until(node_failures.all_detected))
+    observers = (Steps(node_failures.untimed_failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -56,7 +56,9 @@ class ZoneOutage(Fault):
                 "follower"
             )
         candidates = [
-            node_failures.with_replicas(context, node_failures.nodes_with_leaders(context, nodes, leader, "Zone", zone))
+            node_failures.with_lost_replica_count(
+                context, node_failures.nodes_with_leaders(context, nodes, leader, "Zone", zone)
+            )
             for zone, nodes in eligible.items()
         ]
         return min(candidates, key=lambda victim: (-victim.replicas, victim.name))

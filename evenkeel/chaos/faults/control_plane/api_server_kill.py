@@ -38,13 +38,19 @@ class ApiServerKill(Fault):
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one."""
+        """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one.
+
+        Raises:
+            NoVictimError: No suitable API server pod is Ready.
+        """
         pods = [pod for pod in context.cluster_state().component(API_SERVER) if pod.ready]
         if target == "leader":
             node = elections.leader(context, "kube-controller-manager").node
             pods = [pod for pod in pods if pod.spec.node_name == node]
         if not pods:
-            raise NoVictimError(f"no Ready pod of {API_SERVER} in kube-system; a managed control plane can't be hit")
+            raise NoVictimError(
+                f"no Ready pod of {API_SERVER} in kube-system; skip this fault if the control plane is managed"
+            )
         selected = min(pods, key=lambda pod: (pod.restarts, pod.name))
         return Victim.from_pods(selected, reason=f"on {selected.spec.node_name}", container=API_SERVER)
 

@@ -23,15 +23,15 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-CERTIFICATE = f"{certificates.PKI}/apiserver.crt"
-KEY = f"{certificates.PKI}/apiserver.key"
-VALIDITY_S = 25.0  # long enough for an audit to report the certificate before it expires
+CERTIFICATE_PATH = f"{certificates.PKI_DIRECTORY}/apiserver.crt"
+KEY_PATH = f"{certificates.PKI_DIRECTORY}/apiserver.key"
+SHORT_VALIDITY_S = 25.0  # long enough for an audit to report the certificate before it expires
 MIN_RENEWED_VALIDITY_S = 24 * 3600.0
-TRUSTED = "trusted"
+TLS_STATUS_TRUSTED = "trusted"
 
 
 def tls_status(context: ExperimentContext, victim: Victim) -> str:
-    """Return `TRUSTED` or the x509 error of kubectl on the victim's node, which bypasses the load balancer.
+    """Return `TLS_STATUS_TRUSTED` or the x509 error of kubectl on the victim's node, which bypasses the load balancer.
 
     Raises:
         ClusterError: The request failed for another reason.
@@ -41,15 +41,15 @@ def tls_status(context: ExperimentContext, victim: Victim) -> str:
     tls_error = re.search(r"x509: [a-z ]+", result.stderr)
     if result.returncode and tls_error is None:
         raise ClusterError(f"the request to {victim.name} failed: {result.stderr.strip()[-200:]}")
-    return tls_error[0].strip() if tls_error else TRUSTED
+    return tls_error[0].strip() if tls_error else TLS_STATUS_TRUSTED
 
 
 def check_renewed(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
     """Check that clients trust the API server again, and that its certificate is valid for more than a day."""
     status = tls_status(context, victim)
-    remaining_s = certificates.remaining_s(certificates.read(context.cluster, victim.node, CERTIFICATE))
+    remaining_s = certificates.remaining_s(certificates.read(context.cluster, victim.node, CERTIFICATE_PATH))
     message = f"{victim.name} is {status}, and its certificate is valid for {remaining_s / 86400:.0f} more days"
-    return [checked("renewed", status == TRUSTED and remaining_s > MIN_RENEWED_VALIDITY_S, message)]
+    return [checked("renewed", status == TLS_STATUS_TRUSTED and remaining_s > MIN_RENEWED_VALIDITY_S, message)]
 
 
 class CertificateExpiry(Fault):
@@ -71,7 +71,10 @@ class CertificateExpiry(Fault):
         addresses = {node.name: node.address for node in context.cluster.nodes()}
         pods = [p for p in context.cluster_state().component(API_SERVER) if p.ready and p.spec.node_name in addresses]
         if not pods:
-            raise NoVictimError(f"no Ready pod of {API_SERVER} in kube-system is on a node that Evenkeel can access")
+            raise NoVictimError(
+                f"no Ready pod of {API_SERVER} in kube-system is on a node that Evenkeel can access; "
+                "see `evenkeel doctor`"
+            )
         pod = max(pods, key=lambda p: p.name)
         node = pod.spec.node_name
         reason = f"serving on {addresses[node]}"
@@ -79,18 +82,20 @@ class CertificateExpiry(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         cluster = context.cluster
-        current = certificates.read(cluster, victim.node, CERTIFICATE)
-        authority = certificates.read(cluster, victim.node, f"{certificates.PKI}/ca.crt")
-        authority_key = shell(cluster, victim.node, f"cat {certificates.PKI}/ca.key").encode()
-        short_lived = certificates.reissue(current, authority, authority_key, VALIDITY_S)
-        node_files.replace_file(cluster, victim.node, CERTIFICATE, short_lived.decode())
-        node_files.back_up(cluster, victim.node, KEY)  # kubeadm generates a new key when it renews the certificate
+        current = certificates.read(cluster, victim.node, CERTIFICATE_PATH)
+        authority = certificates.read(cluster, victim.node, f"{certificates.PKI_DIRECTORY}/ca.crt")
+        authority_key = shell(cluster, victim.node, f"cat {certificates.PKI_DIRECTORY}/ca.key").encode()
+        short_lived = certificates.reissue(current, authority, authority_key, SHORT_VALIDITY_S)
+        node_files.replace_file(cluster, victim.node, CERTIFICATE_PATH, short_lived.decode())
+        node_files.back_up(cluster, victim.node, KEY_PATH)  # kubeadm generates a new key when it renews the certificate
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {f"certificate of {victim.name}": tls_status(context, victim)}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return set(before.values()) == {TRUSTED} and all("expired" in str(status) for status in after.values())
+        return set(before.values()) == {TLS_STATUS_TRUSTED} and all(
+            "expired" in str(status) for status in after.values()
+        )
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         text = f"renew the serving certificate of {victim.name}"
@@ -100,13 +105,16 @@ class CertificateExpiry(Fault):
 @rollback_action("renew-api-server-certificate")
 def renew(cluster: Cluster, node: str) -> None:
     """Renew the certificate with kubeadm, or restore the original if that fails. The API server reloads it."""
-    if cluster.is_gone(node) or not node_files.has_backup(cluster, node, CERTIFICATE):
+    if cluster.is_gone(node) or not node_files.has_backup(cluster, node, CERTIFICATE_PATH):
         return
     try:
         certificates.renew(cluster, node, "apiserver")
-        renewed = certificates.remaining_s(certificates.read(cluster, node, CERTIFICATE)) >= MIN_RENEWED_VALIDITY_S
+        renewed = certificates.remaining_s(certificates.read(cluster, node, CERTIFICATE_PATH)) >= MIN_RENEWED_VALIDITY_S
     except ClusterError:
         renewed = False
     finish = node_files.discard_backup if renewed else node_files.restore_backup
-    for path in (KEY, CERTIFICATE):  # the certificate is last, because a retry starts over while it has a backup
+    for path in (
+        KEY_PATH,
+        CERTIFICATE_PATH,
+    ):  # the certificate is last, because a retry starts over while it has a backup
         finish(cluster, node, path)

@@ -11,7 +11,7 @@ from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificates
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, NoOtherRestarts, SingleLeader
 from evenkeel.chaos.faults.node_files import shell
@@ -20,20 +20,20 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.safety.preflight import Refusal, quorum
+from evenkeel.safety.preflight import Refusal, require_etcd_quorum
 from evenkeel.timing.waiting import attempts, run_concurrently
 
 # The API server's clients restart first. Then the API server shuts down gracefully, and etcd while it has no client.
 RESTART_ORDER = ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd")
-GRACE_PERIOD_S = 30.0  # the default termination grace period of a pod
+TERMINATION_GRACE_PERIOD_S = 30.0  # the default termination grace period of a pod
 READY_TIMEOUT_S = 330.0  # the restart back-off of a container is up to five minutes
-SETTLE_S = 4.0  # longer than a kubelet takes to report a terminated container
+STATUS_REPORT_DELAY_S = 4.0  # longer than a kubelet takes to report a terminated container
 
 
 def require_quorum_without_each_node(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal if etcd would lose its quorum without any single one of the victim's nodes."""
     cluster_state = context.cluster_state()
-    return [refusal for node in victim.nodes for refusal in quorum(cluster_state, [node])][:1]
+    return [refusal for node in victim.nodes for refusal in require_etcd_quorum(cluster_state, [node])][:1]
 
 
 def restarted_pods(victim: Victim) -> set[str]:
@@ -92,13 +92,13 @@ class CertificateRenewal(Fault):
 
 
 def _read_serials(cluster: Cluster, node: str) -> dict[str, str]:
-    names = shell(cluster, node, f"cd {certificates.PKI} && ls *.crt etcd/*.crt | grep -v ca.crt").split()
-    pem = shell(cluster, node, f"cd {certificates.PKI} && cat {' '.join(names)}")
+    names = shell(cluster, node, f"cd {certificates.PKI_DIRECTORY} && ls *.crt etcd/*.crt | grep -v ca.crt").split()
+    pem = shell(cluster, node, f"cd {certificates.PKI_DIRECTORY} && cat {' '.join(names)}")
     loaded = x509.load_pem_x509_certificates(pem.encode())
     if len(loaded) != len(names):
         raise ClusterError(
-            f"node {node}: {len(names)} files in {certificates.PKI} hold {len(loaded)} certificates; this fault needs "
-            "one certificate in each file"
+            f"node {node}: {len(names)} files in {certificates.PKI_DIRECTORY} hold {len(loaded)} certificates; "
+            "this fault needs one certificate in each file"
         )
     return {
         name.removesuffix(".crt"): f"{cert.serial_number:x} until {cert.not_valid_after_utc:%Y-%m-%d %H:%M:%S}"
@@ -117,17 +117,17 @@ def _restart(cluster: Cluster, node: str, component: str) -> None:
     """
     old_pid = members.pid(cluster, node, component)
     cluster.kill(node, component, "TERM")
-    for _ in attempts(GRACE_PERIOD_S, every_s=0.1):
-        if members.pid(cluster, node, component) != old_pid or old_pid == NONE:
+    for _ in attempts(TERMINATION_GRACE_PERIOD_S, every_s=0.1):
+        if members.pid(cluster, node, component) != old_pid or old_pid == ABSENT_EVIDENCE:
             return
     cluster.kill(node, component)
 
 
 def _wait_until_ready(context: ExperimentContext, node: str) -> None:
     def find_problems() -> list[str]:
-        running = all(members.pid(context.cluster, node, component) != NONE for component in RESTART_ORDER)
+        running = all(members.pid(context.cluster, node, component) != ABSENT_EVIDENCE for component in RESTART_ORDER)
         return context.health_problems() if running else [f"not every component runs on {node}"]
 
     node_failures.wait_until_healthy(
-        find_problems, READY_TIMEOUT_S, SETTLE_S, f"the certificates of {node} were renewed"
+        find_problems, READY_TIMEOUT_S, STATUS_REPORT_DELAY_S, f"the certificates of {node} were renewed"
     )

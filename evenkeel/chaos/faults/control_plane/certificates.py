@@ -13,7 +13,7 @@ from cryptography.x509.oid import NameOID
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.clusters.cluster import Cluster, ClusterError
 
-PKI = "/etc/kubernetes/pki"
+PKI_DIRECTORY = "/etc/kubernetes/pki"
 DAY = timedelta(days=1)
 
 

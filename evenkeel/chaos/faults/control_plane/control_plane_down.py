@@ -8,7 +8,7 @@ from __future__ import annotations
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
@@ -20,8 +20,8 @@ from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.timing.waiting import run_concurrently
 
-MANIFEST = f"/etc/kubernetes/manifests/{API_SERVER}.yaml"
-MOVED_MANIFEST = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, outside the kubelet's directory
+MANIFEST_PATH = f"/etc/kubernetes/manifests/{API_SERVER}.yaml"
+MOVED_MANIFEST_PATH = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, outside the kubelet's directory
 
 
 class ControlPlaneDown(Fault):
@@ -43,15 +43,21 @@ class ControlPlaneDown(Fault):
     checks = (SingleLeader(), AfterRollback(check_api_outage))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the API servers' nodes as `members`. They are not `nodes`, because other pods keep running."""
+        """Return the API servers' nodes as `members`. They are not `nodes`, because other pods keep running.
+
+        Raises:
+            NoVictimError: No API server pod is visible, as with a managed control plane.
+        """
         nodes = tuple(sorted({pod.spec.node_name for pod in context.cluster_state().component(API_SERVER)}))
         if not nodes:
-            raise NoVictimError(f"no pod of {API_SERVER} in kube-system; a managed control plane can't be hit")
+            raise NoVictimError(
+                f"no pod of {API_SERVER} in kube-system; skip this fault if the control plane is managed"
+            )
         return Victim("Nodes", ",".join(nodes), members=nodes, reason=f"the {len(nodes)} that run an API server")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         for node in victim.names:
-            shell(context.cluster, node, f"mv {MANIFEST} {MOVED_MANIFEST}")
+            shell(context.cluster, node, f"mv {MANIFEST_PATH} {MOVED_MANIFEST_PATH}")
         for node in victim.names:
             context.cluster.kill(node, API_SERVER)
 
@@ -59,7 +65,7 @@ class ControlPlaneDown(Fault):
         return {f"{API_SERVER} on {node}": members.pid(context.cluster, node, API_SERVER) for node in victim.names}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return all_changed(before, after, to=[NONE])
+        return all_changed(before, after, to=[ABSENT_EVIDENCE])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         text = f"start {API_SERVER} on {', '.join(victim.names)} again"
@@ -75,6 +81,6 @@ def restore_manifests(cluster: Cluster, nodes: list[str]) -> None:
 
     def restore(node: str) -> None:
         if not cluster.is_off(node):
-            shell(cluster, node, f"[ ! -e {MOVED_MANIFEST} ] || mv {MOVED_MANIFEST} {MANIFEST}")
+            shell(cluster, node, f"[ ! -e {MOVED_MANIFEST_PATH} ] || mv {MOVED_MANIFEST_PATH} {MANIFEST_PATH}")
 
     run_concurrently(restore, nodes)

@@ -13,7 +13,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
 from evenkeel.chaos.faults.observers import Steps
@@ -23,13 +23,13 @@ from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import quote_name
-from evenkeel.safety.preflight import Permission, Refusal, survivors
+from evenkeel.safety.preflight import Permission, Refusal, require_surviving_nodes
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 
 def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal if fewer than two nodes would remain without the victim."""
-    return survivors(context.cluster_state(), victim.nodes, least=2)
+    return require_surviving_nodes(context.cluster_state(), victim.nodes, least=2)
 
 
 def check_all_ready(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
@@ -75,7 +75,7 @@ class ControlPlaneLoss(Fault):
         return {
             **member_replacement.member_id_evidence(context, victim),
             **node_failures.boot_ids(context, victim),
-            f"UID of Node {victim.node}": ", ".join(uids) or NONE,
+            f"UID of Node {victim.node}": ", ".join(uids) or ABSENT_EVIDENCE,
         }
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:

@@ -16,7 +16,7 @@ from evenkeel.clusters.cluster import Capability
 class ControllerManagerKill(Fault):
     """The leading controller-manager is killed.
 
-    Another instance acquires the Lease once it has expired. Target scheduler kills the leading scheduler instead.
+    Another instance acquires the Lease once it has expired. The target `scheduler` kills the leading scheduler instead.
     """
 
     id = "F-12"

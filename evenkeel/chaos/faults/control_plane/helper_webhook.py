@@ -16,7 +16,7 @@ from evenkeel.safety.rollback import rollback_action
 from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-ROLE = "webhook"
+POD_ROLE = "webhook"
 PORT = 8443
 API_GROUP = "admissionregistration.k8s.io"
 CONFIGURATIONS_PATH = f"/apis/{API_GROUP}/v1/validatingwebhookconfigurations"
@@ -29,7 +29,7 @@ PERMISSIONS = (
 )
 READY_TIMEOUT_S = 60.0
 # Each API server learns of a webhook separately, and the load balancer sends requests to them in turn.
-CONSECUTIVE_REJECTIONS = 10
+REJECTIONS_UNTIL_READY = 10
 # agnhost's webhook rejects pods with this label, which shows that it was called.
 REJECTED_LABELS = {"webhook-e2e-test": "webhook-disallow"}
 WEBHOOK_TIMEOUT_S = 2
@@ -41,7 +41,7 @@ def dry_run_pod(labels: dict[str, str] | None = None) -> dict[str, Any]:
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"generateName": "asked-", "labels": labels or {}},
-        "spec": helper_pods.pod_spec(helper_pods.AGNHOST, ["/agnhost", "pause"]),
+        "spec": helper_pods.pod_spec(helper_pods.AGNHOST_IMAGE, ["/agnhost", "pause"]),
     }
 
 
@@ -72,10 +72,10 @@ def deploy(context: ExperimentContext, webhook: str) -> None:
     *server_objects, configuration = manifests(webhook, certificate, key)
     for manifest in server_objects:
         helper_pods.create_object(rest, manifest)
-    helper_pods.create_pod(rest, webhook, ROLE, _server_spec(webhook))
+    helper_pods.create_pod(rest, webhook, POD_ROLE, _server_spec(webhook))
     rest.post(CONFIGURATIONS_PATH, configuration)
     for _ in attempts(READY_TIMEOUT_S, every_s=0.25):
-        if all("unwanted label" in try_admission(rest, REJECTED_LABELS) for _ in range(CONSECUTIVE_REJECTIONS)):
+        if all("unwanted label" in try_admission(rest, REJECTED_LABELS) for _ in range(REJECTIONS_UNTIL_READY)):
             return
     ready = ", ".join(helper_pods.ready_endpoints(rest, webhook)) or "none"
     raise ClusterError(
@@ -105,7 +105,7 @@ def _server_spec(webhook: str) -> dict[str, Any]:
     command = ["/agnhost", "webhook", "--tls-cert-file=/tls/tls.crt", "--tls-private-key-file=/tls/tls.key"]
     probe = {"httpGet": {"scheme": "HTTPS", "path": "/readyz", "port": PORT}, "periodSeconds": 1}
     spec = helper_pods.pod_spec(
-        helper_pods.AGNHOST,
+        helper_pods.AGNHOST_IMAGE,
         [*command, f"--port={PORT}"],
         readinessProbe=probe,
         volumeMounts=[{"name": "tls", "mountPath": "/tls", "readOnly": True}],

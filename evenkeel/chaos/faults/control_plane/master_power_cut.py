@@ -17,8 +17,8 @@ from evenkeel.safety.rollback import Rollback
 class ControlPlanePowerCut(Fault):
     """A control-plane node loses power.
 
-    Target leader is the node of etcd's leader, with any other leaders on it. Target follower is another control-plane
-    node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
+    The target `leader` is the node of etcd's leader, with any other leaders on it. The target `follower` is another
+    control-plane node. Reads must continue, writes resume, leaders be replaced, and the node rejoin.
     """
 
     id = "F-10"
@@ -29,7 +29,7 @@ class ControlPlanePowerCut(Fault):
     )
     disruption = node_failures.SOAK_SAFE_DISRUPTION
     timing = Timing(observe_s=(8, 90))
-    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_detected))
+    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

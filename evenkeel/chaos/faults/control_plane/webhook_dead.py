@@ -23,13 +23,13 @@ from evenkeel.chaos.result import Check
 from evenkeel.prober.config import Target
 from evenkeel.safety.rollback import Rollback, rollback
 
-POD_CREATE = "pod-create"  # the name and kind of the probe target
+POD_CREATE_PROBE = "pod-create"  # the name and kind of the probe target
 ENDPOINT_PROPAGATION_S = 2.0  # until every API server knows that the webhook has no endpoint
 
 
 def deploy_webhook(context: ExperimentContext, victim: Victim) -> None:
     """Deploy the webhook that the fault hits."""
-    context.cluster.load_images([helper_pods.AGNHOST])
+    context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
     helper_webhook.deploy(context, victim.name)
 
 
@@ -38,8 +38,8 @@ def pod_creation_targets(context: ExperimentContext) -> list[Target]:
     return [
         context.api_target(
             f"{helper_pods.PODS_PATH}?dryRun=All",
-            name=POD_CREATE,
-            kind=POD_CREATE,
+            name=POD_CREATE_PROBE,
+            kind=POD_CREATE_PROBE,
             method="POST",
             headers={"Content-Type": "application/json"},
             body=msgspec.json.encode(helper_webhook.dry_run_pod()).decode(),
@@ -51,7 +51,10 @@ def pod_creation_targets(context: ExperimentContext) -> list[Target]:
 
 def check_admission(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
     """Check that no pod was admitted while the webhook was down, and that admission resumed soon after the rollback."""
-    return [record.check_rejected(POD_CREATE, propagation_s=ENDPOINT_PROPAGATION_S), record.check_recovery(POD_CREATE)]
+    return [
+        record.check_rejected(POD_CREATE_PROBE, propagation_s=ENDPOINT_PROPAGATION_S),
+        record.check_recovery(POD_CREATE_PROBE),
+    ]
 
 
 class WebhookDead(Fault):
@@ -65,7 +68,7 @@ class WebhookDead(Fault):
     title = "kill the server of an admission webhook"
     targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
     requirements = Requirements(permissions=helper_webhook.PERMISSIONS, setup=deploy_webhook)
-    disruption = Disruption(stopped_probes={POD_CREATE}, soak_safe=True)
+    disruption = Disruption(stopped_probes={POD_CREATE_PROBE}, soak_safe=True)
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)
     checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), AfterRollback(check_admission))

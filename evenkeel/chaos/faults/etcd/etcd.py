@@ -20,18 +20,18 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import StreamError
 from evenkeel.safety.preflight import Permission
 
-CERTIFICATES = "/etc/kubernetes/pki/etcd"
-ETCDCTL = (
+CERTIFICATE_DIRECTORY = "/etc/kubernetes/pki/etcd"
+ETCDCTL_COMMAND = (
     "etcdctl",
     "--command-timeout=2s",
     "--endpoints=https://127.0.0.1:2379",
-    f"--cacert={CERTIFICATES}/ca.crt",
-    f"--cert={CERTIFICATES}/server.crt",
-    f"--key={CERTIFICATES}/server.key",
+    f"--cacert={CERTIFICATE_DIRECTORY}/ca.crt",
+    f"--cert={CERTIFICATE_DIRECTORY}/server.crt",
+    f"--key={CERTIFICATE_DIRECTORY}/server.key",
     "--write-out=json",
 )
 EXEC_TIMEOUT_S = 4.0
-NONE = "none"
+ABSENT_EVIDENCE = "none"
 """The value in evidence for a leader, process or directory that does not exist."""
 PERMISSION = Permission("create", "pods/exec", namespace="kube-system")
 
@@ -72,7 +72,9 @@ class _Members(msgspec.Struct):
 class Leadership(msgspec.Struct, frozen=True):
     """The leader of etcd and the Raft term, as one member reports them."""
 
-    leader: str  # the member's name, which is its node's name in kubeadm clusters; `NONE` if there is no leader
+    leader: (
+        str  # the member's name, which is its node's name in kubeadm clusters; `ABSENT_EVIDENCE` if there is no leader
+    )
     term: int
 
 
@@ -90,7 +92,7 @@ def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leade
 
     def query(pod: Pod) -> Leadership:
         reported = read_leadership(partial(_etcdctl_in_pod, context, pod))
-        if reported.leader == NONE:
+        if reported.leader == ABSENT_EVIDENCE:
             raise EtcdUnavailableError(f"{pod.name} knows no leader at the moment")
         return reported
 
@@ -116,7 +118,7 @@ def read_leadership(etcdctl: Etcdctl) -> Leadership:
     """Return the leader and the term that one member reports."""
     status = read_status(etcdctl)
     names = {member.id: member.name for member in read_members(etcdctl)} if status.leader else {}
-    return Leadership(names.get(status.leader, NONE), status.term)
+    return Leadership(names.get(status.leader, ABSENT_EVIDENCE), status.term)
 
 
 def read_status(etcdctl: Etcdctl) -> Status:
@@ -160,7 +162,7 @@ def leader_left(before: Evidence, after: Evidence, nodes: Collection[str]) -> bo
 def _etcdctl_in_pod(context: ExperimentContext, pod: Pod, *command: str) -> Any:
     try:
         _, stdout, stderr = pod_stream.run(
-            context.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL, *command], timeout_s=EXEC_TIMEOUT_S
+            context.rest.client, pod.namespace, pod.name, "etcd", [*ETCDCTL_COMMAND, *command], timeout_s=EXEC_TIMEOUT_S
         )
     except StreamError as error:
         raise EtcdUnavailableError(f"{pod.name}: {error}") from error

@@ -13,7 +13,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE, EtcdUnavailableError
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
 from evenkeel.chaos.faults.requirements import Requirements
@@ -24,11 +24,11 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 
-KEY_PREFIX = "/evenkeel-filler/"
+FILLER_KEY_PREFIX = "/evenkeel-filler/"
 MEBIBYTE = 1 << 20
-HEADROOM_BYTES = 8 * MEBIBYTE  # so that normal growth does not raise the alarm before the filling starts
+QUOTA_HEADROOM_BYTES = 8 * MEBIBYTE  # so that normal growth does not raise the alarm before the filling starts
 MAX_FILL_BYTES = 24 * MEBIBYTE
-VALUE_BYTES = 1000 * 1024  # etcd limits a request to 1.5 MiB by default
+FILLER_VALUE_BYTES = 1000 * 1024  # etcd limits a request to 1.5 MiB by default
 PUT_TIMEOUT_S = 15.0  # every member writes the value, and they may share one disk
 
 
@@ -53,7 +53,7 @@ class EtcdFull(Fault):
     id = "F-16"
     title = "fill etcd up to its quota"
     targets = {"follower": "through a follower", "leader": "through the leader"}
-    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         safeguards=(members.require_quorum,),
         total_loss="every write of the cluster: nothing can be changed until etcd has free space again",
@@ -68,13 +68,13 @@ class EtcdFull(Fault):
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         cluster = context.cluster
         node = victim.node
-        quota = members.member_status(cluster, node).database_bytes + HEADROOM_BYTES
+        quota = members.member_status(cluster, node).database_bytes + QUOTA_HEADROOM_BYTES
         old_pid = members.pid(cluster, node)
         original = node_files.read_original(cluster, node, ETCD_MANIFEST)
         manifest = static_pods.with_flag(original, "quota-backend-bytes", str(quota))
         static_pods.restart_etcd(cluster, node, lambda: node_files.replace_file(cluster, node, ETCD_MANIFEST, manifest))
         members.wait_for_restart(cluster, node, old_pid)
-        for number in range(MAX_FILL_BYTES // VALUE_BYTES):
+        for number in range(MAX_FILL_BYTES // FILLER_VALUE_BYTES):
             if not _put_filler(cluster, node, number):
                 return
         raise ClusterError(
@@ -82,7 +82,7 @@ class EtcdFull(Fault):
         )
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        return {"etcd alarms": ", ".join(alarms(context.cluster)) or NONE}
+        return {"etcd alarms": ", ".join(alarms(context.cluster)) or ABSENT_EVIDENCE}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return "NOSPACE" not in before["etcd alarms"] and "NOSPACE" in after["etcd alarms"]
@@ -110,7 +110,7 @@ def alarms(cluster: Cluster) -> list[str]:
 
 def _put_filler(cluster: Cluster, node: str, number: int) -> bool:
     """Write one large key. Return False if the database is full."""
-    put = f"head -c {VALUE_BYTES} /dev/zero | tr '\\0' x | etcdctl \"$@\" put {KEY_PREFIX}{number}"
+    put = f"head -c {FILLER_VALUE_BYTES} /dev/zero | tr '\\0' x | etcdctl \"$@\" put {FILLER_KEY_PREFIX}{number}"
     result = cluster.exec(
         node, ["sh", "-c", put, "-", *members.ETCDCTL_FLAGS, f"--command-timeout={PUT_TIMEOUT_S:.0f}s"]
     )
@@ -137,11 +137,11 @@ def free_space(cluster: Cluster, node: str) -> None:
         static_pods.restart_etcd(cluster, node, lambda: node_files.restore_backup(cluster, node, ETCD_MANIFEST))
         members.wait_for_restart(cluster, node, old_pid)
     if remaining := alarms(cluster):
-        raise RollbackError(f"etcd still raises {', '.join(remaining)}; see `etcdctl alarm list` on {node}")
+        raise RollbackError(f"etcd alarms {', '.join(remaining)} are still active; see `etcdctl alarm list` on {node}")
 
 
 def _delete_filler(cluster: Cluster, node: str) -> None:
-    revision = members.etcdctl_json(cluster, node, "del", KEY_PREFIX, "--prefix")["header"]["revision"]
+    revision = members.etcdctl_json(cluster, node, "del", FILLER_KEY_PREFIX, "--prefix")["header"]["revision"]
     # An earlier attempt may have compacted this revision, and a member may be off. If the database is still full, the
     # alarm comes back and is reported.
     with suppress(EtcdUnavailableError):

@@ -6,7 +6,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import restarts, static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observation import Observation, Step
@@ -18,7 +18,7 @@ from evenkeel.clusters.cluster import Capability
 
 def election_steps(observation: Observation) -> list[Step]:
     """Return the step in which etcd elects a leader. It is required if the victim was the leader."""
-    poller = members.LEADER_POLLER if observation.victim.leader_of else ""
+    poller = members.LEADER_POLLER_NAME if observation.victim.leader_of else ""
     elected = members.election_time(observation)
     return [Step("acted", elected, "takeover", "etcd has elected a leader", subject="etcd", poller=poller)]
 
@@ -52,5 +52,5 @@ class EtcdMemberKill(Fault):
         """Return whether the process changed and, if it was the leader, there is a leader in a later term."""
         process = f"etcd's process on {victim.node}"
         was_leader = before["etcd leader"] == victim.node
-        elected = after["etcd leader"] != NONE and after["etcd term"] > before["etcd term"]
+        elected = after["etcd leader"] != ABSENT_EVIDENCE and after["etcd term"] > before["etcd term"]
         return bool(after[process] != before[process] and (elected or not was_leader))

@@ -27,7 +27,7 @@ class EtcdMemberLoss(Fault):
     id = "F-14"
     title = "lose a member of etcd permanently"
     targets = {"follower": "a follower", "leader": "the leader"}
-    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(safeguards=(members.require_quorum,))
     timing = Timing(observe_s=(5, 20), healthy_within_s=240)
     checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced))

@@ -8,7 +8,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.requirements import Requirements
@@ -43,7 +43,7 @@ class EtcdQuorumLoss(Fault):
     id = "F-15"
     title = "break etcd's quorum"
     targets = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
-    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         total_loss="etcd's quorum: nothing can be written, started, moved or repaired until the rollback",
         stopped_probes={"api-read", "api-write"},
@@ -71,7 +71,7 @@ class EtcdQuorumLoss(Fault):
         return {"etcd leader": leader, **{f"etcd's process on {node}": pid for node, pid in pids.items()}}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return all_changed(before, after, to=[NONE])
+        return all_changed(before, after, to=[ABSENT_EVIDENCE])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         text = f"start etcd on {', '.join(victim.nodes)} again"
@@ -80,11 +80,11 @@ class EtcdQuorumLoss(Fault):
 
 def stop_members(cluster: Cluster, nodes: Sequence[str]) -> None:
     """Kill the etcd members on these nodes at the same time, and prevent their restart."""
-    run_concurrently(lambda node: static_pods.keep_down(cluster, node, service=static_pods.RUNTIME), nodes)
+    run_concurrently(lambda node: static_pods.keep_down(cluster, node, service=static_pods.CONTAINER_RUNTIME), nodes)
     run_concurrently(lambda node: static_pods.kill_until_gone(cluster, node, "etcd"), nodes)
 
 
 @rollback_action("start-etcd-members")
 def start_members(cluster: Cluster, nodes: Sequence[str]) -> None:
     """Start the container runtime on these nodes, so that their kubelets restart the etcd members."""
-    run_concurrently(lambda node: cluster.start_service(node, static_pods.RUNTIME), nodes)
+    run_concurrently(lambda node: cluster.start_service(node, static_pods.CONTAINER_RUNTIME), nodes)

@@ -16,7 +16,7 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
-from evenkeel.chaos.faults.etcd.etcd import NONE
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage, start_members, stop_members
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback
@@ -53,7 +53,7 @@ class EtcdRestore(Fault):
     id = "F-33"
     title = "lose all of etcd's data"
     targets = {"all": "every member, after a snapshot"}
-    requirements = Requirements(capabilities=static_pods.CAPABILITIES)
+    requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         total_loss="all of etcd's data: the whole cluster's state goes back to a snapshot",
         stopped_probes={"api-read", "api-write"},
@@ -63,7 +63,11 @@ class EtcdRestore(Fault):
     checks = (AfterRollback(check_restored), AfterRollback(check_api_outage))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token."""
+        """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token.
+
+        Raises:
+            NoVictimError: etcd's members do not match the running control-plane nodes.
+        """
         leader = members.leader_node(context.cluster)
         running = members.running_control_planes(context.cluster)
         nodes = sorted(member.name for member in members.member_list(context.cluster, leader))
@@ -96,7 +100,7 @@ class EtcdRestore(Fault):
         return {f"data of etcd on {node}": inode for node, inode in inodes.items()}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return all_changed(before, after, to=[NONE])
+        return all_changed(before, after, to=[ABSENT_EVIDENCE])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         source, token = victim.tag.split()
@@ -126,7 +130,7 @@ def restore(cluster: Cluster, peers: Mapping[str, Sequence[str]], source: str, t
     if without_data == nodes and cluster.exec(source, ["etcdutl", "snapshot", "status", snapshot]).returncode == 0:
         _copy_snapshot(cluster, source, snapshot, [node for node in nodes if node != source])
         run_concurrently(lambda node: _restore_member(cluster, node, snapshot, peers, token), nodes)
-        if all(members.pid(cluster, node) == NONE for node in nodes):
+        if all(members.pid(cluster, node) == ABSENT_EVIDENCE for node in nodes):
             for program in CACHING_COMPONENTS:  # the kubelets restart them
                 run_concurrently(partial(cluster.kill, process=program), nodes)
     elif without_data:
@@ -147,7 +151,7 @@ def _copy_snapshot(cluster: Cluster, source: str, path: str, destinations: Seque
 
 def _restore_member(cluster: Cluster, node: str, snapshot: str, peers: Mapping[str, Sequence[str]], token: str) -> None:
     """Restore a member that has no data. All members need the same token, from which etcd derives the ids."""
-    if member_replacement.data_inode(cluster, node) != NONE:
+    if member_replacement.data_inode(cluster, node) != ABSENT_EVIDENCE:
         return
     data = member_replacement.data_directory(cluster, node)
     staged = f"{data}.evenkeel-new"

@@ -16,7 +16,7 @@ from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.etcd import members
-from evenkeel.chaos.faults.etcd.etcd import NONE, EtcdUnavailableError
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.static_pods import API_SERVER, ETCD_MANIFEST
@@ -52,7 +52,7 @@ def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the id under which the other members list the member on the victim's node."""
     listed = list_members(context.cluster, victim.node)
     ids = [m.hex_id for m in listed if set(victim.addresses) & set(m.peers) or m.name == victim.node]
-    return {f"member id of etcd on {victim.node}": ", ".join(ids) or NONE}
+    return {f"member id of etcd on {victim.node}": ", ".join(ids) or ABSENT_EVIDENCE}
 
 
 def check_replaced(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
@@ -87,9 +87,9 @@ def moved_data_directory(data: str) -> str:
 
 
 def data_inode(cluster: Cluster, node: str) -> str:
-    """Return the inode number of a member's data directory as text; `NONE` if it has no data."""
+    """Return the inode number of a member's data directory as text; `ABSENT_EVIDENCE` if it has no data."""
     result = cluster.exec(node, ["stat", "-c", "%i", f"{data_directory(cluster, node)}/member"])
-    return result.stdout.strip() if result.returncode == 0 else NONE
+    return result.stdout.strip() if result.returncode == 0 else ABSENT_EVIDENCE
 
 
 def move_data_away(cluster: Cluster, node: str) -> None:
@@ -204,7 +204,7 @@ def promote(cluster: Cluster, node: str, member: Member) -> None:
             problem = str(error)
     else:
         raise RollbackError(
-            f"the new member of etcd on {node} does not vote after {JOIN_TIMEOUT_S:.0f} s: {problem[-300:]}"
+            f"the new member of etcd on {node} is not a voting member after {JOIN_TIMEOUT_S:.0f} s: {problem[-300:]}"
         )
     _restart_unless_serving(cluster, node)
 

@@ -15,18 +15,18 @@ import msgspec
 from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.etcd.etcd import ETCDCTL, NONE, EtcdUnavailableError, Leadership, Status
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, ETCDCTL_COMMAND, EtcdUnavailableError, Leadership, Status
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Poller
 from evenkeel.clusters.cluster import CONTROL_PLANE, Cluster, ClusterError, Unsupported
-from evenkeel.safety.preflight import Refusal, quorum
+from evenkeel.safety.preflight import Refusal, require_etcd_quorum
 from evenkeel.timing.waiting import attempts
 
-LEADER_SUBJECT = "etcd/leader"
-LEADER_POLLER = "etcd-leader"
+LEADER_OBSERVATION_KEY = "etcd/leader"
+LEADER_POLLER_NAME = "etcd-leader"
 COMMAND_TIMEOUT_S = 10.0
-ETCDCTL_FLAGS = ETCDCTL[1:]
+ETCDCTL_FLAGS = ETCDCTL_COMMAND[1:]
 RESTART_TIMEOUT_S = 60.0
 
 T = TypeVar("T")
@@ -58,7 +58,7 @@ def select_pod(context: ExperimentContext, target: str) -> Victim:
 
 def require_quorum(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal if etcd would lose its quorum without the members on the victim's nodes."""
-    return quorum(context.cluster_state(), victim.nodes)
+    return require_etcd_quorum(context.cluster_state(), victim.nodes)
 
 
 def running_control_planes(cluster: Cluster) -> list[str]:
@@ -86,7 +86,7 @@ def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMA
         EtcdUnavailableError: The command failed or timed out.
     """
     try:
-        result = cluster.exec(node, [*ETCDCTL, *command], timeout_s=timeout_s)
+        result = cluster.exec(node, [*ETCDCTL_COMMAND, *command], timeout_s=timeout_s)
     except (ClusterError, Unsupported) as error:
         raise EtcdUnavailableError(f"{node}: {error}") from error
     if result.returncode:
@@ -135,15 +135,15 @@ def leader_node(cluster: Cluster) -> str:
         EtcdUnavailableError: etcd has no leader.
     """
     leader = leadership(cluster).leader
-    if leader == NONE:
+    if leader == ABSENT_EVIDENCE:
         raise EtcdUnavailableError("etcd has no leader at the moment; wait for an election")
     return leader
 
 
 def pid(cluster: Cluster, node: str, program: str = "etcd") -> str:
-    """Return the process id of a program in the node's PID namespace, as text; `NONE` if it does not run."""
+    """Return the process id of a program in the node's PID namespace, as text; `ABSENT_EVIDENCE` if it does not run."""
     result = cluster.exec(node, ["sh", "-c", 'grep -slx "$1" /proc/[0-9]*/comm', "-", program[:15]])
-    return " ".join(path.split("/")[2] for path in result.stdout.split()) or NONE
+    return " ".join(path.split("/")[2] for path in result.stdout.split()) or ABSENT_EVIDENCE
 
 
 def wait_for_restart(cluster: Cluster, node: str, old_pid: str) -> None:
@@ -154,7 +154,7 @@ def wait_for_restart(cluster: Cluster, node: str, old_pid: str) -> None:
     """
     problem = "its process is still the old one"
     for _ in attempts(RESTART_TIMEOUT_S, every_s=0.2):
-        if pid(cluster, node) not in (old_pid, NONE):
+        if pid(cluster, node) not in (old_pid, ABSENT_EVIDENCE):
             try:
                 if member_status(cluster, node).leader:
                     return
@@ -165,7 +165,10 @@ def wait_for_restart(cluster: Cluster, node: str, old_pid: str) -> None:
 
 
 def leader_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the `LeaderTerm`. It prefers to query a follower, because the leader is the likely victim."""
+    """Return a poller for the `LeaderTerm`. It prefers to query a follower, because the leader is the likely victim.
+
+    Each poll raises `EtcdUnavailableError` if no member responds.
+    """
     nodes = deque(running_control_planes(context.cluster))
 
     def poll() -> Mapping[str, Any]:
@@ -177,16 +180,19 @@ def leader_poller(context: ExperimentContext) -> Poller:
                 continue
             if status.leader == status.header.member_id:
                 nodes.rotate(-1)
-            return {LEADER_SUBJECT: LeaderTerm(status.leader, status.term)}
+            return {LEADER_OBSERVATION_KEY: LeaderTerm(status.leader, status.term)}
         raise EtcdUnavailableError("no etcd member responds")
 
-    return Poller(LEADER_POLLER, poll)
+    return Poller(LEADER_POLLER_NAME, poll)
 
 
 def election_time(observation: Observation) -> float | None:
-    """Return when a leader of a later term than at the injection was first observed, or None.
+    """Return when a new leader was first observed after the injection, in seconds, or None.
 
-    It may be the same member, because one that restarts quickly enough can be elected again.
+    A leader is new if its term is later. It may be the same member, because one that restarts quickly enough can be
+    elected again.
     """
-    changes = observation.changes_to(LEADER_SUBJECT)
-    return observation.first_time(LEADER_SUBJECT, lambda state: state.leader and state.term > changes[0].old.term)
+    changes = observation.changes_to(LEADER_OBSERVATION_KEY)
+    return observation.first_time(
+        LEADER_OBSERVATION_KEY, lambda state: state.leader and state.term > changes[0].old.term
+    )

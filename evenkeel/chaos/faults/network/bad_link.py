@@ -27,7 +27,7 @@ IMPAIRMENTS: Mapping[str, Netem] = {
     "latency": Netem(delay_ms=100, jitter_ms=20),
     "corruption": Netem(corrupt_percent=2),
 }
-MIN_PACKETS = 20  # fewer say nothing about a percentage
+MIN_PACKETS_TO_EVALUATE = 20  # fewer say nothing about a percentage
 
 
 def check_errors_and_latency(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
@@ -91,7 +91,7 @@ class BadLink(Fault):
         """Return whether enough packets passed through the impairment, and it affected some of them."""
         affected = [after[key] for key in ("lost", "corrupted", "delayed", "held back") if key in after]
         total = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
-        return total >= MIN_PACKETS and (not affected or any(affected))
+        return total >= MIN_PACKETS_TO_EVALUATE and (not affected or any(affected))
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         text = f"remove the impairment from the link of {victim.node}"

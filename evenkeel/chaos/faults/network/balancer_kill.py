@@ -15,9 +15,9 @@ from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.safety.preflight import Refusal
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-VIP_SUBJECT = "balanced-address"
-MACHINE = "Balancer"
-PROCESS = "Proxy"
+VIP_OBSERVATION_KEY = "balanced-address"
+MACHINE_VICTIM_KIND = "Balancer"
+PROCESS_VICTIM_KIND = "Proxy"
 POLL_INTERVAL_S = 0.1
 
 
@@ -32,15 +32,21 @@ def require_standby(context: ExperimentContext, victim: Victim) -> list[Refusal]
 
 def vip_poller(context: ExperimentContext) -> Poller:
     """Return a poller for the names of the load balancers that hold the virtual IP."""
-    return Poller(VIP_SUBJECT, lambda: {VIP_SUBJECT: tuple(context.cluster.active_balancers())}, POLL_INTERVAL_S)
+    return Poller(
+        VIP_OBSERVATION_KEY, lambda: {VIP_OBSERVATION_KEY: tuple(context.cluster.active_balancers())}, POLL_INTERVAL_S
+    )
 
 
 def failover_steps(observation: Observation) -> list[Step]:
     """Return the required step in which only other load balancers than the victim hold the virtual IP."""
-    changes = observation.changes_to(VIP_SUBJECT)
+    changes = observation.changes_to(VIP_OBSERVATION_KEY)
     failover = next((c for c in changes if c.new and observation.victim.name not in c.new), None)
     text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
-    return [Step("acted", failover.at if failover else None, "takeover", text, subject="balancer", poller=VIP_SUBJECT)]
+    return [
+        Step(
+            "acted", failover.at if failover else None, "takeover", text, subject="balancer", poller=VIP_OBSERVATION_KEY
+        )
+    ]
 
 
 class BalancerKill(Fault):
@@ -69,17 +75,21 @@ class BalancerKill(Fault):
                 f"the virtual IP of {context.cluster.name} is held by {holders or 'no load balancer'}; wait until "
                 "exactly one holds it"
             )
-        kind = MACHINE if target == "machine" else PROCESS
+        kind = MACHINE_VICTIM_KIND if target == "machine" else PROCESS_VICTIM_KIND
         return Victim(kind, holders[0], nodes=(holders[0],), reason="holds the virtual IP")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        context.cluster.stop_balancer(victim.name, whole=victim.kind == MACHINE)
+        context.cluster.stop_balancer(victim.name, whole=victim.kind == MACHINE_VICTIM_KIND)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the victim's state. The failover is not evidence, because it is what the experiment tests."""
         balancer = next(b for b in context.cluster.balancers() if b.name == victim.name)
         proxy_state = "runs" if balancer.serves else "dead"
-        return {f"{victim.kind.lower()} {victim.name}": balancer.power if victim.kind == MACHINE else proxy_state}
+        return {
+            f"{victim.kind.lower()} {victim.name}": balancer.power
+            if victim.kind == MACHINE_VICTIM_KIND
+            else proxy_state
+        }
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         return rollback(start_balancer, f"start {victim.name} again", context.cluster, {"balancer": victim.name})

@@ -18,13 +18,17 @@ def require_all_ready(context: ExperimentContext, victim: Victim) -> list[Refusa
     """Return a refusal if a CoreDNS pod that is not terminating is not Ready."""
     pods = pod_deletion.system_pods(context, SELECTOR)
     not_ready = [pod.name for pod in pods if not pod.ready and not pod.metadata.deletion_timestamp]
-    return [Refusal(f"Pod {name}", "not Ready", "DNS is already degraded: wait for it") for name in not_ready[:1]]
+    return [
+        Refusal(f"Pod {name}", "not Ready", "DNS is already degraded: retry when the pod is Ready")
+        for name in not_ready[:1]
+    ]
 
 
 class CorednsKill(Fault):
     """CoreDNS is killed.
 
-    Target one kills one of its pods, and target all kills all at once. DNS is probed from inside the cluster meanwhile.
+    The target `one` kills one of its pods, and the target `all` kills all at once. DNS is probed from inside the
+    cluster meanwhile.
     """
 
     id = "F-19"

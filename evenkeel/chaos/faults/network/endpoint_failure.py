@@ -28,7 +28,7 @@ from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.clusters.nodes.partition import nft_chain, nft_table_script
 from evenkeel.confidentiality.redact import address
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 NFT_TABLE = "inet evenkeel_endpoint"
@@ -39,9 +39,9 @@ NFT_ACTIONS: Mapping[str, str] = {
 }
 """The nftables statement for packets to the pod, by target."""
 FAILURE_DURATION_S = 15.0
-RESPONDING_PODS = "answering"  # the name and the subject of the poller
+RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the subject of the poller
 REQUESTS_PER_POLL = 4
-MIN_REQUESTS = 20  # fewer say nothing about a percentage
+MIN_REQUESTS_TO_EVALUATE = 20  # fewer say nothing about a percentage
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
@@ -56,7 +56,10 @@ def why_not_applicable(context: ExperimentContext) -> str:
 
 def responding_pods_poller(context: ExperimentContext) -> Poller:
     """Return a poller for the names of the pods that respond at the application's external address."""
-    return Poller(RESPONDING_PODS, lambda: {RESPONDING_PODS: _responding_pods(context.external_url)})
+    return Poller(
+        RESPONDING_PODS_OBSERVATION_KEY,
+        lambda: {RESPONDING_PODS_OBSERVATION_KEY: _responding_pods(context.external_url)},
+    )
 
 
 def readmission_steps(observation: Observation) -> list[Step]:
@@ -66,7 +69,7 @@ def readmission_steps(observation: Observation) -> list[Step]:
     """
     pod = observation.victim.name
     failure_end = observation.injected + FAILURE_DURATION_S
-    polls = [(c.at, c.new) for c in observation.changes if c.subject == RESPONDING_PODS and c.new]
+    polls = [(c.at, c.new) for c in observation.changes if c.subject == RESPONDING_PODS_OBSERVATION_KEY and c.new]
     identifiable = any(pod in names for at, names in polls if at <= observation.injected)
     readmitted = next((at for at, names in polls if at > failure_end and pod in names), None)
     return [
@@ -75,7 +78,7 @@ def readmission_steps(observation: Observation) -> list[Step]:
             readmitted,
             "endpoint-taken-back",
             f"{pod} responds to clients again",
-            poller=RESPONDING_PODS if identifiable else "",
+            poller=RESPONDING_PODS_OBSERVATION_KEY if identifiable else "",
             objective="taken-back",
             since=failure_end,
             transient=True,
@@ -90,18 +93,21 @@ def check_external_clients(context: ExperimentContext, victim: Victim, record: I
 
 
 def check_ejected(target: str, record: InjectionRecord) -> Check:
-    """Check that few requests to a probe target failed after the time limit for ejecting the endpoint."""
+    """Check the share of requests to a probe target that failed after the time limit for ejecting the endpoint.
+
+    The threshold is the limit `failed-percent`, and the time limit is `taken-out`.
+    """
     limit_s = record.limit("taken-out")
     max_percent = record.limit("failed-percent")
     name = f"{target}-taken-out"
-    failure_end = min(record.in_place, record.injected + FAILURE_DURATION_S)
+    failure_end = min(record.injection_finished, record.injected + FAILURE_DURATION_S)
     samples = record.sent(target, record.injected + limit_s, failure_end)
     failed = sum(not sample.ok for sample in samples)
     message = (
         f"{failed} of {len(samples)} requests to {target} failed later than {limit_s:g} s after the endpoint began to "
         "fail"
     )
-    if len(samples) < MIN_REQUESTS:
+    if len(samples) < MIN_REQUESTS_TO_EVALUATE:
         return checked(name, None, f"{message}: too few to evaluate")
     return checked(name, 100 * failed <= max_percent * len(samples), f"{message}, allowed {max_percent:g} %")
 
@@ -122,7 +128,7 @@ class EndpointFailure(Fault):
     }
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
-        permissions=(Permission("get", "pods", "", APP),),
+        permissions=(Permission("get", "pods", "", APP_NAMESPACE),),
         why_not_applicable=why_not_applicable,
     )
     timing = Timing(observe_s=(20, 75))
@@ -168,7 +174,10 @@ def _responding_pods(url: str) -> frozenset[str]:
                 hostnames.add(response.read(253).decode(errors="replace").strip())
     except (OSError, ValueError) as error:
         if not hostnames:
-            raise RestError(f"{address(url)} does not say which pod responds: {error}") from error
+            raise RestError(
+                f"cannot tell which pod served {address(url)}: {error}; "
+                "the application must return its pod name at /hostname"
+            ) from error
     return frozenset(hostnames)
 
 

@@ -20,8 +20,8 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import Capability, Cluster, Direction
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-LINK = "Link"  # the kind of victim for one node whose network link goes down
-DIRECTIONS: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
+LINK_VICTIM_KIND = "Link"  # the kind of victim for one node whose network link goes down
+DIRECTION_BY_VICTIM_KIND: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
 
 
 class Partition(Fault):
@@ -45,12 +45,12 @@ class Partition(Fault):
     )
     disruption = node_failures.DISRUPTION
     timing = Timing(observe_s=(8, 120), healthy_within_s=60, settle_s=12)
-    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_detected))
+    observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == "worker":
-            return msgspec.structs.replace(node_failures.busiest_worker(context), kind=LINK)
+            return msgspec.structs.replace(node_failures.busiest_worker(context), kind=LINK_VICTIM_KIND)
         node = node_failures.control_plane_node(context, leads_etcd=target != "minority-master")
         if target == "halves":
             return node_failures.nodes_with_leaders(
@@ -59,17 +59,17 @@ class Partition(Fault):
         return msgspec.structs.replace(node, kind="Inbound" if target == "one-way" else "Network")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.kind == LINK:
+        if victim.kind == LINK_VICTIM_KIND:
             context.cluster.link_down(victim.node)
         else:
-            context.cluster.isolate(victim.nodes, DIRECTIONS[victim.kind])
+            context.cluster.isolate(victim.nodes, DIRECTION_BY_VICTIM_KIND[victim.kind])
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the state of a link, or the number of dropped packets and etcd's leader.
 
         Only etcd members outside the partition are queried, because a query to an isolated one would hang.
         """
-        if victim.kind == LINK:
+        if victim.kind == LINK_VICTIM_KIND:
             return link_evidence(context, victim)
         return {
             _dropped_key(victim): context.cluster.dropped_packets(),
@@ -78,13 +78,13 @@ class Partition(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the link is down, or packets were dropped and an isolated etcd leader was replaced."""
-        if victim.kind == LINK:
+        if victim.kind == LINK_VICTIM_KIND:
             return all_changed(before, after)
         dropped = _dropped_key(victim)
         return after[dropped] > before[dropped] and etcd.leader_left(before, after, victim.nodes)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        if victim.kind == LINK:
+        if victim.kind == LINK_VICTIM_KIND:
             return link_up_rollback(context, victim)
         return rollback(remove_partition, f"reconnect {victim.name} to the other nodes", context.cluster)
 

@@ -28,9 +28,9 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-TOLERANCE_S = 30  # a reported time is as old as the last renewal, or as a slow response
+OFFSET_TOLERANCE_S = 30  # a reported time is as old as the last renewal, or as a slow response
 CONTROLLER_MANAGER, SCHEDULER = elections.ELECTED_COMPONENTS
-SKEWS: Mapping[str, tuple[str, int]] = {
+SKEW_BY_TARGET: Mapping[str, tuple[str, int]] = {
     "leader-ahead": (CONTROLLER_MANAGER, 3600),
     "leader-behind": (CONTROLLER_MANAGER, -3600),
     "scheduler-ahead": (SCHEDULER, 3600),
@@ -71,13 +71,13 @@ class ClockSkew(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the target's process. Its `leader_of` is empty, because no takeover is expected."""
-        component, _ = SKEWS[target]
+        component, _ = SKEW_BY_TARGET[target]
         leader = elections.leader(context, CONTROLLER_MANAGER if component == API_SERVER else component)
         reason = f"{self.targets[target]}, on {leader.node}"
         return msgspec.structs.replace(leader, name=component, reason=reason, leader_of=(), target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        _, offset_s = SKEWS[victim.target]
+        _, offset_s = SKEW_BY_TARGET[victim.target]
         context.cluster.skew_clock(victim.node, victim.name, offset_s)
         if not any(context.cluster.clock_skew(victim.node, victim.name).values()):
             raise ClusterError(f"node {victim.node} runs no process {victim.name}; check where {victim.uid!r} runs")
@@ -94,10 +94,11 @@ class ClockSkew(Fault):
         return {f"seconds that the {source} is off": round((reported - datetime.now(UTC)).total_seconds())}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the same process had no offset before and has one of `SKEWS` now."""
+        """Return whether the same process had no offset before and has one of `SKEW_BY_TARGET` now."""
         keys = before.keys() & after.keys()
         return bool(keys) and all(
-            abs(before[key]) <= TOLERANCE_S and any(abs(after[key] - s) <= TOLERANCE_S for _, s in SKEWS.values())
+            abs(before[key]) <= OFFSET_TOLERANCE_S
+            and any(abs(after[key] - s) <= OFFSET_TOLERANCE_S for _, s in SKEW_BY_TARGET.values())
             for key in keys
         )
 

@@ -21,20 +21,20 @@ from evenkeel.safety.preflight import Permission
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.snapshot.views.leases import NODE_LEASE_NAMESPACE
 
-SERVICES = {"kubelet": "kubelet", "runtime": "containerd"}
+SYSTEMD_UNIT_BY_TARGET = {"kubelet": "kubelet", "runtime": "containerd"}
 KUBELET_TIMEOUT_S = 10.0
 
 
 def pods_replaced(observation: Observation) -> bool:
     """Return whether the application's pods on the victim's node have Ready replacements."""
-    return replacements.RESTORED in replacements.event_times(observation)
+    return replacements.REPLICAS_RESTORED_EVENT in replacements.event_times(observation)
 
 
 class KubeletStop(Fault):
     """A worker's kubelet or container runtime stops.
 
-    Its containers keep running, and clients must not be affected. Target kubelet stops the kubelet, and target runtime
-    the container runtime.
+    Its containers keep running, and clients must not be affected. The target `kubelet` stops the kubelet, and the
+    target `runtime` stops the container runtime.
     """
 
     id = "F-06"
@@ -58,7 +58,10 @@ class KubeletStop(Fault):
         """Return a service of the busiest worker. It has no replicas, because running pods need no replacement."""
         worker = node_failures.busiest_worker(context)
         return Victim(
-            "Service", SERVICES[target], nodes=worker.nodes, reason=f"of {worker.name}, which {worker.reason}"
+            "Service",
+            SYSTEMD_UNIT_BY_TARGET[target],
+            nodes=worker.nodes,
+            reason=f"of {worker.name}, which {worker.reason}",
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
@@ -66,7 +69,7 @@ class KubeletStop(Fault):
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return whether the kubelet renews its node's Lease, or whether it can list the runtime's pods."""
-        if victim.name == SERVICES["kubelet"]:
+        if victim.name == SYSTEMD_UNIT_BY_TARGET["kubelet"]:
             return {f"Lease {NODE_LEASE_NAMESPACE}/{victim.node}": _lease_state(context, victim.node)}
         return {f"running pods of {victim.node}": _runtime_state(context, victim.node)}
 

@@ -15,7 +15,7 @@ from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
 
-SUBJECT_PREFIX = "neighbour/"
+OBSERVATION_KEY_PREFIX = "neighbour/"
 POLLER_NAME = "neighbours"
 
 
@@ -39,7 +39,7 @@ def neighbour_poller(context: ExperimentContext) -> Poller:
     def poll() -> Mapping[str, Any]:
         states: dict[str, Any] = {"neighbours": ""}
         for pod in (pod for pods in pod_lists for pod in pods.read()):
-            states[f"{SUBJECT_PREFIX}{pod.namespace}/{pod.name}"] = Neighbour(
+            states[f"{OBSERVATION_KEY_PREFIX}{pod.namespace}/{pod.name}"] = Neighbour(
                 node=pod.spec.node_name, ready=pod.ready, restarts=pod.restarts, reason=pod.status.reason
             )
         return states
@@ -58,14 +58,17 @@ def count_on_node(context: ExperimentContext, node: str) -> int:
 
 
 def disruptions(observation: Observation) -> list[tuple[float, str]]:
-    """Return `(time, description)` for each deletion, eviction, restart or loss of readiness on the victim's node."""
+    """Return `(time in seconds, description)` for each disruption of a pod on the victim's node since the injection.
+
+    A pod is disrupted when it is deleted, evicted or restarted, or stops being Ready.
+    """
     events = []
     for change in observation.after_injection:
         old = change.old
         new = change.new
-        if not change.subject.startswith(SUBJECT_PREFIX) or old is None or old.node != observation.victim.node:
+        if not change.subject.startswith(OBSERVATION_KEY_PREFIX) or old is None or old.node != observation.victim.node:
             continue
-        pod = change.subject.removeprefix(SUBJECT_PREFIX)
+        pod = change.subject.removeprefix(OBSERVATION_KEY_PREFIX)
         if new is None:
             events.append((change.at, f"{pod} is gone"))
         elif new.reason and new.reason != old.reason:

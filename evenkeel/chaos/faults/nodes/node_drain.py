@@ -43,7 +43,7 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
 
 def node_emptied_steps(observation: Observation) -> list[Step]:
     """Return the optional step in which the last pod of the application leaves the node."""
-    emptied = replacements.event_times(observation).get(replacements.ALL_GONE)
+    emptied = replacements.event_times(observation).get(replacements.ALL_PODS_DELETED_EVENT)
     return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {observation.victim.node}")]
 
 

@@ -19,7 +19,7 @@ def require_unexhausted_budgets(context: ExperimentContext, victim: Victim) -> l
     The fault simulates an involuntary disruption, so it may exceed a budget, as a node failure would.
     """
     pods = context.app_pods()
-    return [] if app_pods.includes_all(victim, pods) else app_pods.exhausted_budgets(context, pods)
+    return [] if app_pods.includes_all_ready_pods(victim, pods) else app_pods.exhausted_budgets(context, pods)
 
 
 class NodePodsKill(Fault):

@@ -32,12 +32,12 @@ from evenkeel.safety.preflight import Permission
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.safety.run_namespace import NAMESPACE
 
-CPU = "cpu"
-MEMORY = "memory"
-DISK = "disk"
-INODES = "inodes"
-HOG = "hog"  # the role of the helper pod
-METRICS_API = "/apis/metrics.k8s.io/v1beta1"
+CPU_TARGET = "cpu"
+MEMORY_TARGET = "memory"
+DISK_TARGET = "disk"
+INODES_TARGET = "inodes"
+HOG_POD_ROLE = "hog"  # the role of the helper pod
+METRICS_API_PATH = "/apis/metrics.k8s.io/v1beta1"
 HOG_DURATION_S = 120  # the pod exits by itself, even if Evenkeel is killed
 MIN_CORES_USED = 0.2  # enough to verify the hog even if other pods need all remaining CPU
 TERMINATED_STATES = ("OOMKilled", "Evicted")
@@ -51,7 +51,7 @@ _LOG_LINES = 2_000 * HOG_DURATION_S  # exceeds the limit after about five second
 
 def provide_images(context: ExperimentContext, victim: Victim) -> None:
     """Make the hog's images available to the nodes."""
-    context.cluster.load_images([helper_pods.RESOURCE_CONSUMER, helper_pods.AGNHOST])
+    context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE, helper_pods.AGNHOST_IMAGE])
 
 
 def hog_steps(observation: Observation) -> list[Step]:
@@ -59,8 +59,8 @@ def hog_steps(observation: Observation) -> list[Step]:
     states = _hog_states(observation)
     victim = observation.victim
     terminated = next((at for at, state in states if state.startswith(TERMINATED_STATES)), None)
-    text = f"the {'kernel' if victim.target == MEMORY else 'kubelet'} terminated the hog"
-    poller = helper_pods.role_poller_name(HOG) if victim.target in (MEMORY, DISK) else ""
+    text = f"the {'kernel' if victim.target == MEMORY_TARGET else 'kubelet'} terminated the hog"
+    poller = helper_pods.role_poller_name(HOG_POD_ROLE) if victim.target in (MEMORY_TARGET, DISK_TARGET) else ""
     return [
         *(
             Step("detected", at, "hog-seen", f"{victim.tag}: {state}")
@@ -77,7 +77,7 @@ def check_isolation(observation: Observation) -> list[Check]:
     node = observation.victim.node
     pod_count = neighbours.count_on_node(observation.context, node)
     unharmed = neighbours.check_unharmed(neighbours.disruptions(observation), pod_count, node, observation.injected)
-    return [unharmed, check_cannot_start(observation)] if observation.victim.target == INODES else [unharmed]
+    return [unharmed, check_cannot_start(observation)] if observation.victim.target == INODES_TARGET else [unharmed]
 
 
 def check_cannot_start(observation: Observation) -> Check:
@@ -101,38 +101,42 @@ class ResourceHog(Fault):
     id = "F-21"
     title = "exhaust a worker's resources"
     targets = {
-        CPU: "one busy thread for each of the worker's cores",
-        MEMORY: f"a pod that allocates {_MEMORY_ALLOCATED} with a limit of {_MEMORY_LIMIT}",
-        DISK: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
-        INODES: "no inode is left for the container runtime's state",
+        CPU_TARGET: "one busy thread for each of the worker's cores",
+        MEMORY_TARGET: f"a pod that allocates {_MEMORY_ALLOCATED} with a limit of {_MEMORY_LIMIT}",
+        DISK_TARGET: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
+        INODES_TARGET: "no inode is left for the container runtime's state",
     }
     requirements = Requirements(
-        target_capabilities={INODES: {Capability.NODE_EXEC}},
+        target_capabilities={INODES_TARGET: {Capability.NODE_EXEC}},
         permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),
         setup=provide_images,
     )
     disruption = Disruption(soak_safe=True)
     timing = Timing(observe_s=(10, 90), verify_timeout_s=100.0)
-    observers = (Poll(partial(helper_pods.role_poller, role=HOG)), Poll(neighbours.neighbour_poller), Steps(hog_steps))
-    checks = (During(check_isolation, pollers=(neighbours.POLLER_NAME, helper_pods.role_poller_name(HOG))),)
+    observers = (
+        Poll(partial(helper_pods.role_poller, role=HOG_POD_ROLE)),
+        Poll(neighbours.neighbour_poller),
+        Steps(hog_steps),
+    )
+    checks = (During(check_isolation, pollers=(neighbours.POLLER_NAME, helper_pods.role_poller_name(HOG_POD_ROLE))),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == CPU:
+        if target == CPU_TARGET:
             _require_metrics(context)
         worker = node_failures.busiest_worker(context)
         reason = f"{self.targets[target]}; {worker.reason}"
-        pod_name = f"{HOG}-{target}-{secrets.token_hex(4)}"
+        pod_name = f"{HOG_POD_ROLE}-{target}-{secrets.token_hex(4)}"
         return msgspec.structs.replace(worker, reason=reason, target=target, tag=pod_name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.target == INODES:
+        if victim.target == INODES_TARGET:
             inodes.exhaust(context.cluster, victim.node, victim.tag)
-        helper_pods.create_pod(context.rest, victim.tag, HOG, _hog_spec(context, victim), victim.node)
+        helper_pods.create_pod(context.rest, victim.tag, HOG_POD_ROLE, _hog_spec(context, victim), victim.node)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == CPU:
+        if victim.target == CPU_TARGET:
             return {f"cores used by {victim.tag}": _cores_used(context, victim)}
-        if victim.target == INODES:
+        if victim.target == INODES_TARGET:
             free = inodes.free_inodes(context.cluster, victim.node)
             return {f"free inodes of {inodes.RUNTIME_DIRECTORY} on {victim.node}": free}
         return {f"pod {victim.tag}": helper_pods.pod_state(context.pod(NAMESPACE, victim.tag))}
@@ -140,16 +144,16 @@ class ResourceHog(Fault):
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         [old] = before.values()
         [new] = after.values()
-        if victim.target == CPU:
+        if victim.target == CPU_TARGET:
             return bool(new - old >= MIN_CORES_USED)
-        if victim.target == INODES:
+        if victim.target == INODES_TARGET:
             return bool(old > MAX_FREE_INODES >= new)
         return str(new).startswith(TERMINATED_STATES)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         arguments: dict[str, Any] = {"pod": victim.tag, "node": "", "total_inodes": 0}
         text = f"delete pod {victim.tag}"
-        if victim.target == INODES:
+        if victim.target == INODES_TARGET:
             arguments |= {"node": victim.node, "total_inodes": inodes.total_inodes(context.cluster, victim.node)}
             text = f"restore the inodes of {victim.node}, and {text}"
         return rollback(stop_hog, text, context.cluster, arguments)
@@ -170,31 +174,31 @@ def _hog_states(observation: Observation) -> list[tuple[float, str]]:
 
 def _hog_spec(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     timeout = ("--timeout", f"{HOG_DURATION_S}s")
-    if victim.target == CPU:
+    if victim.target == CPU_TARGET:
         node = next(node for node in context.nodes() if node.name == victim.node)
         threads = max(1, int((node.status.capacity or {}).get("cpu", "1")))
-        command = [helper_pods.STRESS, "--cpu", str(threads), *timeout]
-        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, command)
-    if victim.target == MEMORY:
-        command = [helper_pods.STRESS, "--vm", "1", "--vm-bytes", _MEMORY_ALLOCATED, *timeout]
-        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, command, {"memory": _MEMORY_LIMIT})
-    if victim.target == DISK:
+        command = [helper_pods.STRESS_BINARY, "--cpu", str(threads), *timeout]
+        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, command)
+    if victim.target == MEMORY_TARGET:
+        command = [helper_pods.STRESS_BINARY, "--vm", "1", "--vm-bytes", _MEMORY_ALLOCATED, *timeout]
+        return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, command, {"memory": _MEMORY_LIMIT})
+    if victim.target == DISK_TARGET:
         command = ["/agnhost", "logs-generator", f"--log-lines-total={_LOG_LINES}", f"--run-duration={HOG_DURATION_S}s"]
-        return helper_pods.pod_spec(helper_pods.AGNHOST, command, {"ephemeral-storage": _DISK_LIMIT})
-    return helper_pods.pod_spec(helper_pods.AGNHOST, ["/agnhost", "pause"])
+        return helper_pods.pod_spec(helper_pods.AGNHOST_IMAGE, command, {"ephemeral-storage": _DISK_LIMIT})
+    return helper_pods.pod_spec(helper_pods.AGNHOST_IMAGE, ["/agnhost", "pause"])
 
 
 def _require_metrics(context: ExperimentContext) -> None:
-    if context.rest.find(METRICS_API, dict) is None:
+    if context.rest.find(METRICS_API_PATH, dict) is None:
         raise NoVictimError(
             f"{context.cluster.name} has no metrics API, which is needed to verify the CPU usage: install "
-            f"metrics-server, or use --target {MEMORY}"
+            f"metrics-server, or use --target {MEMORY_TARGET}"
         )
 
 
 def _cores_used(context: ExperimentContext, victim: Victim) -> float:
     """Return the hog's CPU usage from the metrics API, which lags by 10 to 20 s and is 0 until then."""
-    metrics: Any = context.rest.find(f"{METRICS_API}/namespaces/{NAMESPACE}/pods/{quote_name(victim.tag)}", dict)
+    metrics: Any = context.rest.find(f"{METRICS_API_PATH}/namespaces/{NAMESPACE}/pods/{quote_name(victim.tag)}", dict)
     if not metrics:
         return 0.0
     return round(float(sum(quantity(container["usage"].get("cpu", "0")) for container in metrics["containers"])), 2)

@@ -27,13 +27,13 @@ def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lamb
 def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim, which is one pod."""
     pods = context.app_pods()
-    if includes_all(victim, pods):
+    if includes_all_ready_pods(victim, pods):
         return []
     budgets = read_budgets(context.rest, victim.namespace)
     return budget_violations(budgets, [pod for pod in pods if pod.metadata.uid == victim.uid])
 
 
-def includes_all(victim: Victim, pods: Sequence[Pod]) -> bool:
+def includes_all_ready_pods(victim: Victim, pods: Sequence[Pod]) -> bool:
     """Return whether `victim` includes every Ready one of `pods`. That needs consent, which overrides a budget."""
     return all(pod.metadata.uid in victim.uids for pod in pods if pod.ready)
 

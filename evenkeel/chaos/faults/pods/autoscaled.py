@@ -24,7 +24,7 @@ MIN_REPLICAS = 1
 SCALE_UP_TIMEOUT_S = 180.0
 DEPLOYMENTS_PATH = resource_path("apps/v1/deployments", NAMESPACE)
 AUTOSCALERS_PATH = resource_path("autoscaling/v2/horizontalpodautoscalers", NAMESPACE)
-ROLE = "scaled"
+POD_ROLE = "scaled"
 POLLER_NAME = "scaled"
 PERMISSIONS = (
     *allow("create delete list", "deployments", "apps", NAMESPACE),
@@ -46,7 +46,7 @@ def create_workload(rest: Rest, workload: str) -> None:
         RestError: The API server rejected an object.
     """
     limits = {"cpu": "60m", "memory": "32Mi"}
-    pod = helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER, [helper_pods.STRESS, "--cpu", "1"], limits)
+    pod = helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, [helper_pods.STRESS_BINARY, "--cpu", "1"], limits)
     template = Path(__file__).with_suffix(".yaml")
     for manifest in helper_pods.render_manifest(template, workload=workload, fewest=MIN_REPLICAS, pod=pod):
         helper_pods.create_object(rest, manifest)
@@ -75,7 +75,7 @@ def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
     Raises:
         RestError: The objects could not be listed.
     """
-    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={ROLE}"}
+    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={POD_ROLE}"}
     workloads = context.rest.items(DEPLOYMENTS_PATH, Deployment, selector, timeout_s=POLL_TIMEOUT_S)
     scalers = context.rest.items(AUTOSCALERS_PATH, HorizontalPodAutoscaler, selector, timeout_s=POLL_TIMEOUT_S)
     active = {scaler.name: _scaling_active(scaler) for scaler in scalers}

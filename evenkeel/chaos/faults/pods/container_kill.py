@@ -11,7 +11,7 @@ from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.clusters.cluster import Capability, ClusterError
-from evenkeel.safety.preflight import APP, Permission
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 # Every runtime puts the container id into the cgroup path of its processes, with either cgroup version. The script runs
 # on the node, because a process cannot kill PID 1 of its own PID namespace.
@@ -35,14 +35,21 @@ class ContainerKill(Fault):
     targets = {"any": "the first container of the application's Ready pod with the fewest restarts"}
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
-        permissions=(Permission("get", "pods", "", APP), Permission("list", "poddisruptionbudgets", "policy", APP)),
+        permissions=(
+            Permission("get", "pods", "", APP_NAMESPACE),
+            Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
+        ),
     )
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
     timing = Timing(verify_timeout_s=60.0)
     observers = (Steps(restarts.app_pod_steps),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one."""
+        """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one.
+
+        Raises:
+            NoVictimError: No pod is Ready, or the selected pod reports no running container.
+        """
         ready = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))
         pod = ready[0]
         containers = pod.status.container_statuses

@@ -27,8 +27,8 @@ from evenkeel.safety.rollback import Rollback, rollback
 from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
-DELETED = "deleted"
-UNREADY = "unready"
+DELETED_TARGET = "deleted"
+UNREADY_TARGET = "unready"
 UNREADY_DURATION_S = 4.0  # long enough to see whether traffic still arrives
 REMOVAL_TIMEOUT_S = 30.0
 
@@ -41,20 +41,20 @@ def require_no_leftovers(context: ExperimentContext, victim: Victim) -> list[Ref
 
 def endpoint_steps(observation: Observation) -> list[Step]:
     """Return the required steps in which the Service loses an endpoint, and has all of them again."""
-    counts = [(at, len(poll.listed)) for at, poll in endpoints.polls(observation) if at > observation.injected]
+    counts = [(at, len(poll.ready_endpoints)) for at, poll in endpoints.polls(observation) if at > observation.injected]
     removed = next((at for at, count in counts if count < endpoints.REPLICAS), None)
     restored = None
     restorable_at = None
     if removed is not None:
         restored = next((at for at, count in counts if at > removed and count == endpoints.REPLICAS), None)
-        restorable_at = removed + (UNREADY_DURATION_S if observation.victim.target == UNREADY else 0.0)
+        restorable_at = removed + (UNREADY_DURATION_S if observation.victim.target == UNREADY_TARGET else 0.0)
     return [
         Step(
             "detected",
             removed,
             "endpoint-removed",
             f"the Service has {endpoints.REPLICAS - 1} endpoints",
-            poller=endpoints.SUBJECT,
+            poller=endpoints.SERVICE_OBSERVATION_KEY,
             objective="left",
             transient=True,
         ),
@@ -63,7 +63,7 @@ def endpoint_steps(observation: Observation) -> list[Step]:
             restored,
             "endpoints-complete",
             f"the Service has {endpoints.REPLICAS} endpoints again",
-            poller=endpoints.SUBJECT,
+            poller=endpoints.SERVICE_OBSERVATION_KEY,
             objective="complete",
             since=restorable_at,
             transient=True,
@@ -80,28 +80,28 @@ def check_endpoints_and_traffic(observation: Observation) -> list[Check]:
 class EndpointLoss(Fault):
     """A Service loses one of its endpoints.
 
-    One of the three pods of a test Service is deleted (target deleted) or stops being ready (target unready). The
-    Service must go from three endpoints to two and back, and traffic must follow.
+    The target `deleted` deletes one of the three pods of a test Service, and the target `unready` makes it stop being
+    ready. The Service must go from three endpoints to two and back, and traffic must follow.
     """
 
     id = "F-44"
     title = "remove an endpoint from a Service"
-    targets = {DELETED: "its pod is deleted", UNREADY: "its pod is not ready for a while"}
+    targets = {DELETED_TARGET: "its pod is deleted", UNREADY_TARGET: "its pod is not ready for a while"}
     requirements = Requirements(
         permissions=endpoints.PERMISSIONS, setup=lambda context, victim: endpoints.create_service(context)
     )
     disruption = Disruption(safeguards=(require_no_leftovers,))
     timing = Timing(observe_s=(4, 45), verify_timeout_s=60.0)
     observers = (Poll(endpoints.service_poller), Steps(endpoint_steps))
-    checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SUBJECT,)),)
+    checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SERVICE_OBSERVATION_KEY,)),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         reason = f"a test Service with {endpoints.REPLICAS} pods, one of which is {target}"
-        return Victim("Service", endpoints.SERVICE, NAMESPACE, reason=reason, target=target)
+        return Victim("Service", endpoints.SERVICE_NAME, NAMESPACE, reason=reason, target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod = endpoints.service_pods(context)[0].name
-        if victim.target == DELETED:
+        if victim.target == DELETED_TARGET:
             context.rest.delete(f"{helper_pods.PODS_PATH}/{quote_name(pod)}", missing_ok=False)
             return
         endpoints.set_readiness_gate(context.rest, pod, ready=False)

@@ -26,8 +26,8 @@ from evenkeel.timing.waiting import attempts
 REPLICAS = 3
 PORT = 8080
 READINESS_GATE = "evenkeel.dev/serves"  # the process keeps responding whatever this condition is
-SUBJECT = "own-service"
-SERVICE = "endpoints"  # a fixed name is enough, because only one experiment runs at a time
+SERVICE_OBSERVATION_KEY = "own-service"
+SERVICE_NAME = "endpoints"  # a fixed name is enough, because only one experiment runs at a time
 CREATE_TIMEOUT_S = 60.0
 PROXY_SYNC_LIMIT_S = 1.5  # kube-proxy's default minSyncPeriod is one second
 REQUESTS_PER_POLL = 6  # one of three pods gets none of them in one poll out of eleven
@@ -46,9 +46,9 @@ PERMISSIONS = (
 class ServicePoll(msgspec.Struct, frozen=True, kw_only=True):
     """The result of one poll of the test Service."""
 
-    began: float  # seconds on the monotonic clock; a poll takes a while on a busy cluster
-    listed: frozenset[str]  # the pods that are ready endpoints
-    reached: frozenset[str]  # the pods that responded through the Service
+    started_at: float = msgspec.field(name="began")  # monotonic seconds; a poll takes a while on a busy cluster
+    ready_endpoints: frozenset[str] = msgspec.field(name="listed")  # the pods that are ready endpoints
+    responding_pods: frozenset[str] = msgspec.field(name="reached")  # the pods that responded through the Service
 
 
 class _DialResponse(msgspec.Struct):
@@ -61,9 +61,9 @@ def create_service(context: ExperimentContext) -> None:
     Raises:
         ClusterError: An object could not be created, or the pods were not ready within `CREATE_TIMEOUT_S`.
     """
-    context.cluster.load_images([helper_pods.AGNHOST])
+    context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
     pod = helper_pods.pod_spec(
-        helper_pods.AGNHOST,
+        helper_pods.AGNHOST_IMAGE,
         ["/agnhost", "netexec", f"--http-port={PORT}"],
         {"cpu": "200m", "memory": "96Mi"},  # with a CPU limit of 10m it takes 18 s to start
         readinessProbe={"httpGet": {"path": "/healthz", "port": PORT}, "periodSeconds": 1},
@@ -74,14 +74,15 @@ def create_service(context: ExperimentContext) -> None:
     status = "no pod"
     for _ in attempts(CREATE_TIMEOUT_S, every_s=0.3):
         try:
-            if len(helper_pods.ready_endpoints(context.rest, SERVICE)) >= REPLICAS:
+            if len(helper_pods.ready_endpoints(context.rest, SERVICE_NAME)) >= REPLICAS:
                 return
-            open_new_gates(context)
+            open_new_readiness_gates(context)
             status = ", ".join(f"{p.name} {helper_pods.pod_state(p)}" for p in service_pods(context)) or status
         except RestError as error:  # one slow response is retried
             status = str(error)
     raise ClusterError(
-        f"Service {NAMESPACE}/{SERVICE} does not have {REPLICAS} endpoints after {CREATE_TIMEOUT_S:.0f} s: {status}"
+        f"Service {NAMESPACE}/{SERVICE_NAME} does not have {REPLICAS} endpoints after {CREATE_TIMEOUT_S:.0f} s: "
+        f"{status}; check the pods in namespace {NAMESPACE}"
     )
 
 
@@ -91,12 +92,12 @@ def service_pods(context: ExperimentContext) -> list[Pod]:
     Raises:
         RestError: The pods could not be listed.
     """
-    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE}"}
+    selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE_NAME}"}
     pods = context.rest.items(helper_pods.PODS_PATH, Pod, selector, timeout_s=POLL_TIMEOUT_S)
     return sorted((pod for pod in pods if not pod.metadata.deletion_timestamp), key=lambda pod: pod.name)
 
 
-def open_new_gates(context: ExperimentContext) -> None:
+def open_new_readiness_gates(context: ExperimentContext) -> None:
     """Set the readiness gate to true on each of the Service's pods that does not have the condition yet."""
     for pod in service_pods(context):
         if not any(condition.type == READINESS_GATE for condition in pod.status.conditions or ()):
@@ -124,12 +125,16 @@ def service_poller(context: ExperimentContext) -> Poller:
         began = time.monotonic()
         pods = service_pods(context)
         if not pods:
-            return {SUBJECT: None}
-        open_new_gates(context)
-        listed = helper_pods.ready_endpoints(context.rest, SERVICE)
-        return {SUBJECT: ServicePoll(began=began, listed=listed, reached=_dial(context, pods))}
+            return {SERVICE_OBSERVATION_KEY: None}
+        open_new_readiness_gates(context)
+        listed = helper_pods.ready_endpoints(context.rest, SERVICE_NAME)
+        return {
+            SERVICE_OBSERVATION_KEY: ServicePoll(
+                started_at=began, ready_endpoints=listed, responding_pods=_dial(context, pods)
+            )
+        }
 
-    return Poller(SUBJECT, poll, 0.2)
+    return Poller(SERVICE_OBSERVATION_KEY, poll, 0.2)
 
 
 def _dial(context: ExperimentContext, pods: Sequence[Pod]) -> frozenset[str]:
@@ -139,7 +144,7 @@ def _dial(context: ExperimentContext, pods: Sequence[Pod]) -> frozenset[str]:
         return frozenset()
     path = f"{helper_pods.PODS_PATH}/{quote_name(client)}:{PORT}/proxy/dial"
     query: dict[str, str | int] = {
-        "host": f"{SERVICE}.{NAMESPACE}.svc.cluster.local",
+        "host": f"{SERVICE_NAME}.{NAMESPACE}.svc.cluster.local",
         "port": 80,
         "protocol": "http",
         "request": "hostname",
@@ -158,7 +163,11 @@ def polls(observation: Observation) -> list[tuple[float, ServicePoll]]:
     A poll that spans the injection is left out, because it may have begun before all endpoints were ready.
     """
     injected = observation.injected
-    return [(at, poll) for at, poll in observation.states(SUBJECT) if at <= injected or poll.began > injected]
+    return [
+        (at, poll)
+        for at, poll in observation.states(SERVICE_OBSERVATION_KEY)
+        if at <= injected or poll.started_at > injected
+    ]
 
 
 def check_endpoint_count(polls: Sequence[tuple[float, ServicePoll]]) -> Check:
@@ -168,7 +177,7 @@ def check_endpoint_count(polls: Sequence[tuple[float, ServicePoll]]) -> Check:
     """
     if not polls[1:]:
         return checked("endpoints", None, "the Service's endpoints were not seen after the injection")
-    counts = [len(poll.listed) for _, poll in polls[1:]]
+    counts = [len(poll.ready_endpoints) for _, poll in polls[1:]]
     last = max((index for index, count in enumerate(counts) if count == REPLICAS), default=len(counts) - 1)
     sequence = [count for count, _ in groupby([REPLICAS, *counts[: last + 1]])]
     message = f"the Service's endpoints went {' → '.join(map(str, sequence))}"
@@ -182,17 +191,17 @@ def check_only_ready_reached(polls: Sequence[tuple[float, ServicePoll]], limit_s
     does not count.
     """
     name = "only-ready-reached"
-    if not any(poll.reached for _, poll in polls):
+    if not any(poll.responding_pods for _, poll in polls):
         return checked(name, None, "no pod responded through the Service")
     removed_at: dict[str, float] = {}
     ever_listed: set[str] = set()
     late_pods = set()
     longest_s = 0.0
-    next_lists = [poll.listed for _, poll in polls[1:]] + [frozenset()]
+    next_lists = [poll.ready_endpoints for _, poll in polls[1:]] + [frozenset()]
     for (at, poll), listed_next in zip(polls, next_lists, strict=True):
-        removed_at = {pod: removed_at.get(pod, at) for pod in ever_listed - poll.listed}
-        ever_listed |= poll.listed
-        for pod in (poll.reached & removed_at.keys()) - listed_next:
+        removed_at = {pod: removed_at.get(pod, at) for pod in ever_listed - poll.ready_endpoints}
+        ever_listed |= poll.ready_endpoints
+        for pod in (poll.responding_pods & removed_at.keys()) - listed_next:
             longest_s = max(longest_s, at - removed_at[pod])
             if at - removed_at[pod] > limit_s:
                 late_pods.add(pod)
@@ -207,7 +216,7 @@ def check_only_ready_reached(polls: Sequence[tuple[float, ServicePoll]], limit_s
 def delete_service(cluster: Cluster) -> None:
     """Delete the Service, its ReplicaSet and its pods, if they exist."""
     rest = Rest.for_cluster(cluster)
-    rest.delete(f"{SERVICES_PATH}/{quote_name(SERVICE)}")
-    rest.delete(f"{REPLICA_SETS_PATH}/{quote_name(SERVICE)}", body={"propagationPolicy": "Background"})
-    query = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE}"}
+    rest.delete(f"{SERVICES_PATH}/{quote_name(SERVICE_NAME)}")
+    rest.delete(f"{REPLICA_SETS_PATH}/{quote_name(SERVICE_NAME)}", body={"propagationPolicy": "Background"})
+    query = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE_NAME}"}
     rest.delete(helper_pods.PODS_PATH, query, {"gracePeriodSeconds": 0})

@@ -35,36 +35,36 @@ from evenkeel.safety.preflight import Permission
 from evenkeel.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 from evenkeel.timing.waiting import attempts
 
-METRICS_SERVER = "metrics-server"
-PROMETHEUS = "prometheus"
-NO_PODS = "none"
-NO_RESPONSE = "no response"
-METRICS_API = "v1beta1.metrics.k8s.io"
+METRICS_SERVER_TARGET = "metrics-server"
+PROMETHEUS_TARGET = "prometheus"
+NO_PODS_EVIDENCE = "none"
+NO_RESPONSE_EVIDENCE = "no response"
+METRICS_API_SERVICE = "v1beta1.metrics.k8s.io"
 SYSTEM_NAMESPACE = "kube-system"
 AVAILABLE_TIMEOUT_S = 150.0
 PROMETHEUS_TIMEOUT_S = 2.0
 
-_API_SERVICE_PATH = f"/apis/apiregistration.k8s.io/v1/apiservices/{METRICS_API}"
+_API_SERVICE_PATH = f"/apis/apiregistration.k8s.io/v1/apiservices/{METRICS_API_SERVICE}"
 
 
 def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> None:
     """Create a workload and wait until its autoscaler has scaled it up, if the target is the metrics API."""
-    if victim.target == METRICS_SERVER:
-        context.cluster.load_images([helper_pods.RESOURCE_CONSUMER])
+    if victim.target == METRICS_SERVER_TARGET:
+        context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE])
         autoscaled.create_workload(context.rest, victim.tag)
         autoscaled.wait_for_scale_up(context, victim.tag)
 
 
 def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return the pods that serve the metrics API as one footprint; none for Prometheus, which runs outside."""
-    if victim.target == PROMETHEUS:
+    if victim.target == PROMETHEUS_TARGET:
         return []
     return [Footprint(uids=_metrics_pod_uids(context, victim.namespace), namespace=victim.namespace)]
 
 
 def autoscaler_steps(observation: Observation) -> list[Step]:
     """Return the required step in which the autoscaler reports that it is inactive; none for Prometheus."""
-    if observation.victim.target == PROMETHEUS:
+    if observation.victim.target == PROMETHEUS_TARGET:
         return []
     at, condition = autoscaled.first_inactive(observation)
     text = f"the autoscaler reports that it can't scale{f' ({condition})' if condition else ''}"
@@ -73,7 +73,7 @@ def autoscaler_steps(observation: Observation) -> list[Step]:
 
 def check_no_side_effects(observation: Observation) -> list[Check]:
     """Check that the workload kept its replicas without the metrics API, or nothing changed without Prometheus."""
-    if observation.victim.target == METRICS_SERVER:
+    if observation.victim.target == METRICS_SERVER_TARGET:
         return [autoscaled.check_not_scaled_down(autoscaled.scaling_states(observation))]
     return [check_nothing_changed(observation)]
 
@@ -88,22 +88,24 @@ def check_nothing_changed(observation: Observation) -> Check:
 class MetricsGone(Fault):
     """Metrics become unavailable.
 
-    Target metrics-server stops the metrics API while an autoscaler depends on it. The workload must keep its replicas,
-    and the autoscaler must report that it cannot scale. Target prometheus stops the Prometheus beside the cluster,
-    which must affect nothing.
+    The target `metrics-server` stops the metrics API while an autoscaler depends on it. The workload must keep its
+    replicas, and the autoscaler must report that it cannot scale. The target `prometheus` stops the Prometheus beside
+    the cluster, which must affect nothing.
     """
 
     id = "F-25"
     title = "stop a source of metrics"
     targets = {
-        METRICS_SERVER: "the Deployment behind the metrics API, scaled to zero while a test autoscaler depends on it",
-        PROMETHEUS: "the Prometheus that monitors the cluster from outside",
+        METRICS_SERVER_TARGET: (
+            "the Deployment behind the metrics API, scaled to zero while a test autoscaler depends on it"
+        ),
+        PROMETHEUS_TARGET: "the Prometheus that monitors the cluster from outside",
     }
     requirements = Requirements(
-        target_capabilities={PROMETHEUS: {Capability.MONITORING}},
+        target_capabilities={PROMETHEUS_TARGET: {Capability.MONITORING}},
         permissions=(
             *autoscaled.PERMISSIONS,
-            Permission("get", "apiservices", "apiregistration.k8s.io", "", METRICS_API),
+            Permission("get", "apiservices", "apiregistration.k8s.io", "", METRICS_API_SERVICE),
             Permission("get", "services", "", SYSTEM_NAMESPACE),
             Permission("list", "deployments", "apps", SYSTEM_NAMESPACE),
             Permission("patch", "deployments/scale", "apps", SYSTEM_NAMESPACE),
@@ -116,36 +118,37 @@ class MetricsGone(Fault):
     checks = (During(check_no_side_effects),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == PROMETHEUS:
+        if target == PROMETHEUS_TARGET:
             url = context.cluster.external_urls().prometheus
-            if url is None or _prometheus_state(url) == NO_RESPONSE:
+            if url is None or _prometheus_state(url) == NO_RESPONSE_EVIDENCE:
                 raise NoVictimError(
-                    f"no Prometheus responds beside {context.cluster.name}; use --target {METRICS_SERVER}"
+                    f"the Prometheus that monitors {context.cluster.name} does not respond; "
+                    f"use --target {METRICS_SERVER_TARGET}"
                 )
             return Victim("Prometheus", url, target=target)
         server = _metrics_deployment(context)
-        reason = f"serves {METRICS_API} with {server.spec.replicas} replica(s)"
+        reason = f"serves {METRICS_API_SERVICE} with {server.spec.replicas} replica(s)"
         workload = f"scaled-{secrets.token_hex(4)}"
         return Victim("Deployment", server.name, server.namespace, reason=reason, target=target, tag=workload)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.target == PROMETHEUS:
+        if victim.target == PROMETHEUS_TARGET:
             context.cluster.stop_monitoring()
         else:
             _scale(context.rest, victim.namespace, victim.name, 0)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == PROMETHEUS:
+        if victim.target == PROMETHEUS_TARGET:
             return {f"Prometheus at {victim.name}": _prometheus_state(victim.name)}
         uids = sorted(_metrics_pod_uids(context, victim.namespace))
-        return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or NO_PODS}
+        return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or NO_PODS_EVIDENCE}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the source of metrics is gone, and was not merely restarted."""
-        return all_changed(before, after, to=[NO_PODS, NO_RESPONSE])
+        return all_changed(before, after, to=[NO_PODS_EVIDENCE, NO_RESPONSE_EVIDENCE])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        if victim.target == PROMETHEUS:
+        if victim.target == PROMETHEUS_TARGET:
             return rollback(start_prometheus, "start Prometheus again", context.cluster)
         arguments = {
             "namespace": victim.namespace,
@@ -181,24 +184,26 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
         if available is not None and available.status == "True":
             return
         problem = redact.message(available.message) if available else "it has no Available condition"
-    raise RollbackError(f"APIService {METRICS_API} is not available after {AVAILABLE_TIMEOUT_S:.0f} s: {problem}")
+    raise RollbackError(
+        f"APIService {METRICS_API_SERVICE} is not available after {AVAILABLE_TIMEOUT_S:.0f} s: {problem}"
+    )
 
 
 def _metrics_deployment(context: ExperimentContext) -> Deployment:
     """Return the Deployment behind the metrics API. Raises `NoVictimError` if there is none."""
     api_service = context.rest.find(_API_SERVICE_PATH, APIService)
     if api_service is None:
-        raise NoVictimError(f"{context.cluster.name} has no APIService {METRICS_API}; install metrics-server")
+        raise NoVictimError(f"{context.cluster.name} has no APIService {METRICS_API_SERVICE}; install metrics-server")
     backend = api_service.spec.service
     if backend is None:
-        raise NoVictimError(f"APIService {METRICS_API} is served by the API server itself; skip this fault")
+        raise NoVictimError(f"APIService {METRICS_API_SERVICE} is served by the API server itself; skip this fault")
     service = context.rest.get(resource_path("services", backend.namespace, backend.name), Service)
     selector = (service.spec.selector or {}).items()
     for deployment in context.rest.items(resource_path("apps/v1/deployments", backend.namespace), Deployment):
         if selector and selector <= (deployment.spec.template.metadata.labels or {}).items():
             return deployment
     raise NoVictimError(
-        f"no Deployment is behind Service {backend.namespace}/{backend.name}, which serves {METRICS_API}; skip "
+        f"no Deployment is behind Service {backend.namespace}/{backend.name}, which serves {METRICS_API_SERVICE}; skip "
         "this fault"
     )
 
@@ -215,9 +220,9 @@ def _scale(rest: Rest, namespace: str, deployment: str, replicas: int) -> None:
 
 
 def _prometheus_state(url: str) -> str:
-    """Return the start time of the Prometheus at `url`, or `NO_RESPONSE`."""
+    """Return the start time of the Prometheus at `url`, or `NO_RESPONSE_EVIDENCE`."""
     try:
         with urlopen(f"{url}/api/v1/status/runtimeinfo", timeout=PROMETHEUS_TIMEOUT_S) as response:
             return f"started {json.load(response)['data']['startTime']}"
     except (URLError, OSError, ValueError, LookupError):
-        return NO_RESPONSE
+        return NO_RESPONSE_EVIDENCE

@@ -11,21 +11,21 @@ from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 
-KILL = "kill"
+KILL_TARGET = "kill"
 
 
 class PodKill(Fault):
     """A pod of the application is killed.
 
-    The other pods must keep serving, and a replacement must be Ready soon. Target kill deletes the pod without a grace
-    period, and target delete deletes it as a rolling update would.
+    The other pods must keep serving, and a replacement must be Ready soon. The target `kill` deletes the pod without a
+    grace period, and the target `delete` deletes it as a rolling update would.
     """
 
     id = "F-01"
     title = "kill a pod"
     targets = {
-        KILL: "without a grace period, as in a crash",
-        pod_deletion.GRACEFUL_TARGET: "with its own grace period",
+        KILL_TARGET: "without a grace period, as in a crash",
+        pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
@@ -33,7 +33,7 @@ class PodKill(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         ready = app_pods.ready_pods(context)
-        manner = "without grace" if target == KILL else "gracefully"
+        manner = "without grace" if target == KILL_TARGET else "gracefully"
         return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready, {manner}", target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

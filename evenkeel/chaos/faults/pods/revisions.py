@@ -50,7 +50,7 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
         return self.old_ready + self.new_ready
 
 
-def patches(template: Mapping[str, Any], tag: str, *, never_ready: bool) -> tuple[Patch, Patch]:
+def revision_and_revert_patches(template: Mapping[str, Any], tag: str, *, never_ready: bool) -> tuple[Patch, Patch]:
     """Return the JSON patches that turn a pod template into the test revision, and that revert it.
 
     They contain only the differences, because the rest of a template may hold secrets and the second is journaled.

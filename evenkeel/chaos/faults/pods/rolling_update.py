@@ -26,20 +26,20 @@ from evenkeel.chaos.result import Check
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import APP, Permission, Refusal, allow
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
 from evenkeel.safety.rollback import Rollback, rollback
 from evenkeel.timing.waiting import attempts
 
-GOOD = "good"
-BAD = "bad"
-ROLLBACK = "rollback"
+GOOD_REVISION_TARGET = "good"
+BAD_REVISION_TARGET = "bad"
+ROLLBACK_TARGET = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
 _COMPLETION_TEXTS = {
-    GOOD: "every replica is of the new revision and Ready",
-    BAD: "the bad revision has pods",
-    ROLLBACK: "every replica is of the old revision again, none of the bad one is left",
+    GOOD_REVISION_TARGET: "every replica is of the new revision and Ready",
+    BAD_REVISION_TARGET: "the bad revision has pods",
+    ROLLBACK_TARGET: "every replica is of the old revision again, none of the bad one is left",
 }
 
 
@@ -76,13 +76,13 @@ def rollout_steps(observation: Observation) -> list[Step]:
     states = revisions.rollout_states(observation)
     target = observation.victim.target
     created = next((at for at, state in states if state.new_pods), None)
-    ready = next((at for at, state in states if state.new_ready), None) if target == GOOD else None
+    ready = next((at for at, state in states if state.new_ready), None) if target == GOOD_REVISION_TARGET else None
     reverted, completed = _completion_times(target, states)
     return [
         Step("acted", created, "revision-pod-created", "the first pod of the new revision was created"),
         Step("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
         Step(
-            "acted" if target == BAD else "recovered",
+            "acted" if target == BAD_REVISION_TARGET else "recovered",
             completed,
             f"{target}-revision",
             _COMPLETION_TEXTS[target],
@@ -98,7 +98,7 @@ def check_rollout(observation: Observation) -> list[Check]:
     states = revisions.rollout_states(observation)
     bounds = revisions.rollout_bounds(observation.context.deployment())
     results = [revisions.check_within_bounds(states, bounds)]
-    if observation.victim.target != GOOD:
+    if observation.victim.target != GOOD_REVISION_TARGET:
         results += [revisions.check_rollout_stalls(states, bounds), revisions.check_no_traffic(observation)]
     return results
 
@@ -113,12 +113,15 @@ class RollingUpdate(Fault):
     id = "F-26"
     title = "roll out another revision of the application"
     targets = {
-        GOOD: "a revision like the running one",
-        BAD: "a revision that is never Ready, left in place",
-        ROLLBACK: "a revision that is never Ready, rolled back soon after",
+        GOOD_REVISION_TARGET: "a revision like the running one",
+        BAD_REVISION_TARGET: "a revision that is never Ready, left in place",
+        ROLLBACK_TARGET: "a revision that is never Ready, rolled back soon after",
     }
     requirements = Requirements(
-        permissions=(Permission("patch", "deployments", "apps", APP), *allow("list delete", "replicasets", "apps", APP))
+        permissions=(
+            Permission("patch", "deployments", "apps", APP_NAMESPACE),
+            *allow("list delete", "replicasets", "apps", APP_NAMESPACE),
+        )
     )
     disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints, soak_safe=True)
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
@@ -140,7 +143,7 @@ class RollingUpdate(Fault):
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         forward, revert = _patches(context, victim)
         revisions.apply_patch(context.rest, victim.namespace, victim.name, forward)
-        if victim.target == ROLLBACK:
+        if victim.target == ROLLBACK_TARGET:
             _wait_for_first_pod(context)
             time.sleep(ROLLBACK_DELAY_S)
             revisions.revert_template(context.rest, victim.namespace, victim.name, revert)
@@ -160,22 +163,26 @@ class RollingUpdate(Fault):
 
 def _patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
     template = revisions.read_template(context.rest, victim.namespace, victim.name)
-    return revisions.patches(template, victim.tag, never_ready=victim.target != GOOD)
+    return revisions.revision_and_revert_patches(
+        template, victim.tag, never_ready=victim.target != GOOD_REVISION_TARGET
+    )
 
 
 def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:
     """Return when the template was reverted, if that is the target, and when the rollout reached its final state."""
     reverted = None
-    if target == ROLLBACK:
+    if target == ROLLBACK_TARGET:
         reverted = next(
             (at for (_, old), (at, new) in pairwise(states) if old.new_desired and not new.new_desired), None
         )
         if reverted is None:
             return None, None
     is_final: Mapping[str, Callable[[RolloutState], bool]] = {
-        GOOD: lambda state: state.new_desired and 0 < len(state.new_pods) == state.new_ready and not state.old_pods,
-        BAD: lambda state: bool(state.new_pods),
-        ROLLBACK: lambda state: not state.new_pods and state.old_ready == state.old_pods,
+        GOOD_REVISION_TARGET: lambda state: (
+            state.new_desired and 0 < len(state.new_pods) == state.new_ready and not state.old_pods
+        ),
+        BAD_REVISION_TARGET: lambda state: bool(state.new_pods),
+        ROLLBACK_TARGET: lambda state: not state.new_pods and state.old_ready == state.old_pods,
     }
     relevant = [(at, state) for at, state in states if reverted is None or at >= reverted]
     return reverted, next((at for at, state in relevant if is_final[target](state)), None)

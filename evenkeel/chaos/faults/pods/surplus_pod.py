@@ -26,17 +26,17 @@ from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.last_applied import LAST_APPLIED
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
-from evenkeel.safety.preflight import APP, Permission, allow
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
-SUBJECT = "surplus"
-ABSENT = "not there"
-UNOWNED = "there"
-ADOPTED = "adopted"
-TERMINATING = "adopted and ended"
+POD_OBSERVATION_KEY = "surplus"
+POD_ABSENT = "not there"
+POD_UNOWNED = "there"
+POD_ADOPTED = "adopted"
+POD_TERMINATING = "adopted and ended"
 FINALIZER = "evenkeel.dev/seen"  # keeps the pod's object until the rollback, so that its deletion cannot be missed
 CREATOR_ANNOTATION = "evenkeel.dev/made-by"
-APPLY_PATCH = "application/apply-patch+yaml"
+APPLY_PATCH_CONTENT_TYPE = "application/apply-patch+yaml"
 
 
 def surplus_poller(context: ExperimentContext) -> Poller:
@@ -44,18 +44,22 @@ def surplus_poller(context: ExperimentContext) -> Poller:
 
     def poll() -> Mapping[str, Any]:
         pods = context.rest.items(resource_path("pods", context.app_namespace), Pod, timeout_s=POLL_TIMEOUT_S)
-        return {SUBJECT: _adoption_state(next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None))}
+        return {
+            POD_OBSERVATION_KEY: _adoption_state(
+                next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None)
+            )
+        }
 
-    return Poller(SUBJECT, poll, 0.1)
+    return Poller(POD_OBSERVATION_KEY, poll, 0.1)
 
 
 def adoption_steps(observation: Observation) -> list[Step]:
     """Return the steps in which the ReplicaSet adopts the surplus pod and, as is required, deletes it."""
-    adopted = observation.first_time(SUBJECT, lambda state: state == ADOPTED)
-    deleted = observation.first_time(SUBJECT, lambda state: state == TERMINATING)
+    adopted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_ADOPTED)
+    deleted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_TERMINATING)
     return [
         Step("detected", adopted, "surplus-adopted", "the surplus pod was adopted"),
-        Step("recovered", deleted, "surplus-gone", "the surplus pod was deleted", poller=SUBJECT),
+        Step("recovered", deleted, "surplus-gone", "the surplus pod was deleted", poller=POD_OBSERVATION_KEY),
     ]
 
 
@@ -88,9 +92,9 @@ class SurplusPod(Fault):
     targets = {"adopted": "a pod with the labels of the application's ReplicaSet"}
     requirements = Requirements(
         permissions=(
-            *allow("create delete get patch", "pods", "", APP),
-            Permission("get", "replicasets", "apps", APP),
-            Permission("patch", "deployments", "apps", APP),
+            *allow("create delete get patch", "pods", "", APP_NAMESPACE),
+            Permission("get", "replicasets", "apps", APP_NAMESPACE),
+            Permission("patch", "deployments", "apps", APP_NAMESPACE),
         )
     )
     timing = Timing(observe_s=(3, 30))
@@ -100,7 +104,7 @@ class SurplusPod(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         controllers = [pod.controller for pod in context.app_pods() if pod.ready and pod.controller is not None]
         if any(controller.kind == STATEFUL_SET for controller in controllers):
-            raise NoVictimError(f"{context.app} adopts no pod of another name: name a Deployment with --app")
+            raise NoVictimError(f"{context.app} cannot adopt an extra pod; name a Deployment with --app")
         owners = {controller.name for controller in controllers}
         if len(owners) != 1:
             raise NoVictimError(
@@ -126,7 +130,7 @@ class SurplusPod(Fault):
         return {f"pod {victim.name}": _adoption_state(context.pod(victim.namespace, victim.name))}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        return all_changed(before, after, to=[ADOPTED, TERMINATING])
+        return all_changed(before, after, to=[POD_ADOPTED, POD_TERMINATING])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         arguments = {"namespace": victim.namespace, "pod": victim.name}
@@ -144,7 +148,9 @@ def check_reapply(rest: Rest, namespace: str, deployment: str) -> Check:
     path = resource_path("apps/v1/deployments", namespace, deployment)
     current: dict[str, Any] = rest.get(path, dict)
     query = {"fieldManager": "evenkeel", "force": "true", "dryRun": "All"}
-    applied = msgspec.json.decode(rest.request("PATCH", path, query, _manifest(current), content_type=APPLY_PATCH))
+    applied = msgspec.json.decode(
+        rest.request("PATCH", path, query, _manifest(current), content_type=APPLY_PATCH_CONTENT_TYPE)
+    )
     generation = current["metadata"]["generation"]
     if applied["metadata"]["generation"] == generation and applied["spec"] == current["spec"]:
         return checked("applied-again", True, f"applied again, it would stay at generation {generation}")
@@ -164,10 +170,10 @@ def _manifest(deployment: Mapping[str, Any]) -> dict[str, Any]:
 
 def _adoption_state(pod: Pod | None) -> str:
     if pod is None:
-        return ABSENT
+        return POD_ABSENT
     if pod.controller is None:
-        return UNOWNED
-    return TERMINATING if pod.metadata.deletion_timestamp else ADOPTED
+        return POD_UNOWNED
+    return POD_TERMINATING if pod.metadata.deletion_timestamp else POD_ADOPTED
 
 
 @rollback_action("delete-surplus-pod")

@@ -16,13 +16,13 @@ from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.safety.preflight import Refusal, survivors
+from evenkeel.safety.preflight import Refusal, require_surviving_nodes
 from evenkeel.timing.waiting import attempts
 
 
 def require_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal if too few nodes would remain without the victim's node."""
-    return survivors(context.cluster_state(), victim.nodes)
+    return require_surviving_nodes(context.cluster_state(), victim.nodes)
 
 
 def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bool:

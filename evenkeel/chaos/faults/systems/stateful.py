@@ -16,9 +16,9 @@ from evenkeel.clusters.systems import LABEL, LeaderBasedSystem, SystemAccess
 from evenkeel.data import catalogue as clients
 from evenkeel.data.system import DataError
 from evenkeel.prober.config import Target
-from evenkeel.safety.preflight import APP, Permission, Refusal, budget_violations, read_budgets
+from evenkeel.safety.preflight import APP_NAMESPACE, Permission, Refusal, budget_violations, read_budgets
 
-LEADER_POLLER = "leaders"
+LEADER_POLLER_NAME = "leaders"
 
 _SYSTEMS = leader_based_systems().values()
 # The default target comes first: a system that can lose data, and whose clients can be probed.
@@ -28,7 +28,7 @@ TARGETS = {
 }
 PERMISSIONS = (
     *pod_deletion.APP_PERMISSIONS,
-    *(Permission(p.verb, p.resource, "", APP, p.name) for system in _SYSTEMS for p in system.permissions),
+    *(Permission(p.verb, p.resource, "", APP_NAMESPACE, p.name) for system in _SYSTEMS for p in system.permissions),
 )
 TIMING = Timing(observe_s=(10.0, 120.0), verify_timeout_s=60.0)
 
@@ -58,7 +58,9 @@ def select_leader(context: ExperimentContext, target: str) -> Victim:
     leader = system.leader(access)
     pod = next((pod for pod in access.pods(system.name) if pod.name == leader and pod.ready), None)
     if pod is None:
-        raise NoVictimError(f"{system.title} is led by {leader!r}, which is not one of its Ready pods; wait for it")
+        raise NoVictimError(
+            f"{system.title} is led by {leader!r}, which is not one of its Ready pods; retry when that pod is Ready"
+        )
     return Victim.from_pods(pod, reason=f"leads {system.title}", target=target)
 
 
@@ -79,7 +81,7 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
 def leader_poller(context: ExperimentContext) -> Poller:
     """Return a poller for the name of the target system's leader."""
     system, access = target_system(context)
-    return Poller(LEADER_POLLER, lambda: {f"leader/{system.name}": system.leader(access)}, 0.5)
+    return Poller(LEADER_POLLER_NAME, lambda: {f"leader/{system.name}": system.leader(access)}, 0.5)
 
 
 def member_poller(context: ExperimentContext) -> Poller:
@@ -127,7 +129,7 @@ def takeover_steps(observation: Observation) -> list[Step]:
     if leader == observation.victim.name:
         leader += ", which was recreated,"
     at = change.at if change else None
-    return [Step("acted", at, "takeover", f"{leader} leads {system}", subject=system, poller=LEADER_POLLER)]
+    return [Step("acted", at, "takeover", f"{leader} leads {system}", subject=system, poller=LEADER_POLLER_NAME)]
 
 
 def new_leader(observation: Observation) -> Change | None:

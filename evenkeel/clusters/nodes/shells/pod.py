@@ -101,7 +101,7 @@ class PodShell(Shell):
             managed_namespace.ensure_exists(self._rest, NAMESPACE, "privileged", START_TIMEOUT_S)
         except RestError as error:
             raise ClusterError(
-                f"the namespace {NAMESPACE} for pods that reach nodes can't be made: {error}. Apply what `evenkeel "
+                f"the namespace {NAMESPACE} for node access pods can't be created: {error}. Apply what `evenkeel "
                 "chaos role --nodes` prints (deploy/rbac/disruptor-nodes.yaml)"
             ) from error
 

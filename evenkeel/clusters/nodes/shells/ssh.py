@@ -18,7 +18,7 @@ from evenkeel.clusters.cluster import ClusterError, CommandResult, Node
 from evenkeel.clusters.nodes import program
 from evenkeel.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 
-SSH_ERROR = 255  # the exit code of ssh when it cannot connect or log in
+SSH_ERROR_EXIT_CODE = 255  # the exit code of ssh when it cannot connect or log in
 OPTIONS = ("-T", "-oBatchMode=yes", "-oConnectTimeout=5")
 MAX_CONTROL_PATH = 103 - 17  # bytes of a socket's path on macOS, whose $TMPDIR is long, less the suffix that ssh adds
 MULTIPLEXING_OPTIONS = (
@@ -48,8 +48,11 @@ class Ssh(Shell):
                 argv[position:position] = [*OPTIONS, *_multiplexing_options(argv)]
                 break
         result = program.run([*argv, "sh", "-s"], timeout_s, wrap_for_stdin(script))
-        if result.returncode == SSH_ERROR:
-            raise ClusterError(f"node {node.name} can't be reached by SSH: {program.last_line(result.stderr)}")
+        if result.returncode == SSH_ERROR_EXIT_CODE:
+            raise ClusterError(
+                f"node {node.name} can't be reached by SSH: {program.last_line(result.stderr)}; "
+                "check the SSH settings in the profile"
+            )
         return result
 
 

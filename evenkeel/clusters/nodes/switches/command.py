@@ -25,10 +25,10 @@ COMMAND_TIMEOUT_S = 120.0
 POWER_OFF_TIMEOUT_S = 180.0
 TRANSITION_TIMEOUT_S = 300.0
 START_TIMEOUT_S = 30.0  # from an accepted start until the state is no longer "stopped"
-CONFIRM_S = 5.0
-MAX_OTHER_NODES = 10
+STATE_RECHECK_DELAY_S = 5.0
+MAX_NODES_TO_VERIFY_ACCOUNT = 10
 POLL_INTERVAL_S = 1.0
-BOOTING = "booting"
+BOOT_ID_WHILE_BOOTING = "booting"
 
 
 class CommandSwitch(Switch):
@@ -47,7 +47,11 @@ class CommandSwitch(Switch):
         self._powered_off: set[str] = set()  # by this process
 
     def off(self, node: Node) -> None:
-        """Stop the instance. Returns once it is stopping, so that the fault can be rolled back from then on."""
+        """Stop the instance. Returns once it is stopping, so that the fault can be rolled back from then on.
+
+        Raises:
+            ClusterError: A power command failed, or the node is still on after the timeout.
+        """
         if self._wait_while(node, InstanceState.STARTING) is not InstanceState.RUNNING:
             return
         self._powered_off.add(node.name)
@@ -57,7 +61,7 @@ class CommandSwitch(Switch):
                 return
         raise ClusterError(
             f"node {node.name} is still on {POWER_OFF_TIMEOUT_S:.0f} s after the profile's switch_off "
-            f"({self._power.switch_off.split()[0]}) was run: check that command, and the one under state"
+            f"({self._power.switch_off.split()[0]}) was run: check `switch_off` and `state` in the profile"
         )
 
     def on(self, node: Node) -> None:
@@ -65,7 +69,7 @@ class CommandSwitch(Switch):
         state = self._stable_state(node)
         if state is InstanceState.RUNNING:
             # Cloud APIs are eventually consistent: a stop sent just before the runner died may not show yet.
-            time.sleep(CONFIRM_S)
+            time.sleep(STATE_RECHECK_DELAY_S)
             state = self._stable_state(node)
         if state is InstanceState.STOPPED:
             state = self._start(node)
@@ -82,7 +86,7 @@ class CommandSwitch(Switch):
             return self._read_boot_id(node)
         except ClusterError:
             if node.name in self._powered_off:
-                return BOOTING
+                return BOOT_ID_WHILE_BOOTING
             raise
 
     def is_on(self, node: Node) -> bool:
@@ -134,7 +138,7 @@ class CommandSwitch(Switch):
 
     def _finds_other_instance(self, node: Node) -> bool:
         others = [other for other in self._nodes if other.name != node.name]
-        for other in others[:MAX_OTHER_NODES]:
+        for other in others[:MAX_NODES_TO_VERIFY_ACCOUNT]:
             with suppress(ClusterError):  # a cluster can have nodes that these commands don't manage
                 if self._query(other) is InstanceState.RUNNING:
                     return True

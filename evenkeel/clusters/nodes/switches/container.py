@@ -35,7 +35,11 @@ class ContainerSwitch(Switch):
                 raise
 
     def on(self, node: Node) -> None:
-        """Start the node's container, after all stopped nodes that had a lower address."""
+        """Start the node's container, after all stopped nodes that had a lower address.
+
+        Raises:
+            ClusterError: The container did not start, or started with another address.
+        """
         with _start_lock:
             start_order = [member.name for member in self._nodes]
             start_order = start_order[: start_order.index(node.name) + 1]

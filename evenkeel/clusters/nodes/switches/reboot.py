@@ -32,17 +32,21 @@ class RebootSwitch(Switch):
         output = machine.check_output("readlink /proc/1/ns/pid; [ -w /proc/sysrq-trigger ] && echo allowed; :").split()
         if output != [INITIAL_PID_NAMESPACE, "allowed"]:
             raise ClusterError(
-                f"node {node.name} is a container, or does not allow SysRq: its kernel may be that of the whole "
-                "machine, which must go on. Name commands in the profile (nodes.power)"
+                f"node {node.name} is a container, or does not allow SysRq: a reboot could restart the whole "
+                "host machine. Set power commands in the profile (nodes.power)"
             )
         machine.run_disruptive("echo 1 > /proc/sys/kernel/sysrq; echo b > /proc/sysrq-trigger", disconnects=True)
 
     def on(self, node: Node) -> None:
-        """Wait until the node has finished rebooting."""
+        """Wait until the node has finished rebooting.
+
+        Raises:
+            ClusterError: The node is still unreachable after the timeout.
+        """
         for _ in attempts(REBOOT_TIMEOUT_S, POLL_INTERVAL_S):
             if self.boot_id(node):
                 return
-        raise ClusterError(f"node {node.name} is not back {REBOOT_TIMEOUT_S:.0f} s after its reboot")
+        raise ClusterError(f"node {node.name} is not back {REBOOT_TIMEOUT_S:.0f} s after its reboot; check its console")
 
     def boot_id(self, node: Node) -> str:
         """Return the boot id, or an empty string while the node is unreachable because it is booting."""

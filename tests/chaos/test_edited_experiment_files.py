@@ -1,0 +1,33 @@
+"""A file for a built-in fault is refused if it has something that Evenkeel's runner would ignore."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from evenkeel.chaos import custom, experiment
+
+SHIPPED = experiment.FOLDER / "pods" / "pod-kill.yaml"
+ROLLBACKS = "rollbacks: [{type: action, name: mine, provider: {type: process, path: 'true'}}]\nmethod:"
+
+
+def edited_copy(folder: Path, old: str, new: str) -> Path:
+    assert old in SHIPPED.read_text()
+    path = folder / "mine.yaml"
+    path.write_text(SHIPPED.read_text().replace(old, new))
+    return path
+
+
+def test_a_copy_with_other_arguments_runs_the_built_in_fault(tmp_path: Path) -> None:
+    definition, fault = custom.read(edited_copy(tmp_path, "target: kill}", "target: delete}"))
+    assert (fault.id, definition.target) == ("F-01", "delete")
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "section"),
+    [('"${app_replicas}"', "9999", "steady-state-hypothesis"), ("method:", ROLLBACKS, "rollbacks")],
+)
+def test_an_edited_hypothesis_or_added_rollback_is_refused(tmp_path: Path, old: str, new: str, section: str) -> None:
+    with pytest.raises(custom.NotAnExperimentError, match=f"has its own {section}, .*`chaos run`"):
+        custom.read(edited_copy(tmp_path, old, new))
