@@ -91,7 +91,7 @@ def _fence(connection: Connection, header: Header, recorder: Recorder, attempt: 
         if identity != header.identity:
             outcome = Outcome.REFUSED
             raise DataError(
-                f"another system responds: it is {identity or 'unnamed'}, not {header.identity or 'unnamed'}; "
+                f"the URL reaches another system, {identity or 'unnamed'}, instead of {header.identity or 'unnamed'}; "
                 "check that the URL still points to the system that was written to"
             )
         connection.write(0, attempt)

@@ -148,7 +148,12 @@ def test_connection_limits(mesh: Mesh, expect: Expect) -> None:
     """
     for service in mesh.routed_services():
         policies = list(mesh.effective_policies(service))
-        expect(service, policies, "has no DestinationRule, so no limits", path="metadata.name")
+        expect(
+            service,
+            policies,
+            "has no DestinationRule, so its connections and requests are not limited",
+            path="metadata.name",
+        )
         for policy in policies:
             pool = policy.connection_pool
             limited = pool is not None and pool.limited

@@ -68,7 +68,7 @@ def evenkeel(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.parametrize("command", [("run",), ("audit",), ("chaos", "run"), ("load", "run"), ("snapshot", "save")])
 def test_help_lists_the_provider(folder: Path, command: tuple[str, ...]) -> None:
-    assert "kubeconfig or lab or ours" in evenkeel(folder, *command, "--help").stdout
+    assert "kubeconfig, lab, ours" in evenkeel(folder, *command, "--help").stdout
 
 
 def test_run_provisions_a_cluster_with_the_provider(folder: Path) -> None:

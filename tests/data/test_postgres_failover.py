@@ -144,4 +144,4 @@ def test_read_back_from_another_server_is_unknown(home: Path, tmp_path: Path) ->
         server.kill()
     summary = evaluation.evaluate(writer.path)
     assert evaluation.verdict(summary) is Verdict.UNKNOWN
-    assert "another system responds" in " ".join(summary.errors)
+    assert "reaches another system" in " ".join(summary.errors)

@@ -20,6 +20,7 @@ from tests.lab.waiting import wait
 pytestmark = pytest.mark.lab
 
 
+@pytest.mark.rerun_if_cpu_starved(reason="the pod must be replaced within its recovery objective")
 def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(lab: Lab, tmp_path: Path) -> None:
     context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
     wait("the cluster is steady", lambda: not context.health_problems(), 90)

@@ -79,7 +79,7 @@ def audited_controls(checks: Sequence[FaultCheck], stage: Stage) -> list[str]:
     return [check.control for check in by_type(checks, AuditDetects) if check.stage is stage]
 
 
-def after_rollback(
+def check_after_rollback(
     checks: Sequence[FaultCheck], context: ExperimentContext, victim: Victim, record: InjectionRecord
 ) -> list[Check]:
     """Run the `AfterRollback` checks and return their results.

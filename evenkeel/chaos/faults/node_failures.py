@@ -93,8 +93,8 @@ def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprin
     return [Footprint(nodes=list(victim.nodes))]
 
 
-DISRUPTION = Disruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
-SOAK_SAFE_DISRUPTION = dataclasses.replace(DISRUPTION, soak_safe=True)
+NODE_DISRUPTION = Disruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
+SOAK_SAFE_NODE_DISRUPTION = dataclasses.replace(NODE_DISRUPTION, soak_safe=True)
 
 
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, after_rollback, by_type
+from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.observer import LEASES, STATIC_PODS
 from evenkeel.chaos.observing.poll_history import NEVER
@@ -63,7 +63,7 @@ def run_final_checks(run: ExperimentRun) -> None:
             )
         )
     try:
-        run.checks += after_rollback(run.fault.checks, run.context, run.victim, record)
+        run.checks += check_after_rollback(run.fault.checks, run.context, run.victim, record)
     except ClusterError as error:
         run.checks.append(checked("afterwards", None, f"could not be checked: {error}"))
 

@@ -106,5 +106,7 @@ def _read_clock_functions(machine: Machine, program: str) -> list[_ClockFunction
             _ClockFunction(int(pid), start, start + len(image), start + offset, image[offset : offset + size])
         )
     if not functions:
-        raise ClusterError(f"node {machine.name}: the vDSO of its processes can't be read")
+        raise ClusterError(
+            f"can't skew a clock on node {machine.name}: the vDSO (kernel clock code) of its processes is unreadable"
+        )
     return functions

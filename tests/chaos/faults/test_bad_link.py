@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel import profile
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults.fault_checks import after_rollback
+from evenkeel.chaos.faults.fault_checks import check_after_rollback
 from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
@@ -56,7 +56,7 @@ def check_verdicts(samples: list[Sample]) -> dict[str, str]:
         rollback_started=10.0,
         rollback_finished=10.5,
     )
-    return {c.name: c.verdict for c in after_rollback(BadLink().checks, CONTEXT, VICTIM, record)}
+    return {c.name: c.verdict for c in check_after_rollback(BadLink().checks, CONTEXT, VICTIM, record)}
 
 
 def test_few_failures_and_fast_responses_pass() -> None:

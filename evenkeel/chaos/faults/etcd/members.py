@@ -51,7 +51,9 @@ def select_pod(context: ExperimentContext, target: str) -> Victim:
     pods = sorted((p for p in context.cluster_state().component("etcd") if p.ready), key=lambda p: p.name)
     candidates = [pod for pod in pods if (pod.spec.node_name == leader) == wants_leader]
     if not candidates:
-        raise NoVictimError(f"etcd is led by {leader!r}; no Ready pod of etcd in kube-system is the {target}")
+        raise NoVictimError(
+            f"etcd's {target} has no Ready pod in kube-system (the leader is {leader!r}); wait until etcd is healthy"
+        )
     reason = "leads etcd" if wants_leader else "follows in etcd"
     return Victim.from_pods(candidates[0], container="etcd", reason=reason, leader_of=("etcd",) if wants_leader else ())
 

@@ -68,7 +68,7 @@ class BadLink(Fault):
         "corruption": "one bit is flipped in 2 % of the frames, each way",
     }
     requirements = Requirements(capabilities={Capability.NETEM})
-    disruption = node_failures.DISRUPTION
+    disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)
     observers = (Steps(node_failures.failure_steps),)
     checks = (AfterRollback(check_errors_and_latency),)

@@ -43,7 +43,7 @@ class Partition(Fault):
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
-    disruption = node_failures.DISRUPTION
+    disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(8, 120), healthy_within_s=60, settle_s=12)
     observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)

@@ -30,7 +30,7 @@ class NodeReboot(Fault):
     title = "reboot a worker"
     targets = node_failures.WORKER_TARGET
     requirements = Requirements(capabilities={Capability.NODE_POWER})
-    disruption = node_failures.SOAK_SAFE_DISRUPTION
+    disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps), Until(node_is_back))
 

@@ -85,7 +85,7 @@ def check_cannot_start(observation: Observation) -> Check:
     states = [state for _, state in _hog_states(observation)]
     victim = observation.victim
     if not states:
-        return checked("node-was-full", None, f"pod {victim.tag} was never seen, on {victim.node}")
+        return checked("node-was-full", None, f"pod {victim.tag} never appeared on node {victim.node}")
     started = "Running" in states
     outcome = "started nevertheless" if started else "could not start"
     return checked("node-was-full", not started, f"pod {victim.tag} {outcome}, on {victim.node}")

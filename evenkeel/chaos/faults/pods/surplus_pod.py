@@ -39,7 +39,7 @@ CREATOR_ANNOTATION = "evenkeel.dev/made-by"
 APPLY_PATCH_CONTENT_TYPE = "application/apply-patch+yaml"
 
 
-def surplus_poller(context: ExperimentContext) -> Poller:
+def surplus_pod_poller(context: ExperimentContext) -> Poller:
     """Return a poller for the state of the surplus pod."""
 
     def poll() -> Mapping[str, Any]:
@@ -98,7 +98,7 @@ class SurplusPod(Fault):
         )
     )
     timing = Timing(observe_s=(3, 30))
-    observers = (Poll(surplus_poller), Steps(adoption_steps))
+    observers = (Poll(surplus_pod_poller), Steps(adoption_steps))
     checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
