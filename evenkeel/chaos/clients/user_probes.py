@@ -212,7 +212,9 @@ def _outside(context: ExperimentContext, target: Target, template: PodTemplate, 
     )  # those that are not defaults
     del fields["url"]
     fields["probe"] += " through the API's service proxy"
-    return context.api_target(path, service_proxy=True, **fields)
+    # `to_builtins` uses the serialized keys, some of which differ from the attribute names.
+    attributes = {field.encode_name: field.name for field in msgspec.structs.fields(Target)}
+    return context.api_target(path, service_proxy=True, **{attributes[key]: value for key, value in fields.items()})
 
 
 def _check(target: Target) -> None:
