@@ -83,7 +83,7 @@ class PodFailures(TargetedFault, PodKill):
 
 
 class Drain(TargetedFault, NodeDrain):
-    """A drain in which a service that blocks its eviction does not prevent measuring the others."""
+    """A drain that tolerates blocked evictions, so that the other services can still be measured."""
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         cordon(context.rest, victim.node, unschedulable=True)

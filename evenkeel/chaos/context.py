@@ -133,6 +133,6 @@ def is_rolling_out(workload: Workload) -> bool:
     if not status.observed_generation:
         return False  # the controller has not reported a status
     counts = {status.replicas, status.available_replicas}
-    if isinstance(workload, Deployment):  # a StatefulSet may be told to leave some pods as they are
+    if isinstance(workload, Deployment):  # a StatefulSet can be configured to keep pods on an old revision
         counts.add(status.updated_replicas)
     return counts != {desired_replicas(workload)} or status.observed_generation < workload.metadata.generation

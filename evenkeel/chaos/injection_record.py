@@ -18,7 +18,7 @@ MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail
 
 
 class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
-    """The record of one injection. Times are on the monotonic clock, and `NEVER` for events that did not happen."""
+    """The probe results and timestamps of one fault, in monotonic seconds. An event that did not happen is `NEVER`."""
 
     fault: str  # the fault's id
     profile: Profile

@@ -33,7 +33,7 @@ def main() -> int:
     parser.add_argument("control")
     parser.add_argument("file", type=Path)
     parser.add_argument("--made", default="evenkeel lab up", help="how the lab was made")
-    parser.add_argument("--broken", choices=sorted(SETUPS), help="break this first, and mend it afterwards")
+    parser.add_argument("--broken", choices=sorted(SETUPS), help="apply this broken setup, and revert it afterwards")
     parser.add_argument("--says", required=True, action="append", help="what the findings must contain")
     parser.add_argument("--profile", default="lab")
     parser.add_argument("--app", default="reference/web")

@@ -1,4 +1,4 @@
-"""A workload's own health checks: the default probes, and how a user's request is told apart from them."""
+"""A workload's own health checks: the default probes, and how a user's request is distinguished from them."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ spec:
       route:
         - destination: {host: knative-local-gateway.edge.svc.cluster.local, port: {number: 80}}
 ---
-# Endpoints that fail are left alone before a client's patience ends: three errors in a row, looked at every second;
+# Failing endpoints are ejected before a client times out: after three consecutive errors, checked every second;
 # never more than half of them.
 apiVersion: networking.istio.io/v1
 kind: DestinationRule

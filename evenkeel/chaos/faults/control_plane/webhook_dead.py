@@ -87,7 +87,7 @@ class WebhookDead(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the webhook has no endpoint, and pods are rejected for that reason."""
+        """Return whether the webhook has no ready endpoint and pod creation fails with "failed calling webhook"."""
         ready, admission = after.values()
         return all_changed(before, after) and ready == "none" and "failed calling webhook" in admission
 

@@ -18,6 +18,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.pods import autoscaled
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -40,7 +41,6 @@ PROMETHEUS_TARGET = "prometheus"
 NO_PODS_EVIDENCE = "none"
 NO_RESPONSE_EVIDENCE = "no response"
 METRICS_API_SERVICE = "v1beta1.metrics.k8s.io"
-SYSTEM_NAMESPACE = "kube-system"
 AVAILABLE_TIMEOUT_S = 150.0
 PROMETHEUS_TIMEOUT_S = 2.0
 
