@@ -56,9 +56,10 @@ def prove(
     Exit codes: 1 a weakness was found, a fault failed or an estimate was refuted, 2 interrupted, 5 something was
     refused or not measured.
     """
-    from evenkeel.cli.prove_runner import Proof
+    from evenkeel.cli import prove_runner
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.planning.durations import parse_duration
+    from evenkeel.proving.plan_run import PlanRun
     from evenkeel.proving.scope import Scope, with_widest_access
 
     if not service and not settings.namespace:
@@ -79,6 +80,6 @@ def prove(
             scope = Scope(namespace=settings.namespace, columns=columns)
             settings = with_widest_access(settings, scope)
     with experiment_session(settings, allowed=not dry_run):
-        proof = Proof(scope, settings, seconds)
-        code = proof.dry_run() if dry_run else proof.run()
+        plan_run = PlanRun(scope, settings, seconds)
+        code = prove_runner.preview(plan_run) if dry_run else prove_runner.execute(plan_run)
     raise typer.Exit(code)

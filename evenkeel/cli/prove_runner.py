@@ -1,18 +1,17 @@
-"""Runs `evenkeel prove`: shows the plan, runs its faults, prints the results, and writes the report."""
+"""Runs `evenkeel prove`: shows the plan and the progress, prints the results, and writes the report."""
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
 
 import typer
 from msgspec.structs import replace
 
-from evenkeel.chaos import interrupt, progress
-from evenkeel.chaos.dependency_observation import observe_cluster
+from evenkeel.chaos import interrupt
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.runner import UsageError
-from evenkeel.chaos.settings import Settings
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import (
     EXIT_FAILED,
@@ -23,182 +22,115 @@ from evenkeel.cli.output import (
     wrap_to_terminal,
 )
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.planning.model import Plan
-from evenkeel.planning.urgency import current_results
+from evenkeel.planning.model import PlannedFault
 from evenkeel.profile import ProfileError, measurements
-from evenkeel.proving import estimation, execution, experiments, health, recording
+from evenkeel.proving import recording
 from evenkeel.proving.findings import Findings
-from evenkeel.proving.replanning import Replanner
-from evenkeel.proving.scope import Scope
+from evenkeel.proving.plan_run import PlanRun
 from evenkeel.report.matrix import format_estimate
 from evenkeel.result import model
-from evenkeel.result.dependencies import Observations
-from evenkeel.result.plan import Omission, PlanResult, Subject, Untested
-
-HEALTH_TIMEOUT_S = 60.0
-MAX_FAULTS_NOT_STARTED = 2  # in a row; each waits for a baseline that the next is unlikely to get
+from evenkeel.result.plan import Omission, PlanResult, Untested
 
 
-class Proof:
-    """One run of `evenkeel prove` that ends within `seconds`. Creating it only reads from the cluster."""
+def preview(plan_run: PlanRun) -> int:
+    """Print the plan without changing anything, and return the exit code."""
+    plan_run.make_plan(read_only=True)
+    _show_plan(plan_run)
+    reason = untested_reason(plan_run.plan.untested, named=bool(plan_run.scope.columns))
+    if not reason and plan_run.plan.faults:
+        return 0
+    _echo(f"Exit code {EXIT_NOTHING_EVALUATED}: {reason or 'no fault would run'}.")
+    return EXIT_NOTHING_EVALUATED
 
-    def __init__(self, scope: Scope, settings: Settings, seconds: float) -> None:
-        deadline = time.monotonic() + seconds
-        self._scope = scope
-        self._settings = settings
-        self._prefix = f"{scope.name.partition('/')[0]}/"
-        self._findings = Findings()
-        self._observations: Observations | None = None
-        self._estimate()
-        scope.check(self._estimates.application)
-        self._earlier = recording.earlier_results(self._estimates.snapshot, settings)
-        self._replanner = Replanner(settings, deadline, self._earlier)
-        self._plan = Plan([], [])
 
-    def dry_run(self) -> int:
-        """Print the plan without changing anything, and return the exit code."""
-        self._observe(replace(self._settings, allow_disruption=False))
-        self._show_plan()
-        reason = untested_reason(self._plan.untested, named=bool(self._scope.columns))
-        if not reason and self._plan.faults:
-            return 0
-        _echo(f"Exit code {EXIT_NOTHING_EVALUATED}: {reason or 'no fault would run'}.")
-        return EXIT_NOTHING_EVALUATED
+def execute(plan_run: PlanRun) -> int:
+    """Run the faults, write the report, and return the exit code."""
+    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+        report, directory = recording.start_run(plan_run.estimates.snapshot, plan_run.settings)
+    plan_run.settings = replace(plan_run.settings, run_directory=str(directory))
 
-    def run(self) -> int:
-        """Run the faults, write the report, and return the exit code."""
-        with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
-            self._run, self._directory = recording.start_run(self._estimates.snapshot, self._settings)
-        self._settings = replace(self._settings, run_directory=str(self._directory))
-        stop_reason = "the run was interrupted"
-        try:
-            with interrupt.track_signals() as was_interrupted:
-                self._observe(self._settings)
-                self._show_plan()
-                stop_reason = self._run_faults(was_interrupted) or stop_reason
-                interrupted = was_interrupted()
-        except KeyboardInterrupt:
-            interrupted = True
-        except (ClusterError, UsageError) as error:
-            stop_reason = f"the run ended early: {error}"
-            interrupted = False
-            self._run.problems.append(stop_reason)
-        return self._conclude(self._untested(stop_reason), interrupted=interrupted)
+    def save_result(fault: PlannedFault) -> None:
+        _record_dependencies(plan_run, fault)
+        _save(plan_run, report, directory, plan_run.untested("the run has not got to it"))
 
-    def _estimate(self) -> None:
-        outcomes = list(self._findings.calls.values())
-        self._estimates = estimation.estimate(self._settings, self._scope, self._observations, outcomes)
+    stop_reason = "the run was interrupted"
+    try:
+        with interrupt.track_signals() as was_interrupted:
+            plan_run.make_plan()
+            _show_plan(plan_run)
+            stop_reason = plan_run.run_faults(was_interrupted, partial(_announce, plan_run), save_result) or stop_reason
+            interrupted = was_interrupted()
+    except KeyboardInterrupt:
+        interrupted = True
+    except (ClusterError, UsageError) as error:
+        stop_reason = f"the run ended early: {error}"
+        interrupted = False
+        report.problems.append(stop_reason)
+    return _conclude(plan_run, report, directory, plan_run.untested(stop_reason), interrupted=interrupted)
 
-    def _observe(self, settings: Settings) -> None:
-        """Add the dependencies that traffic shows. They also decide which services may share a fault."""
-        if self._scope.service:
-            return
-        progress.report("observing which services call which")
-        with interrupt.graceful_shutdown():
-            self._observations = observe_cluster(
-                experiments.with_probed_services(settings, self._estimates.application, [])
-            )
-        self._estimate()
 
-    def _gap_lines(self) -> str:
-        return prove_text.gap_section(self._observations.gaps if self._observations else [])
+def _namespace_prefix(plan_run: PlanRun) -> str:
+    return f"{plan_run.scope.name.partition('/')[0]}/"
 
-    def _pending(self) -> list[Subject]:
-        return self._findings.pending(self._scope.subjects(self._estimates.application))
 
-    def _show_plan(self) -> None:
-        application = self._estimates.application
-        self._plan = self._replanner.plan(application, self._pending())
-        outages = [self._replanner.dry_run(application, fault).blast_radius for fault in self._plan.faults]
-        _echo(prove_text.plan_text(self._plan, outages, self._scope.name, self._prefix) + self._gap_lines() + "\n")
+def _gap_lines(plan_run: PlanRun) -> str:
+    return prove_text.gap_section(plan_run.observations.gaps if plan_run.observations else [])
 
-    def _run_faults(self, was_interrupted: Callable[[], bool]) -> str:
-        """Run the first fault of the plan until it has none. Return why the run ends before that, if it does."""
-        while self._plan.faults and not was_interrupted():
-            result = self._run_first_fault(was_interrupted)
-            latest = self._findings.experiments[-MAX_FAULTS_NOT_STARTED:]
-            if was_interrupted():
-                break
-            if result.stop_reason and self._scope.namespace:
-                return "a stop condition ended an earlier fault"
-            if sum(each.injected is None for each in latest) == MAX_FAULTS_NOT_STARTED:
-                return f"{MAX_FAULTS_NOT_STARTED} faults in a row could not start"
-            if not self._pending():
-                break
-            probed = experiments.with_probed_services(self._settings, self._estimates.application, [])
-            if problems := health.problems(probed, HEALTH_TIMEOUT_S):
-                return f"the cluster is not healthy: {'; '.join(problems)}"
-            self._estimate()
-            self._plan = self._replanner.plan(self._estimates.application, self._pending(), checked=1)
-        return ""
 
-    def _run_first_fault(self, was_interrupted: Callable[[], bool]) -> Result:
-        application = self._estimates.application
-        fault = self._plan.faults[0]
-        done = len(self._findings.experiments)
-        action = prove_text.describe_fault(fault, self._prefix)
-        remaining = format_estimate(self._plan.seconds)
-        print_stderr(
-            wrap_to_terminal(f"Fault {done + 1} of {done + len(self._plan.faults)}, {remaining} to go: {action}")
-        )
-        started = time.monotonic()
-        result = execution.run_fault(application, fault, self._settings, self._replanner, self._findings)
-        self._record_dependencies(fault.subjects)
-        self._save(self._untested("the run has not got to it"))
-        if not was_interrupted():
-            execution.restart_broken_clients(application, fault, result, self._settings, self._findings)
-        self._replanner.learn_from(fault, time.monotonic() - started if result.healthy else None)
-        progress.report(f"fault {done + 1}: {result.verdict}")
-        return result
+def _show_plan(plan_run: PlanRun) -> None:
+    text = prove_text.plan_text(plan_run.plan, plan_run.blast_radii(), plan_run.scope.name, _namespace_prefix(plan_run))
+    _echo(text + _gap_lines(plan_run) + "\n")
 
-    def _record_dependencies(self, subjects: Collection[Subject]) -> None:
-        outcomes = [outcome for subject, outcome in self._findings.calls.items() if subject in subjects]
-        try:
-            measurements.record(self._settings.dependencies_path, outcomes)
-        except ProfileError as error:
-            print_stderr(wrap_to_terminal(f"WARNING: {error}"))
 
-    def _untested(self, stop_reason: str) -> list[Untested]:
-        left_out = {each.subject: each for each in self._plan.untested}
-        pending = [left_out.get(each) or Untested(each, Omission.NOT_MEASURED, stop_reason) for each in self._pending()]
-        earlier = current_results(self._estimates.application, self._earlier)
-        failed_before = {subject for subject, result in earlier.items() if result.verdict is FAIL}
-        return [
-            Untested(each.subject, Omission.NOT_MEASURED, f"it failed in an earlier run, and {each.reason}")
-            if each.subject in failed_before and each.omission is Omission.NO_TIME
-            else each
-            for each in (*self._findings.unmeasured.values(), *pending)
-        ]
+def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
+    done = len(plan_run.findings.experiments)
+    total = done + len(plan_run.plan.faults)
+    action = prove_text.describe_fault(fault, _namespace_prefix(plan_run))
+    remaining = format_estimate(plan_run.plan.seconds)
+    print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}"))
 
-    def _save(self, untested: list[Untested], exit_code: int | None = None) -> str:
-        findings = self._findings
-        self._run.experiments = findings.experiments
-        self._run.matrix = findings.with_measurements(self._estimates.matrix)
-        self._run.plan = PlanResult(
-            tested=list(findings.tested.values()), untested=untested, weaknesses=findings.weaknesses
-        )
-        with exit_on_error(OSError, hint="; the report could not be written"):
-            return str(recording.save(self._run, self._directory, exit_code))
 
-    def _conclude(self, untested: list[Untested], *, interrupted: bool) -> int:
-        findings = self._findings
-        code, reason = exit_status(findings, untested, named=bool(self._scope.columns), interrupted=interrupted)
-        if self._scope.service:
-            not_run = [each for each in untested if each.subject not in findings.unmeasured]
-            _echo(prove_text.service_summary(findings.cells))
-            _echo("\n".join(prove_text.untested_section(not_run, self._prefix)))
-        else:
-            _echo(prove_text.namespace_summary(findings, untested, self._gap_lines(), self._prefix) + "\n")
-        for problem in self._run.problems:
-            _echo(f"WARNING: {problem}")
-        self._run.state = model.State.INTERRUPTED if interrupted else model.State.FINISHED
-        self._run.finished = model.timestamp()
-        if findings.calls and self._settings.dependencies_path.exists():
-            typer.echo(f"To commit: {self._settings.dependencies_path}")
-        typer.echo(f"Report: {self._save(untested, code)}")
-        if code:
-            _echo(f"Exit code {code}: {reason}.")
-        return code
+def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
+    outcomes = [outcome for subject, outcome in plan_run.findings.calls.items() if subject in fault.subjects]
+    try:
+        measurements.record(plan_run.settings.dependencies_path, outcomes)
+    except ProfileError as error:
+        print_stderr(wrap_to_terminal(f"WARNING: {error}"))
+
+
+def _save(
+    plan_run: PlanRun, report: model.Run, directory: Path, untested: list[Untested], exit_code: int | None = None
+) -> Path:
+    findings = plan_run.findings
+    report.experiments = findings.experiments
+    report.matrix = findings.with_measurements(plan_run.estimates.matrix)
+    report.plan = PlanResult(tested=list(findings.tested.values()), untested=untested, weaknesses=findings.weaknesses)
+    with exit_on_error(OSError, hint="; the report could not be written"):
+        return recording.save(report, directory, exit_code)
+
+
+def _conclude(
+    plan_run: PlanRun, report: model.Run, directory: Path, untested: list[Untested], *, interrupted: bool
+) -> int:
+    findings = plan_run.findings
+    prefix = _namespace_prefix(plan_run)
+    code, reason = exit_status(findings, untested, named=bool(plan_run.scope.columns), interrupted=interrupted)
+    if plan_run.scope.service:
+        not_run = [each for each in untested if each.subject not in findings.unmeasured]
+        _echo(prove_text.service_summary(findings.cells))
+        _echo("\n".join(prove_text.untested_section(not_run, prefix)))
+    else:
+        _echo(prove_text.namespace_summary(findings, untested, _gap_lines(plan_run), prefix) + "\n")
+    for problem in report.problems:
+        _echo(f"WARNING: {problem}")
+    report.state = model.State.INTERRUPTED if interrupted else model.State.FINISHED
+    report.finished = model.timestamp()
+    if findings.calls and plan_run.settings.dependencies_path.exists():
+        typer.echo(f"To commit: {plan_run.settings.dependencies_path}")
+    typer.echo(f"Report: {_save(plan_run, report, directory, untested, code)}")
+    if code:
+        _echo(f"Exit code {code}: {reason}.")
+    return code
 
 
 def _echo(text: str) -> None:
