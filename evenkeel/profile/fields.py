@@ -564,6 +564,8 @@ class Profile(Section, frozen=True):
     objectives: tuple[Objective, ...] = ()
     inside: tuple[InClusterProbeKind, ...] = get_args(InClusterProbeKind)
     """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""
+    inside_by_fault: Mapping[str, tuple[InClusterProbeKind, ...]] = {}
+    """The kinds that are probed in addition during one fault, by its id: {F-19: [dns]}."""
     probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
     """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
     dependencies: Mapping[ObjectName, Mapping[ObjectName, DeclaredStrength]] = {}
@@ -576,6 +578,10 @@ class Profile(Section, frozen=True):
     corroboration: Corroboration = Corroboration()
     annotation_waivers: bool = False
     """Whether evenkeel.dev/waive annotations on objects count."""
+
+    def inside_during(self, fault: str) -> tuple[InClusterProbeKind, ...]:
+        """Return the kinds of target that are probed inside the cluster during the fault with this id."""
+        return tuple(dict.fromkeys((*self.inside, *self.inside_by_fault.get(fault, ()))))
 
     def objective(self, fault: str, target: str) -> float:
         """Return the seconds that `budgets` has for a fault and target, else `recovery_budget_s`."""

@@ -92,7 +92,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         _applications(rest, settings, edges),
         edges=list(dict.fromkeys(edges)),
         target=experiment.target,
-        internal_routes=profile.inside,
+        internal_routes=profile.inside_during(fault.id),
         leader_selector=settings.leader,
         external_url=settings.app_url or measuring.application_url(cluster),
     )

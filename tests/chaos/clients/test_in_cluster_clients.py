@@ -17,7 +17,7 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import client
-from evenkeel.chaos.procedure import baseline
+from evenkeel.chaos.procedure import baseline, preparation
 from evenkeel.chaos.result import Check, Result, Target
 from evenkeel.chaos.settings import Settings
 from evenkeel.prober.sample import read
@@ -186,3 +186,12 @@ def test_clients_need_only_pod_permissions_in_the_run_namespace() -> None:
         "deletecollection pods in namespace evenkeel",
         "get pods/log in namespace evenkeel",
     }
+
+
+@pytest.mark.parametrize(("name", "expected"), [("coredns-kill", ("dns",)), ("pod-kill", ())])
+def test_a_profile_can_start_probe_pods_for_one_fault_only(
+    name: str, expected: tuple[str, ...], settings: Settings
+) -> None:
+    experiment, fault = runner.find_experiment(name)
+    run = preparation.open_run(experiment, msgspec.structs.replace(settings, profile="lab"), fault)
+    assert run.context.internal_routes == expected
