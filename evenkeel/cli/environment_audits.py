@@ -42,7 +42,7 @@ def audit_all(
     results = []
     plugins: list[object] = []
     for number, environment in enumerate(environments, 1):
-        progress.show(f"auditing environment {number} of {len(environments)}: {environment.name}")
+        progress.show(f"auditing {number} of {len(environments)}: {environment.name}")
         directory = run_dir / runs.directory_name(environment.name) if run_dir and len(environments) > 1 else run_dir
         name_option = [f"--environment={environment.name}"] if named else []
         result = suite_runner.audit_environment(

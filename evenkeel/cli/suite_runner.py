@@ -128,6 +128,10 @@ class _EnvironmentSupplier:
     @pytest.hookimpl(tryfirst=True)
     def pytest_configure(self, config: pytest.Config) -> None:
         config.stash[ENVIRONMENT_KEY] = self.environment
+        config.stash[recorder.SOURCES_KEY] = {
+            "rendered_from": self.environment.rendered_from,
+            "has_destination": self.environment.has_destination,
+        }
 
 
 def audit_environment(

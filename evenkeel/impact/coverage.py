@@ -36,6 +36,7 @@ def measure_coverage(snapshot: Snapshot, profile: Profile, matrix: Matrix, probl
         workloads=len(workloads) or len(services),
         unknown_workloads=len(workloads if estimate_failed else unknown),
         scaled_to_zero=_count_scaled_to_zero(snapshot, profile),
+        chart_defaults=len(workloads & snapshot.chart_defaults),
         out_of_scope=_count_out_of_scope(snapshot, profile),
         gaps=list(dict.fromkeys(gaps)),
     )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from textwrap import shorten
 
-from evenkeel.report import environments, wording
-from evenkeel.result.coverage import CoverageGap
+from evenkeel.report import wording
+from evenkeel.result.coverage import Coverage, CoverageGap
 from evenkeel.result.model import Run
 from evenkeel.wording import join_truncated, one_line
 
@@ -19,25 +19,43 @@ def distinct_gaps(runs: Iterable[Run]) -> list[CoverageGap]:
 
 
 def describe_coverage(runs: Sequence[Run]) -> str:
-    """Count the evaluated workloads and the gaps in up to three sentences; empty for a cluster or a snapshot."""
-    coverages = [run.coverage for run in runs if run.coverage is not None]
+    """Count the evaluated workloads and the gaps in a few sentences; empty for a cluster or a snapshot.
+
+    The workloads of several runs are not added up, because they are often the same ones.
+    """
+    coverages = [(run.cluster.environment, run.coverage) for run in runs if run.coverage is not None]
     if not coverages:
         return ""
-    total = sum(coverage.workloads for coverage in coverages)
-    unknown = sum(coverage.unknown_workloads for coverage in coverages)
-    scope = f" in {environments.describe_extent(runs)}" if len(runs) > 1 else ""
-    if not total and (excluded := sum(coverage.out_of_scope for coverage in coverages)):
-        seen = wording.count(excluded, "workload")
-        sentence = f"No workload is in scope{scope}: the profile's `scope` excludes the {seen} seen."
-    elif not total:
-        sentence = f"No workload was seen{scope}."
-    elif unknown:
-        sentence = f"Evaluated {total - unknown:,} of {wording.count(total, 'workload')}{scope}; the rest is unknown."
+    seen = [(name, coverage) for name, coverage in coverages if coverage.workloads]
+    if not seen:
+        excluded = max(coverage.out_of_scope for _, coverage in coverages)
+        scope = f"No workload is in scope: the profile's `scope` excludes the {wording.count(excluded, 'workload')}"
+        sentence = f"{scope} seen." if excluded else "No workload was seen."
+    elif len(coverages) == 1:
+        sentence = _describe_workloads(seen[0][1])
     else:
-        sentence = f"Evaluated {wording.count(total, 'workload')}{scope}."
+        name, first = seen[0]
+        sentence = f"Evaluated {_count_evaluated(first)} in {one_line(name)}; the table has the others."
     sentence = f"{sentence} {_describe_scaled_to_zero(runs)}".rstrip()
     gaps = distinct_gaps(runs)
     return f"{sentence} Not rendered or read: {wording.count_gaps(gaps)}." if gaps else sentence
+
+
+def format_evaluated(coverage: Coverage | None) -> str:
+    """Return the number of evaluated workloads, as in "12", or "10 of 12" if some are unknown."""
+    if coverage is None:
+        return "–"
+    evaluated = coverage.workloads - coverage.unknown_workloads
+    return f"{evaluated:,} of {coverage.workloads:,}" if coverage.unknown_workloads else f"{evaluated:,}"
+
+
+def _count_evaluated(coverage: Coverage) -> str:
+    return f"{format_evaluated(coverage)} workload{'' if coverage.workloads == 1 else 's'}"
+
+
+def _describe_workloads(coverage: Coverage) -> str:
+    sentence = f"Evaluated {_count_evaluated(coverage)}{'; the rest is unknown' if coverage.unknown_workloads else ''}."
+    return f"{sentence} Charts have their default values." if coverage.chart_defaults else sentence
 
 
 def _describe_scaled_to_zero(runs: Sequence[Run]) -> str:
@@ -46,9 +64,10 @@ def _describe_scaled_to_zero(runs: Sequence[Run]) -> str:
     total = sum(counts.values())
     if not total:
         return ""
+    if len(runs) == 1:
+        return f"{total:,} {'is' if total == 1 else 'are'} scaled to zero."
     places = [f"{count:,} in {name}" for name, count in sorted(counts.items(), key=lambda item: -item[1]) if count]
-    where = f" ({one_line(join_truncated(places))})" if len(runs) > 1 else ""
-    return f"{total:,} {'is' if total == 1 else 'are'} scaled to zero{where}."
+    return f"Scaled to zero: {one_line(join_truncated(places))}."
 
 
 def gap_lines(runs: Iterable[Run], max_names: int = 2) -> list[str]:

@@ -1,7 +1,7 @@
-"""The first sentences about a repository's environments: those that are counted, and the others.
+"""The first sentences about a repository: what was rendered, and what happens to it.
 
-Only what the repository itself names is called an environment here. Any other run is a set of manifests, which was
-evaluated by itself because nothing says where it is deployed.
+They state only what the repository shows. So they never count environments, nor add up the services of several runs.
+Each claim is about named runs, and says what those were rendered from.
 """
 
 from __future__ import annotations
@@ -14,12 +14,14 @@ from evenkeel.report import environments, matrix
 from evenkeel.result.matrix import Effect
 from evenkeel.result.model import Run
 from evenkeel.result.purpose import Purpose
-from evenkeel.wording import join_truncated, one_line
+from evenkeel.wording import one_line
 
+MAX_CLAIMS = 3
+_ALSO_WITHOUT_DESTINATION = "Counted although nothing that was read shows whether or where it is deployed"
 _PURPOSES = {
-    Purpose.PRE_PRODUCTION: "pre-production",
-    Purpose.NOT_INSTALLED: "not installed",
-    Purpose.SAMPLE: "sample",
+    Purpose.PRE_PRODUCTION: "pre-production by name",
+    Purpose.NOT_INSTALLED: "not seen to be installed",
+    Purpose.SAMPLE: "sample or base",
 }
 
 
@@ -44,55 +46,69 @@ _PREDICATES = {
 """What is said about one run with each risk, and about several."""
 
 
-def headline(runs: Sequence[Run]) -> str:
-    """Return the headline for the counted runs, which are in the order of `worst_first`."""
+def headline(runs: Sequence[Run]) -> list[str]:
+    """Return the paragraphs of the headline for the counted runs, which are in the order of `worst_first`."""
+    if len(runs) == 1:
+        return list(filter(None, [matrix.run_headline(runs[0])]))
     counted = environments.counted(runs)
-    declared: dict[str, list[Run]] = defaultdict(list)
-    for run in (run for run in counted if run.cluster.declared_as):
-        declared[run.cluster.declared_as].append(run)
-    if len(declared) > 1:
-        sentence = _count_environments({name: min(map(_risk, members)) for name, members in declared.items()})
-        others = [run for run in counted if not run.cluster.declared_as]
+    claims = _claims(counted)
+    paragraphs = [f"{environments.list_names(members)}{claim}" for claim, members in claims.items()]
+    stated = {id(run) for members in claims.values() for run in members}
+    others = [run for run in counted if id(run) not in stated]
+    placed = [run for run in others if run.cluster.has_destination]
+    unplaced = [run for run in others if not run.cluster.has_destination]
+    if any(run.cluster.has_destination for members in claims.values() for run in members):
+        remarks = [_remark("Also counted", placed), _remark(_ALSO_WITHOUT_DESTINATION, unplaced)]
     else:
-        candidates = next(iter(declared.values()), counted)
-        first = min(candidates, key=lambda run: run.cluster.environment != run.cluster.declared_as)
-        sentence = matrix.run_headline(first)
-        if not sentence and len(runs) > 1 and _risk(first) in _PREDICATES:
-            sentence = f"{_list_names([first])} {_predicate(_risk(first), 1)}."
-        elif sentence and len(runs) > 1:
-            sentence = f"{_list_names([first])}: {sentence}"
-        others = [run for run in counted if run is not first]
-    sentences = [sentence, f"Also counted: {_list_names(others)}. {_describe_risks(others)}" if others else ""]
-    if len(declared) > 1 and all(run.cluster.purpose is not Purpose.DEPLOYED for run in counted):
-        sentences.append(f"None is deployed: {_list_names(counted)}.")
-    return " ".join(" ".join(sentences).split())
+        subject = "any of this" if unplaced and not placed else "this"
+        doubt = f"Nothing that was read shows whether or where {subject} is deployed."
+        remarks = [doubt, _remark("Also counted", others)] if placed else [_remark("Also counted", others), doubt]
+    return list(filter(None, [*paragraphs, " ".join(filter(None, remarks))]))
+
+
+def has_claim(run: Run, runs: Sequence[Run]) -> bool:
+    """Return whether the headline for `runs` already says what happens to this one."""
+    return any(run is member for members in _claims(environments.counted(runs)).values() for member in members)
+
+
+def _claims(counted: Sequence[Run]) -> dict[str, list[Run]]:
+    """Return the first claims, each with the runs that it holds for.
+
+    They are about what is known to run somewhere. Without that, one is enough: the others are often its variants.
+    """
+    evaluated = list(filter(environments.has_evaluated_services, counted))
+    placed = [run for run in evaluated if run.cluster.has_destination]
+    claims: dict[str, list[Run]] = defaultdict(list)
+    for run in placed or evaluated or counted[:1]:
+        claims[_claim(run)].append(run)
+    return dict(list(claims.items())[: MAX_CLAIMS if placed else 1])
+
+
+def _claim(run: Run) -> str:
+    """Return what follows the name of a run: its sources, and the headline of its matrix."""
+    sources = "; ".join(filter(None, [run.cluster.rendered_from, _PURPOSES.get(run.cluster.purpose)]))
+    sentence = matrix.run_headline(run) or _describe_risks([run]) or "It has no service."
+    return f" ({one_line(sources)}): {sentence}" if sources else f": {sentence}"
 
 
 def not_counted(runs: Sequence[Run]) -> str:
     """Name the runs that are not counted, and say how many of them have outages. Empty if all are counted."""
-    others = [run for run in runs if not run.cluster.counted]
-    return f"Not counted: {_list_names(others)}. {_describe_risks(others)}".rstrip() if others else ""
+    return _remark("Not counted", [run for run in runs if not run.cluster.counted])
+
+
+def _remark(title: str, runs: Sequence[Run]) -> str:
+    return f"{title}: {_list_names(runs)}. {_describe_risks(runs)}".rstrip() if runs else ""
 
 
 def _list_names(runs: Sequence[Run]) -> str:
-    """Return the first names for each purpose, as in `prod; dev, staging (pre-production)`."""
+    """Return the first names for each purpose, as in `prod; dev, staging (pre-production by name)`."""
     lists = []
     for purpose in Purpose:
-        if names := [run.cluster.environment for run in runs if run.cluster.purpose is purpose]:
+        if members := [run for run in runs if run.cluster.purpose is purpose]:
+            members.sort(key=lambda run: (not run.cluster.has_destination, len(run.cluster.environment)))
             suffix = f" ({_PURPOSES[purpose]})" if purpose in _PURPOSES else ""
-            lists.append(one_line(join_truncated(sorted(names, key=len))) + suffix)
+            lists.append(environments.list_names(members) + suffix)
     return "; ".join(lists)
-
-
-def _count_environments(risks: dict[str, _Risk]) -> str:
-    clauses: list[str] = []
-    for risk in _PREDICATES:
-        if names := [name for name, each in risks.items() if each is risk]:
-            subject = f"{len(names):,} more" if clauses else f"{len(names):,} of {len(risks):,} environments"
-            clauses.append(f"{subject} ({one_line(join_truncated(names))}) {_predicate(risk, len(names))}")
-    if not clauses:  # Waived and allowed outages may remain, which each matrix shows.
-        return f"No outage fails the audit in {len(risks):,} environments ({one_line(join_truncated(list(risks)))})."
-    return f"{'; '.join(clauses)}."
 
 
 def _describe_risks(runs: Sequence[Run]) -> str:

@@ -6,11 +6,12 @@ import re
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 
-from evenkeel.report import matrix, wording
+from evenkeel.report import matrix, service_counts, wording
 from evenkeel.result.matrix import Row
 from evenkeel.result.model import Control, Finding, Run, Verdict
+from evenkeel.wording import join_truncated, one_line
 
-_PRODUCTION = re.compile(r"(prod(uction)?|prd)([-_][\w-]+)?")
+_PRODUCTION = re.compile(r"(?<![a-z])(?<!pre-)(?<!non-)(prod(uction)?|prd)(?![a-z])")
 
 
 @dataclass
@@ -32,26 +33,37 @@ def counted(runs: Sequence[Run]) -> list[Run]:
     return [run for run in runs if run.cluster.counted] or list(runs)
 
 
-def describe_extent(runs: Sequence[Run]) -> str:
-    """Count the runs, as environments if the repository declares each of them as one."""
-    if len({run.cluster.declared_as for run in runs} - {""}) == len(runs):
-        return wording.count(len(runs), "environment")
-    return f"{len(runs):,} {'set' if len(runs) == 1 else 'sets'} of manifests"
+def is_production(run: Run) -> bool:
+    """Return whether the run's name has a word for production."""
+    return _PRODUCTION.search(run.cluster.declared_as or run.cluster.environment) is not None
+
+
+def has_evaluated_services(run: Run) -> bool:
+    """Return whether anything is known about one of the run's services."""
+    return bool(service_counts.evaluated_services(rows_of(run)))
+
+
+def list_names(runs: Iterable[Run], limit: int = 3) -> str:
+    """Return the first names, with production before all others, and the number of omitted ones."""
+    ordered = sorted(runs, key=lambda run: not is_production(run))
+    return one_line(join_truncated([run.cluster.environment for run in ordered], limit))
 
 
 def worst_first(runs: Iterable[Run]) -> list[Run]:
     """Sort runs by their services that are down, their certain outages, their cells over the limit and verdict.
 
-    A production environment with an outage comes first, and those that are not counted come last.
+    Before that, those come first that are counted, have evaluated services, are known to run somewhere, and are
+    production with an outage.
     """
 
-    def rank(run: Run) -> tuple[bool, bool, int, int, int, int]:
+    def rank(run: Run) -> tuple[int, ...]:
         failing = [cell for row in rows_of(run) for cell in row.cells if cell.fails]
         down = sum(bool(row.down_reason) and not row.waived for row in rows_of(run))
         certain = sum(cell.is_outage and not cell.possible for cell in failing)
-        is_urgent = bool(down or failing) and _PRODUCTION.fullmatch(run.cluster.declared_as) is not None
+        is_urgent = bool(down or failing) and is_production(run)
+        precedence = (run.cluster.counted, has_evaluated_services(run), run.cluster.has_destination, is_urgent)
         verdict = wording.VERDICTS.index(run.summary.verdict)
-        return not run.cluster.counted, not is_urgent, -down, -certain, -len(failing), verdict
+        return *(not each for each in precedence), -down, -certain, -len(failing), verdict
 
     return sorted(runs, key=rank)
 

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from evenkeel.report import wording
+from evenkeel.report.service_counts import application_services, count_services, evaluated_services
 from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, Basis, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Run, Verdict
 from evenkeel.wording import join_truncated
@@ -206,7 +207,7 @@ def headline(matrix: Matrix) -> str:
     elif violations:
         sentences = [*_down_now_sentences(matrix), _worst_violation_sentence(matrix)]
     elif has_gaps:
-        sentences = ["The impact of failures is only partly known."]
+        sentences = ["The impact of failures is only partly known.", _allowed_node_outages(matrix)]
     else:
         sentences = [_no_violation_sentence(matrix, unknown=bool(unknown))]
     if unknown:
@@ -224,8 +225,8 @@ def _is_down(row: Row) -> bool:
 
 
 def _down_now_sentences(matrix: Matrix) -> Iterator[str]:
-    services = services_of(matrix.rows)
-    if down := sum(map(_is_down, services)):
+    services = application_services(matrix.rows)
+    if down := len(application_services(filter(_is_down, matrix.rows))):
         yield f"{_services_phrase(down, len(services)).capitalize()} {'is' if down == 1 else 'are'} down now."
     for row in matrix.rows:
         if row.shared and _is_down(row):
@@ -243,7 +244,7 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
 
     worst_row, worst = min(failing, key=lambda pair: rank(*pair))
     worst_rank = rank(worst_row, worst)
-    count = sum(rank(row, cell) == worst_rank for row, cell in failing)
+    count = len(application_services(row for row, cell in failing if rank(row, cell) == worst_rank))
     if worst_row.shared:
         subject = _SHARED_NAMES.get(worst_row.name, worst_row.name)
         singular = not subject.endswith("s")
@@ -260,10 +261,15 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
         return f"If {condition}, some requests to {subject} {'may fail' if worst.possible else 'fail'}{caveat}."
     verb = "may go down" if worst.possible else "goes down" if singular else "go down"
     dns = " Cluster DNS goes down too." if not worst_row.shared and _takes_dns_down(matrix, worst.scenario) else ""
-    at_risk = [cell for row, cell in failing if not row.shared and cell.scenario is worst.scenario and cell.is_outage]
-    more = 0 if worst_row.shared else len(at_risk) - count
-    allowed = "" if worst_row.shared else _allowed_outages(matrix, worst.scenario)
+    at_risk = count_services(matrix.rows, lambda c: c.scenario is worst.scenario and c.is_outage and c.fails)
+    more = 0 if worst_row.shared else at_risk - count
+    within_limit = 0 if worst_row.shared else _count_outages(matrix, worst.scenario) - at_risk
+    allowed = f" That leaves out {wording.count(within_limit, 'allowed outage')}." if within_limit else ""
     if event:
+        if not worst.possible and count == len(evaluated_services(matrix.rows)):
+            noun = _service_noun(matrix)
+            none = f"Neither {noun}" if count == 2 else f"None of the {count:,} {noun}s"
+            return f"{none} survives {event}.{dns}"
         others = f", and {more:,} more may not" if more else ""
         return f"{subject.capitalize()} {'may' if worst.possible else 'do'} not survive {event}{others}.{allowed}{dns}"
     return f"If {condition}, {subject} {verb}{f', and {more:,} more may' if more else ''}.{allowed}{dns}"
@@ -271,31 +277,34 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
 
 def _evaluated_services_phrase(count: int, matrix: Matrix) -> str:
     """Return a phrase such as "2 of 5 services", whose total leaves out the services of which nothing is known."""
-    services = services_of(matrix.rows)
-    unknown = sum(map(_is_unknown_throughout, services))
-    noun = "evaluated service" if unknown or any(row.gap for row in matrix.rows) else "service"
-    return _services_phrase(count, len(services) - unknown, noun)
+    return _services_phrase(count, len(evaluated_services(matrix.rows)), _service_noun(matrix))
 
 
-def _is_unknown_throughout(row: Row) -> bool:
-    return {cell.effect for cell in row.cells} == {Effect.UNKNOWN}
+def _service_noun(matrix: Matrix) -> str:
+    has_unknown = len(evaluated_services(matrix.rows)) < len(application_services(matrix.rows))
+    return "evaluated service" if has_unknown or any(row.gap for row in matrix.rows) else "service"
 
 
-def _allowed_outages(matrix: Matrix, scenario: Scenario) -> str:
-    """Return a sentence, with a leading space, about the outages that the headline's count leaves out, if any."""
-    cells = (cell for row in services_of(matrix.rows) for cell in row.cells if cell.scenario is scenario)
-    count = sum(cell.is_outage and not cell.fails for cell in cells)
-    return f" That leaves out {wording.count(count, 'allowed outage')}." if count else ""
+def _count_outages(matrix: Matrix, scenario: Scenario) -> int:
+    return count_services(matrix.rows, lambda cell: cell.scenario is scenario and cell.is_outage)
+
+
+def _allowed_node_outages(matrix: Matrix) -> str:
+    """Return a sentence about the outages of a matrix in which none fails, or an empty string."""
+    if count := _count_outages(matrix, Scenario.NODE):
+        return f"The failure of a node can take {_evaluated_services_phrase(count, matrix)} down, which is allowed."
+    return ""
 
 
 def _no_violation_sentence(matrix: Matrix, *, unknown: bool) -> str:
     services = services_of(matrix.rows)
     if waived := sum(sum(cell.waived for cell in row.cells) + row.waived for row in matrix.rows):
         return f"{wording.count(waived, 'cell')} over the limit {'is' if waived == 1 else 'are'} waived."
-    if exposed := sum(any(cell.dns_out for cell in row.cells) for row in services):
-        return f"Cluster DNS can be down, and {_services_phrase(exposed, len(services))} may depend on it."
+    if exposed := count_services(services, lambda cell: cell.dns_out):
+        total = len(application_services(services))
+        return f"Cluster DNS can be down, and {_services_phrase(exposed, total)} may depend on it."
     if unknown:
-        return "No known impact exceeds its limit."
+        return f"No known impact exceeds its limit. {_allowed_node_outages(matrix)}".rstrip()
     if any(cell.is_outage for row in services for cell in row.cells):
         return f"No single failure takes a service down for longer than allowed. {_zone_caveat(services)}".rstrip()
     return "No single failure takes a service down." if services else ""
@@ -303,11 +312,11 @@ def _no_violation_sentence(matrix: Matrix, *, unknown: bool) -> str:
 
 def _zone_caveat(services: Sequence[Row]) -> str:
     """Return a sentence about zone outages that are allowed only because they have no limit, or an empty string."""
-    zone_cells = [cell for row in services for cell in row.cells if cell.scenario is Scenario.ZONE]
-    count = sum(cell.is_outage and cell.allowed_s is None for cell in zone_cells)
+    count = count_services(services, lambda c: c.scenario is Scenario.ZONE and c.is_outage and c.allowed_s is None)
     if not count:
         return ""
-    return f"A zone failure has no limit, and may take {_services_phrase(count, len(services))} down."
+    total = len(application_services(services))
+    return f"A zone failure has no limit, and may take {_services_phrase(count, total)} down."
 
 
 def _takes_dns_down(matrix: Matrix, scenario: Scenario) -> bool:

@@ -49,6 +49,8 @@ MEASUREMENT_PROPERTIES: dict[str, type[Experiment] | type[Load]] = {
 PLUGIN_NAME = "evenkeel-recorder"
 ORIGIN_KEY = pytest.StashKey[Origin]()
 """Where a caller puts the provenance if it is known, because determining it reads the whole repository."""
+SOURCES_KEY = pytest.StashKey[dict[str, object]]()
+"""Where a caller that has rendered a repository puts the fields of `Cluster` that describe the sources."""
 
 T = TypeVar("T", bound=msgspec.Struct)
 
@@ -237,7 +239,8 @@ class Recorder:
         self.run.coverage = getattr(self.config, "evenkeel_coverage", None)
         header: dict[str, Any] = getattr(self.config, "evenkeel_header", None) or {}
         try:
-            self.run.cluster = msgspec.convert(header.get("cluster") or {}, Cluster)
+            facts = (header.get("cluster") or {}) | self.config.stash.get(SOURCES_KEY, {})
+            self.run.cluster = msgspec.convert(facts, Cluster)
             self.run.profile = msgspec.convert(header.get("profile") or {}, Profile)
             self.run.problems = msgspec.convert(header.get("problems") or [], list[str])
         except msgspec.ValidationError as error:

@@ -1,12 +1,17 @@
-"""Condenses a failure matrix into one line, for tables of many clusters or environments."""
+"""Counts the services of a failure matrix as their owner would.
+
+A workload can have several rows, such as a database with one Service for its primary and one for its standbys. Those
+rows are one service, which is affected if any of them is.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Callable, Iterable
 
 import msgspec
 
-from evenkeel.result.matrix import Effect, Row, Scenario
+from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 
 
 class ServiceCounts(msgspec.Struct):
@@ -22,19 +27,54 @@ class ServiceCounts(msgspec.Struct):
     waived: int = 0
 
 
+def group_by_service(rows: Iterable[Row]) -> list[list[Row]]:
+    """Return the rows of each service: those that are served by the same workloads."""
+    services: dict[object, list[Row]] = defaultdict(list)
+    for row in rows:
+        services[frozenset(row.workloads) or row.name].append(row)
+    return list(services.values())
+
+
+def application_services(rows: Iterable[Row]) -> list[list[Row]]:
+    """Return the rows of each service, without shared components and gaps."""
+    return group_by_service(row for row in rows if not row.shared and not row.gap)
+
+
+def evaluated_services(rows: Iterable[Row]) -> list[list[Row]]:
+    """Return the application services of which something is known."""
+    return [
+        service
+        for service in application_services(rows)
+        if any({cell.effect for cell in row.cells} != {Effect.UNKNOWN} for row in service)
+    ]
+
+
+def count_services(rows: Iterable[Row], condition: Callable[[Cell], bool]) -> int:
+    """Return the number of application services that have a cell which meets the condition."""
+    return len(application_services(row for row in rows if any(map(condition, row.cells))))
+
+
 def count_by_scenario(rows: Iterable[Row]) -> dict[Scenario, ServiceCounts]:
     """Return the counts for each scenario that applies to one of the rows."""
-    by_scenario: dict[Scenario, ServiceCounts] = {}
-    for cell in (cell for row in rows for cell in row.cells):
-        services = by_scenario.setdefault(cell.scenario, ServiceCounts())
-        if cell.effect is Effect.UNKNOWN:
-            services.unknown += 1
-        elif cell.waived:
-            services.waived += 1
-        elif cell.exceeds_limit:
-            services.possible += cell.possible
-            services.certain += not cell.possible
-    return by_scenario
+    by_scenario: dict[Scenario, ServiceCounts] = defaultdict(ServiceCounts)
+    for service in group_by_service(rows):
+        cells: dict[Scenario, list[Cell]] = defaultdict(list)
+        for cell in (cell for row in service for cell in row.cells):
+            cells[cell.scenario].append(cell)
+        for scenario, of_scenario in cells.items():
+            _add_service(by_scenario[scenario], of_scenario)
+    return dict(by_scenario)
+
+
+def _add_service(counts: ServiceCounts, cells: list[Cell]) -> None:
+    if any(cell.fails and not cell.possible for cell in cells):
+        counts.certain += 1
+    elif any(cell.fails for cell in cells):
+        counts.possible += 1
+    elif any(cell.effect is Effect.UNKNOWN for cell in cells):
+        counts.unknown += 1
+    elif any(cell.waived for cell in cells):
+        counts.waived += 1
 
 
 def format_counts(services: ServiceCounts | None, zero: str = "ok") -> str:

@@ -28,7 +28,7 @@ from evenkeel.wording import join_truncated, one_line
 
 MAX_LINES = 100
 MAX_ENTRY_LENGTH = 300  # characters
-MIN_NAME_WIDTH = 16
+MIN_NAME_WIDTH = 4
 
 
 @dataclass(frozen=True)
@@ -90,8 +90,8 @@ class _Summary:
         worst = self.runs[0]
         console.print(text.header(worst, with_environment=not self.several))
         console.print(coverage.describe_coverage(self.runs))
-        if headline := environment_headline.headline(self.all_runs):
-            console.print("", headline, sep="\n", style="bold")
+        if paragraphs := environment_headline.headline(self.all_runs):
+            console.print("", *paragraphs, sep="\n", style="bold")
         if not_counted := environment_headline.not_counted(self.all_runs):
             console.print(not_counted)
         if self.several:
@@ -111,7 +111,7 @@ class _Summary:
             self._print_controls(console, limits)
         if not self.several and worst.diff_from_earlier is not None:
             console.print("", wording.describe_diff(worst.diff_from_earlier), sep="\n")
-        one_environment = "--environment NAME shows one environment, and " if len(self.all_runs) > 1 else ""
+        one_environment = "--environment NAME shows one of these, and " if len(self.all_runs) > 1 else ""
         console.print("", f"This is a summary: {one_environment}--all shows everything.", sep="\n", style="dim")
         console.print(verdict_line(self.all_runs))
         return console.output
@@ -122,16 +122,17 @@ class _Summary:
         # Without a limit, no outage would be counted.
         limited = {cell.scenario for row in all_rows for cell in row.cells if cell.allowed_s is not None}
         scenarios = [scenario for scenario in matrix.columns(all_rows) if scenario in limited]
-        header = ["verdict", "gaps", *(scenario.label for scenario in scenarios)]
+        header = ["verdict", "workloads", "gaps", *(scenario.label for scenario in scenarios)]
         rows = []
         for run in shown:
             counts = service_counts.count_by_scenario(rows_of(run))
             gaps = str(len(coverage.distinct_gaps([run])) or "·")
             # Not "ok", which in a matrix means no outage at all.
             cells = [service_counts.format_counts(counts.get(scenario), zero="0") for scenario in scenarios]
-            rows.append([wording.verdict_label(run.summary.verdict), gaps, *cells])
+            workloads = coverage.format_evaluated(run.coverage)
+            rows.append([wording.verdict_label(run.summary.verdict), workloads, gaps, *cells])
         lines = table.plain(header, rows, 1)
-        names = ["Environment", *(one_line(run.cluster.environment) for run in shown)]
+        names = ["Name", *(one_line(run.cluster.environment) for run in shown)]
         name_width = min(max(map(len, names)), max(console.width - len(lines[0]) - 2, MIN_NAME_WIDTH))
         console.print()
         for name, line in zip(names, lines, strict=True):
@@ -148,10 +149,9 @@ class _Summary:
         shown = self.groups[: limits.matrices]
         for group in shown:
             if self.several:
-                names = join_truncated([run.cluster.environment for run in group])
-                label = "Environment" if len(group) == 1 else "Environments"
-                console.print("", f"{label} {names}", sep="\n", style="bold")
-                console.print(matrix.run_headline(group[0]))
+                console.print("", f"Matrix of {environments.list_names(group)}", sep="\n", style="bold")
+                if not environment_headline.has_claim(group[0], self.all_runs):
+                    console.print(matrix.run_headline(group[0]))
             else:
                 console.print()
             max_rows = limits.rows // len(shown)
@@ -182,7 +182,7 @@ class _Summary:
             console.print("", f"Unknown controls: {join_truncated(sorted(unknown), 6)}", sep="\n", style="yellow")
 
     def _failure_lines(self, failure: Failure, *, detailed: bool) -> list[str]:
-        scope = f" in {environments.describe_extent(failure.runs)}" if self.several else ""
+        scope = f" in {environments.list_names(failure.runs, 1)}" if self.several else ""
         extent = f"{wording.count(len(failure.findings), 'finding')}{scope}" if failure.findings else scope.lstrip()
         lines = [f"{failure.control.title} ({extent})" if extent else failure.control.title]
         if detailed:
@@ -196,17 +196,13 @@ def _print_notes(console: BufferedConsole, title: str, bullet: str, lines: Seque
 
 
 def verdict_line(runs: Sequence[Run]) -> Text:
-    """Return the worst verdict of the counted runs, with the number of environments that have each verdict."""
+    """Return the worst verdict of the counted runs, and which have it. Unless it is a failure, name what fails too."""
     counted = environments.counted(runs)
     worst = min((run.summary.verdict for run in counted), key=wording.VERDICTS.index)
     sentence = wording.headline(counted[0])
     if len(counted) > 1:
-        sentence = f"{environments.describe_extent(counted)}: {_tally(counted)}."
-    if others := [run for run in runs if not run.cluster.counted]:
-        sentence += f" Not counted: {environments.describe_extent(others)} ({_tally(others)})."
+        sentence = f"In {environments.list_names(run for run in counted if run.summary.verdict is worst)}."
+    failed = [run for run in runs if not run.cluster.counted and run.summary.verdict is Verdict.FAIL]
+    if failed and worst is not Verdict.FAIL:
+        sentence += f" Failed, but not counted: {environments.list_names(failed)}."
     return Text(f"{wording.verdict_label(worst).upper()}  {one_line(sentence)}", text.STYLES[worst])
-
-
-def _tally(runs: Sequence[Run]) -> str:
-    verdicts = Counter(run.summary.verdict for run in runs)
-    return ", ".join(f"{verdicts[each]:,} {wording.verdict_label(each)}" for each in wording.VERDICTS if verdicts[each])

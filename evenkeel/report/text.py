@@ -117,9 +117,10 @@ def header(run: Run, *, with_environment: bool = True) -> Text:
         cluster.distribution,
         cluster.version,
     ]
+    noun = "environment" if cluster.declared_as or cluster.has_destination else "only"
     facts = [
         " ".join(part for part in cluster_parts if part),
-        f"environment {cluster.environment}" if cluster.environment and with_environment else "",
+        f"{noun} {cluster.environment}" if cluster.environment and with_environment else "",
         f"not counted ({cluster.purpose})" if not cluster.counted and with_environment else "",
         wording.count(len(cluster.nodes), "node") if cluster.nodes else "",
         f"namespace {cluster.namespace}" if cluster.namespace else "",

@@ -1,4 +1,4 @@
-"""Finds plain manifests that lie in the directory of a chart, but that the chart does not render."""
+"""Finds the manifests and templates that lie in the directory of a chart, but that the chart does not render."""
 
 from __future__ import annotations
 
@@ -9,27 +9,57 @@ from pathlib import Path
 
 from evenkeel.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import plain
-from evenkeel.sources.model import SourceError
+from evenkeel.sources.formats.source import Source
+from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
 _TYPE_FIELDS = (re.compile(r"^apiVersion:", re.MULTILINE), re.compile(r"^kind:", re.MULTILINE))
+_UNQUOTED_ACTION = re.compile(r"^(\{\{| *[\w./-]+: +\{\{)", re.MULTILINE)
+_MAY_RUN_PODS = re.compile(r"^spec:", re.MULTILINE)  # unlike a ConfigMap, a Secret or a role
 
 
 def manifests(repository: Repository, chart: Path, directory: Path, file_names: Sequence[str]) -> list[Path]:
     """Return the files of a directory in `chart` that are complete manifests, unless the chart may read them."""
+    files = _unread_objects(repository, chart, directory, file_names)
+    return [file for file in files if not _is_template(repository, file)]
+
+
+def templates(repository: Repository, chart: Path, directory: Path, file_names: Sequence[str]) -> list[Source]:
+    """Return a source that is a gap for each template in a directory in `chart` that may run pods and is not read."""
+    files = _unread_objects(repository, chart, directory, file_names)
+    return [
+        Source(file, "file", _refuse_template)
+        for file in files
+        if _is_template(repository, file) and _MAY_RUN_PODS.search(_read(repository, file))
+    ]
+
+
+def _refuse_template() -> Rendered:
+    raise SourceError("it is a template that its chart does not render; pipe what is applied to `evenkeel audit -`")
+
+
+def _unread_objects(repository: Repository, chart: Path, directory: Path, file_names: Sequence[str]) -> list[Path]:
     files = (directory / name for name in file_names if name.endswith(FILE_SUFFIXES) and name != "Chart.yaml")
-    candidates = [file for file in files if _is_manifest(_read(repository, file))]
+    candidates = [file for file in files if _has_type_fields(_read(repository, file))]
     if not candidates:
         return []
-    templates = "".join(_read(repository, file) for file in (chart / "templates").rglob("*"))
-    if ".Files" not in templates:
+    template_text = "".join(_read(repository, file) for file in (chart / "templates").rglob("*"))
+    if ".Files" not in template_text:
         return candidates
-    chart_text = templates + _read(repository, chart / "values.yaml")
+    chart_text = template_text + _read(repository, chart / "values.yaml")
     return [file for file in candidates if file.relative_to(chart).parts[0] not in chart_text]
 
 
-def _is_manifest(text: str) -> bool:
-    return "{{" not in text and all(field.search(text) for field in _TYPE_FIELDS)
+def _has_type_fields(text: str) -> bool:
+    return all(field.search(text) for field in _TYPE_FIELDS)
+
+
+def _is_template(repository: Repository, file: Path) -> bool:
+    """Return whether the file has braces outside of strings, unlike an alerting rule or an ApplicationSet."""
+    text = _read(repository, file)
+    if "{{" not in text:
+        return False
+    return _UNQUOTED_ACTION.search(text) is not None or bool(plain.parse_text(repository, file, text).gaps)
 
 
 def _read(repository: Repository, file: Path) -> str:

@@ -23,6 +23,7 @@ _END_TO_END = re.compile(r"(end[-_]to[-_]end|e2e)([-_]tests?)?")
 _TOP_LEVEL_DOMAIN = re.compile(r"\.(dev|local|test)(:\d+)?$")
 
 _TESTS = ("test", "tests", "testdata", "test-data", "e2e", "fixtures", "hack")
+_TEST_SUITE = re.compile(r"tests[-_].+|.+[-_](tests|fixtures)|integrationtests?|test[-_](fixtures|resources|cases)")
 _EXAMPLES = ("example", "examples", "sample", "samples")
 _ALSO_APPLICATIONS = ("doc", "docs", "tutorial", "tutorials", "archive", "archives")
 _PRESENTATIONS = ("demos", "slides", "workshop", "workshops")
@@ -48,6 +49,12 @@ def declares_environment(label: str, segments: Sequence[str]) -> bool:
     if any(parent in _CERTAIN_PARENTS and name == label for parent, name in pairwise(segments)):
         return not _BASE_NAME.search(label)
     return (is_production(label) or is_pre_production(label)) and not label.endswith((".yaml", ".yml", ".json"))
+
+
+def is_cluster_directory(segments: Sequence[str]) -> bool:
+    """Return whether a path is `clusters/NAME`, or `clusters/STAGE/NAME`, and not a base that clusters share."""
+    below = segments[segments.index("clusters") + 1 :] if "clusters" in segments[:2] else ()
+    return len(below) in (1, 2) and not any(map(_BASE_NAME.search, below)) and not template_directory(below)
 
 
 def canonical_label(label: str) -> str:
@@ -99,6 +106,9 @@ def _is_aside(parent: str, segment: str, workload_names: Collection[str]) -> boo
         return False
     if name in (*_ALSO_APPLICATIONS, *_PRESENTATIONS):
         return parent not in _PARENTS_OF_APPLICATIONS and not any(name in _words(each) for each in workload_names)
+    if _TEST_SUITE.fullmatch(name) and not is_production(name) and not _END_TO_END.fullmatch(name):
+        is_application = parent in _PARENTS_OF_APPLICATIONS or name in workload_names
+        return not is_application and parent not in _PARENTS_OF_ENVIRONMENTS
     if name == "test":
         return parent not in _PARENTS_OF_ENVIRONMENTS
     return name in (*_TESTS, *_EXAMPLES, *_RETIRED)

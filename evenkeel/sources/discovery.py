@@ -89,6 +89,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
         if any(source.owns_directory for source in sources):
             folders[:] = [name for name in folders if name not in _CHART_DIRECTORIES]
             inventory.files += beside_chart.manifests(repository, Path(parent), Path(parent), file_names)
+            inventory.sources += beside_chart.templates(repository, Path(parent), Path(parent), file_names)
             chart_data[Path(parent)] = Path(parent)
             file_names = []
             is_chart_data = not os.path.exists(Path(parent, ".git"))  # the root also holds the rest of the repository
@@ -98,6 +99,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
             manifests = beside_chart.manifests(repository, chart, Path(parent), file_names)
             files = (Path(parent, name) for name in file_names if name.endswith(FILE_SUFFIXES))
             inventory.files += manifests
+            inventory.sources += beside_chart.templates(repository, chart, Path(parent), file_names)
             inventory.other_files += [file for file in files if file not in manifests]
             file_names = []
         folders[:] = sorted(name for name in folders if _is_searched(Path(parent, name)))

@@ -25,7 +25,7 @@ from evenkeel.result.purpose import Purpose
 from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.snapshot import field_lines, gc_pause, manifests
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.sources import alternatives, archives, discovery, naming, plain, stages
+from evenkeel.sources import alternatives, archives, description, discovery, naming, plain, stages
 from evenkeel.sources.directory_names import side_directory
 from evenkeel.sources.dumps import several
 from evenkeel.sources.dumps.reading import read_dump
@@ -33,7 +33,7 @@ from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.model import Environment
 from evenkeel.sources.parts import Part, assemble
-from evenkeel.sources.purposes import find_counted, find_purposes, has_flux_bootstrap
+from evenkeel.sources.purposes import find_counted, find_purposes
 from evenkeel.sources.rendering import follow_installers, mentions_installer, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
 from evenkeel.sources.root import open_repository
@@ -92,7 +92,7 @@ def _named_after_archive(environment: Environment, directory: Path, archive: Pat
 def _read(paths: Sequence[Path], stdin_text: str | None, options: RenderOptions) -> list[Environment]:
     if (dump := read_dump(paths, stdin_text)) is not None:
         clusters = several.by_cluster(paths, dump, naming.WHOLE_INPUT)
-        return [Environment(name, snapshot, declared_as=name) for name, snapshot in clusters.items()]
+        return [dataclasses.replace(_of_dump(name, dump), declared_as=name) for name, dump in clusters.items()]
     with gc_pause.paused():
         return _render(paths, stdin_text, options) or [assemble(naming.WHOLE_INPUT, [])]
 
@@ -116,7 +116,8 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
         parts.append(_read_stdin(open_repository(top, options), top, stdin_text))
     installed = [group for result in results for group in result.groups]
     # What Flux leaves out is not counted, which must not hide what another tool installs.
-    apart = [part for part in parts if part.is_of_another_tool] if any(map(has_flux_bootstrap, installed)) else []
+    has_flux_cluster = any(group.is_flux_cluster for group in installed)
+    apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
     other_groups = [*group_parts([part for part in parts if part not in apart], top), *group_parts(apart, top)]
     others = [each for group in other_groups for each in follow_installers(group)]
     groups = [each for group in (*installed, *others) for each in stages.split(group)]
@@ -142,11 +143,18 @@ def _assemble_all(groups: Sequence[Group], named_paths: Sequence[Path]) -> list[
     names = naming.name_groups(relevant, purposes)
     declared = naming.declared_names(relevant)
     counted = find_counted(relevant, purposes, named_paths)
+    destinations = description.find_destinations(relevant, declared)
     return [
-        dataclasses.replace(assembled[group], name=name, declared_as=declared_as, purpose=purpose, counted=is_counted)
-        for group, name, declared_as, purpose, is_counted in zip(
-            relevant, names, declared, purposes, counted, strict=True
+        dataclasses.replace(
+            assembled[group],
+            name=names[index],
+            declared_as=declared[index],
+            purpose=purposes[index],
+            counted=counted[index],
+            rendered_from=description.describe(group),
+            has_destination=destinations[index],
         )
+        for index, group in enumerate(relevant)
     ]
 
 
@@ -160,8 +168,12 @@ def _with_dumps(rendered: Sequence[Environment], dumps: Mapping[str, Snapshot]) 
     for name, dump in dumps.items():
         is_sample = has_deployed and bool(side_directory(Path(name).parts))
         purpose = Purpose.SAMPLE if is_sample else Purpose.DEPLOYED
-        environments.append(Environment(name, dump, purpose=purpose, counted=not is_sample))
+        environments.append(dataclasses.replace(_of_dump(name, dump), purpose=purpose, counted=not is_sample))
     return environments
+
+
+def _of_dump(name: str, dump: Snapshot) -> Environment:
+    return Environment(name, dump, rendered_from="cluster dump", has_destination=True)
 
 
 def _is_relevant(snapshot: Snapshot) -> bool:

@@ -23,17 +23,20 @@ from evenkeel.sources.chart_output import charts_with_committed_output
 from evenkeel.sources.directory_names import (
     canonical_label,
     environment_label,
+    is_cluster_directory,
     is_production,
     side_directory,
     template_directory,
     without_stage,
 )
+from evenkeel.sources.model import Document
 from evenkeel.sources.parts import Part
 from evenkeel.sources.reconcile import is_installer
 
 _REPEATED_KINDS = ("Namespace", "CustomResourceDefinition", "ConfigMap", "Secret", "ServiceAccount", "PriorityClass")
 _REPEATED_KIND_SUFFIXES = ("Role", "RoleBinding", "Repository")
 _FLUX_NAMESPACE = "flux-system"
+_FLUX_BOOTSTRAP = "Kustomization flux-system/flux-system"
 
 
 @dataclass(eq=False)
@@ -44,7 +47,8 @@ class Group:
     one. `sources` are the absolute paths from which the workloads were rendered, and `side_directory` is the name of a
     directory such as `examples` that holds them. With `gitops`, GitOps resources install the parts, and with
     `is_remote_cluster`, the label is their destination. With `has_only_chart_defaults`, they are charts that also have
-    values for production, or whose output is committed.
+    values for production, or whose output is committed. With `is_stage_of_cluster`, they are the pre-production
+    namespaces of another group.
     """
 
     label: str
@@ -56,6 +60,22 @@ class Group:
     gitops: bool = False
     is_remote_cluster: bool = False
     has_only_chart_defaults: bool = False
+    is_stage_of_cluster: bool = False
+
+    @cached_property
+    def installers(self) -> list[Document]:
+        """The GitOps resources among the objects."""
+        return [document for part in self.parts for document in part.rendered.documents if is_installer(document)]
+
+    @cached_property
+    def is_flux_cluster(self) -> bool:
+        """Whether Flux starts here: it has the bootstrap Kustomization, or has Kustomizations in `clusters/NAME`."""
+        kustomizations = {each.reference for each in self.installers if each.kind == "Kustomization"}
+        if not self.gitops or self.is_remote_cluster or not kustomizations:
+            return False
+        return _FLUX_BOOTSTRAP in kustomizations or any(
+            is_cluster_directory(source.relative_to(self.top).parts) for source in self.sources
+        )
 
     @cached_property
     def directory(self) -> str:

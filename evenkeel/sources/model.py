@@ -120,6 +120,7 @@ class Environment:
     `reference` of the object in `snapshot`. An object that is not in it is a plain manifest, at its `file` and `line`.
     `declared_as` is the environment that the repository itself assigns the objects to, if any; several may share it.
     One that is not `counted` is evaluated, but is not a part of the headline, the verdict or the exit code.
+    `rendered_from` says what its sources are, and `has_destination` whether the repository shows where they run.
     """
 
     name: str
@@ -128,3 +129,5 @@ class Environment:
     declared_as: str = ""
     purpose: Purpose = Purpose.DEPLOYED
     counted: bool = True
+    rendered_from: str = ""
+    has_destination: bool = False

@@ -101,7 +101,8 @@ def in_parallel(function: Callable[[T], R], items: Iterable[T]) -> list[R]:
 
 def render_source(repository: Repository, source: Source) -> Part:
     """Render a source. If that fails, the part holds only the gap."""
-    name = f"{source.kind} {repository.label(source.path)}" + (f" ({source.variant})" if source.variant else "")
+    kind = "variant" if source.variant else source.kind  # ten values files of one chart are not ten charts
+    name = f"{kind} {repository.label(source.path)}" + (f" ({source.variant})" if source.variant else "")
     repository.options.progress(name)
     try:
         rendered = source.render()

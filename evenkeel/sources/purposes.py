@@ -20,9 +20,7 @@ from evenkeel.sources.directory_names import (
     without_stage,
 )
 from evenkeel.sources.grouping import Group
-from evenkeel.sources.reconcile import is_installer
 
-_FLUX_BOOTSTRAP = "Kustomization flux-system/flux-system"
 _MIN_SHARED_FRACTION = 0.25  # a development environment often adds databases that are managed services in production
 
 
@@ -63,14 +61,14 @@ def _is_sample(group: Group) -> bool:
 
 def _not_installed(groups: Sequence[Group]) -> list[Group]:
     """Return the groups that the repository's own GitOps resources or kustomizations leave out."""
-    bootstrap_paths = {group.path for group in groups if has_flux_bootstrap(group)}
+    cluster_paths = {group.path for group in groups if group.is_flux_cluster}
 
     def is_left_out(group: Group) -> bool:
         if group.gitops:
-            return bool(bootstrap_paths) and group.path not in bootstrap_paths and _has_only_helm_releases(group)
+            return bool(cluster_paths) and group.path not in cluster_paths and _has_only_helm_releases(group)
         if all(part.is_of_another_tool for part in group.parts):  # which installs it without Flux
             return False
-        return bool(bootstrap_paths) or all(part.stray for part in group.parts) or _is_replaced(group, groups)
+        return bool(cluster_paths) or all(part.stray for part in group.parts) or _is_replaced(group, groups)
 
     left_out = list(filter(is_left_out, groups))
     installed = [group for group in groups if group not in left_out]
@@ -78,19 +76,12 @@ def _not_installed(groups: Sequence[Group]) -> list[Group]:
     if not any(is_production(_description(group)) for group in installed):
         left_out = [group for group in left_out if not is_production(_description(group))]
     size = sum(len(group.components) for group in installed)
-    return [group for group in left_out if len(group.components) <= size or (bootstrap_paths and size)]
-
-
-def has_flux_bootstrap(group: Group) -> bool:
-    """Return whether the group has the Kustomization from which Flux reaches everything that it installs."""
-    documents = (document for part in group.parts for document in part.rendered.documents)
-    return group.gitops and any(document.reference == _FLUX_BOOTSTRAP for document in documents)
+    return [group for group in left_out if len(group.components) <= size or (cluster_paths and size)]
 
 
 def _has_only_helm_releases(group: Group) -> bool:
     """Return whether the group is only some HelmReleases, with no sign of being a cluster of its own."""
-    kinds = {document.kind for part in group.parts for document in part.rendered.documents if is_installer(document)}
-    return not group.label and kinds == {"HelmRelease"}
+    return not group.label and {document.kind for document in group.installers} == {"HelmRelease"}
 
 
 def _is_replaced(group: Group, groups: Sequence[Group]) -> bool:

@@ -51,7 +51,8 @@ def split(group: Group) -> Iterator[Group]:
         by_stage[canonical_label(stages[namespace])].append(namespace)
     for namespaces in by_stage.values():
         stage = stages[namespaces[0]]
-        yield _without(group, by_namespace.keys() - namespaces, f"{group.label}/{stage}" if group.label else stage)
+        label = f"{group.label}/{stage}" if group.label else stage
+        yield replace(_without(group, by_namespace.keys() - namespaces, label), is_stage_of_cluster=True)
 
 
 def _cluster_stage(stages: Sequence[str]) -> str:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.report import html, markdown, matrix, matrix_table, text
 from evenkeel.report.fixes import rank_fixes
+from evenkeel.report.service_counts import count_by_scenario
 from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Run
 from tests.reports.example_matrix import EXAMPLE, outage_cell, with_dependencies
@@ -44,6 +45,22 @@ def test_headline_does_not_claim_that_services_go_down_together() -> None:
     rows = [Row(name=name, cells=[outage_cell(Scenario.NODE, 358, possible=name == "c")]) for name in "abc"]
     expected = "2 of 3 services do not survive the failure of a node, and 1 more may not."
     assert matrix.headline(Matrix(rows=rows)) == expected
+
+
+def test_the_services_of_one_workload_are_counted_once() -> None:
+    cells = [outage_cell(Scenario.NODE, 358)]
+    rows = [Row(name=f"db-{role}", workloads=["Cluster db"], cells=cells) for role in ("r", "ro", "rw")]
+    rows.append(Row(name="web", workloads=["Deployment web"], cells=cells))
+    assert matrix.headline(Matrix(rows=rows)) == "Neither service survives the failure of a node."
+    assert count_by_scenario(rows)[Scenario.NODE].certain == 2
+
+
+def test_headline_with_a_gap_still_names_the_outages_that_are_allowed() -> None:
+    rows = [Row(name="web", cells=[outage_cell(Scenario.NODE, 4)]), Row(name="chart db", gap=True)]
+    assert matrix.headline(Matrix(rows=rows)) == (
+        "The impact of failures is only partly known. "
+        "The failure of a node can take the only evaluated service down, which is allowed."
+    )
 
 
 def test_headline_does_not_count_a_row_of_unknown_cells_as_evaluated() -> None:

@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 from evenkeel.cli import annotations, audit_output, environment_audits, simulate, suite_runner
 from evenkeel.cli.audit import app
 from evenkeel.report import environment_headline, html, junit, markdown, short_text, text
+from evenkeel.report.coverage import describe_coverage
 from evenkeel.report.environments import worst_first
 from evenkeel.report.exchange import csv, sarif
 from evenkeel.result.coverage import CoverageGap
@@ -40,7 +41,7 @@ def environment(*paths: Path, gaps: tuple[CoverageGap, ...] = ()) -> Environment
 
 
 def declared(run: Run, name: str) -> Run:
-    return replace(run, cluster=replace(run.cluster, environment=name, declared_as=name))
+    return replace(run, cluster=replace(run.cluster, environment=name, declared_as=name, has_destination=True))
 
 
 def audit(subject: Environment, *options: str) -> Run:
@@ -123,9 +124,9 @@ def test_an_outage_in_staging_is_named_but_fails_only_if_it_is_selected(tmp_path
     result = CliRunner().invoke(app, [*command, f"--run-dir={tmp_path / 'out'}"])
     words = " ".join(result.output.split())
     assert result.exit_code == 0
-    assert "prod: No single failure takes a service down" in words
-    assert "Not counted: staging (pre-production). It has outages over the limit." in words
-    assert words.endswith("Not counted: 1 environment (1 fail).")
+    assert "prod (plain manifests): No single failure takes a service down" in words
+    assert "Not counted: staging (pre-production by name). It has outages over the limit." in words
+    assert words.endswith("Failed, but not counted: staging.")
     staging = json.loads((tmp_path / "out/staging/run.json").read_text())
     assert (staging["cluster"]["counted"], staging["summary"]["verdict"]) == (False, "fail")
     assert CliRunner().invoke(app, [*command, "--environment=staging"]).exit_code == 1
@@ -162,7 +163,7 @@ def test_simulate_reads_a_dump_but_not_manifests(path: Path, message: str) -> No
     assert message in CliRunner().invoke(simulate.app, ["--node", "n1", "--manifests", str(path)]).output
 
 
-def test_the_headline_counts_only_certain_outages_and_declared_environments(tmp_path: Path) -> None:
+def test_the_headline_makes_one_claim_for_each_destination_and_none_for_the_rest(tmp_path: Path) -> None:
     probed = deployment("web", 2).replace(
         "image: web:1", "image: web:1\n        readinessProbe: {tcpSocket: {port: 80}}"
     )
@@ -170,10 +171,20 @@ def test_the_headline_counts_only_certain_outages_and_declared_environments(tmp_
     certain = audit(environment(tmp_path / "one.yaml"))
     possible = audit(environment(tmp_path / "two.yaml"))
     tools = replace(certain, cluster=replace(certain.cluster, environment="tools"))
-    assert environment_headline.headline([declared(certain, "east"), declared(possible, "west"), tools]) == (
-        "1 of 2 environments (east) has outages over the limit; 1 more (west) may have outages over the limit. "
-        "Also counted: tools. It has outages over the limit."
-    )
-    assert environment_headline.headline([tools, declared(possible, "west")]) == (
-        "west: If a node dies, the only service may go down. Also counted: tools. It has outages over the limit."
-    )
+    runs = worst_first([tools, declared(possible, "west"), declared(certain, "east"), declared(certain, "north")])
+    assert environment_headline.headline(runs) == [
+        "east, north (plain manifests): If a node dies, the only service goes down.",
+        "west (plain manifests): If a node dies, the only service may go down.",
+        "Counted although nothing that was read shows whether or where it is deployed: tools. "
+        "It has outages over the limit.",
+    ]
+    assert describe_coverage(runs) == "Evaluated 1 workload in east; the table has the others."
+
+
+def test_variants_are_not_called_environments_or_added_up(tmp_path: Path) -> None:
+    write(tmp_path, {f"{name}/web.yaml": FRAGILE.read_text() for name in ("aws", "gcp")})
+    output = CliRunner().invoke(app, ["audit", str(tmp_path), "--controls=APP-36"]).output
+    words = " ".join(output.replace("--environment", "").split("\n", 2)[2].split())
+    assert "aws, gcp (plain manifests): If a node dies, the only service goes down." in words
+    assert "Nothing that was read shows whether or where this is deployed." in words
+    assert "environment" not in words.lower()

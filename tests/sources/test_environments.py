@@ -257,8 +257,17 @@ class TestRendering:
         }
         (environment,) = read(write(tmp_path, files))
         assert [d.name for d in environment.snapshot.list_objects(Deployment)] == ["db"]
-        assert [gap.name for gap in environment.snapshot.gaps] == ["file shop/config/prod/values.yaml"]
+        assert [gap.name for gap in environment.snapshot.gaps] == [
+            "file shop/resources/web.yaml",
+            "file shop/config/prod/values.yaml",
+        ]
         assert not environment.snapshot.problems
+
+    def test_braces_in_a_string_do_not_hide_a_manifest_beside_a_chart(self, tmp_path: Path) -> None:
+        manifest = deployment("db").replace("image: ", "args: ['{{ x }}']\n        image: ")
+        assert replicas(read(write(tmp_path, {"shop/Chart.yaml": CHART, "shop/db.yaml": manifest}))) == {
+            "shop": {"db": 1}
+        }
 
     def test_values_outside_a_chart_are_a_gap_until_the_user_applies_them(self, tmp_path: Path) -> None:
         files = {"shop/Chart.yaml": CHART, "shop/templates/web.yaml": deployment("web"), "prod.yaml": "replicas: 1"}

@@ -73,7 +73,9 @@ def test_an_application_is_counted_whatever_it_is_called(tmp_path: Path, directo
     assert left_out(tmp_path, files) == {"dev": Purpose.PRE_PRODUCTION}
 
 
-@pytest.mark.parametrize("directory", ["examples", "docs", "e2e", "archive", "_template", "templates", "tests/prod"])
+@pytest.mark.parametrize(
+    "directory", ["examples", "docs", "e2e", "archive", "_template", "templates", "tests/prod", "tests-shop"]
+)
 def test_a_sample_is_not_counted(tmp_path: Path, directory: str) -> None:
     files = {"prod/web.yaml": WEB, "clusters/east/web.yaml": WEB, f"{directory}/web.yaml": WEB}
     assert left_out(tmp_path, files) == {directory: Purpose.SAMPLE}
@@ -222,6 +224,26 @@ class TestRendering:
             "terraform/main.tf": 'resource "helm_release" "db" {}',
         }
         assert left_out(tmp_path, files) == {"old": Purpose.NOT_INSTALLED}
+
+    def test_a_cluster_directory_shows_what_flux_installs_without_a_bootstrap(self, tmp_path: Path) -> None:
+        files = {
+            "clusters/east/apps.yaml": flux_bootstrap("./tenants/dev").replace("{name: flux-system,", "{name: a,"),
+            "tenants/dev/web.yaml": WEB,
+            "tenants/prod/web.yaml": WEB,
+            "old/db.yaml": deployment("db"),
+        }
+        environments = read(write(tmp_path, files))
+        assert {each.name: (each.rendered_from, each.has_destination) for each in environments if each.counted} == {
+            "east": ("Flux cluster", True),
+            "prod": ("plain manifests", False),
+        }
+
+    def test_a_chart_is_described_with_its_values(self, tmp_path: Path) -> None:
+        files = {"Chart.yaml": CHART, "templates/web.yaml": WEB, "values-large.yaml": "a: 1"}
+        assert {each.rendered_from: each.has_destination for each in read(write(tmp_path, files))} == {
+            "1 chart with default values": False,
+            "1 chart with the values for large": False,
+        }
 
     def test_production_is_counted_if_flux_installs_only_staging(self, tmp_path: Path) -> None:
         files = {

@@ -10,7 +10,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.profile import Profile
 from evenkeel.simulation.build import roles
 from evenkeel.simulation.build.custom_resources import stands_for_resource
-from evenkeel.simulation.build.doubts import find_doubt
+from evenkeel.simulation.build.doubts import declared_ports, find_doubt
 from evenkeel.simulation.build.synthetic import REVISION_LABELS
 from evenkeel.simulation.elections import LeaderElection, declared_election, find_election, other_members
 from evenkeel.simulation.model import Backend, Owner, SimulatedPod
@@ -19,6 +19,7 @@ from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.services import CONTROLLER_ADDED_LABELS, POD_NAME_LABEL, Services
+from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 BATCH_KINDS = ("Job", "CronJob")
@@ -39,9 +40,10 @@ def build_backends(
     for service in sorted(snapshot.list_objects(Service), key=lambda service: (service.headless, service.name)):
         if not service.spec.selector or id(service) in metrics_only_ids:
             continue
-        members = [pod for pod in _selected_pods(service, pods, snapshot) if pod.owner.workload not in arbiters]
-        members = _with_named_ports(members, service)
-        workloads = [w for w in services.workloads(service) if w.kind not in BATCH_KINDS and w not in arbiters]
+        selected = [pod for pod in _selected_pods(service, pods, snapshot) if pod.owner.workload not in arbiters]
+        members = _without_other_programs(_with_named_ports(selected, service), service)
+        excluded = {pod.owner.workload for pod in selected} - {pod.owner.workload for pod in members} | arbiters.keys()
+        workloads = [w for w in services.workloads(service) if w.kind not in BATCH_KINDS and w not in excluded]
         # Labels that are in no template, such as a database role, can move. Each such selector is a service of its own.
         role = () if workloads else tuple(sorted(service.spec.selector.items()))
         if members or workloads:
@@ -96,6 +98,24 @@ def _with_named_ports(pods: list[SimulatedPod], service: Service) -> list[Simula
     for pod in pods:
         pod.owner.unmodelled = pod.owner.unmodelled or f"the ports of {service.reference} are served by different pods"
     return pods
+
+
+def _without_other_programs(pods: list[SimulatedPod], service: Service) -> list[SimulatedPod]:
+    """Return the pods without those that a loose selector matches: they run other images, and declare other ports.
+
+    Those are endpoints too, but the requests that reach them fail with or without a disruption.
+    """
+    if service.headless or len({pod.owner for pod in pods}) < 2:
+        return pods
+    wanted = {port.target for port in service.spec.ports or () if not is_metrics_port_name(port.name)}
+    serving = {pod for pod in pods if wanted & declared_ports(pod)}
+    images = {image for pod in serving for image in _image_names(pod)}
+    others = {pod for pod in pods if pod not in serving and declared_ports(pod) and not _image_names(pod) <= images}
+    return [pod for pod in pods if pod not in others] if serving else pods
+
+
+def _image_names(pod: SimulatedPod) -> set[str]:
+    return {image_name(container.image) for container in pod.info.spec.running_containers}
 
 
 def _port_names(pod: SimulatedPod) -> set[str]:

@@ -1,11 +1,12 @@
-"""Finds the data stores of which it is not known how many members they can lose."""
+"""Finds the backends, mostly data stores, of which it is not known how many pods they can lose."""
 
 from __future__ import annotations
 
 from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.elections import LeaderElection
-from evenkeel.simulation.model import Backend, Doubt
+from evenkeel.simulation.model import Backend, Doubt, SimulatedPod
 from evenkeel.snapshot.views import replication
+from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.workloads import Workload
 
 _ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION}: replicated)"
@@ -31,7 +32,27 @@ def find_doubt(backend: Backend) -> Doubt | None:
             return _doubt_about_product(workload, backend.election, len(backend.pods))
         if doubt := _doubt_about_peers(workload):
             return doubt
+    return _doubt_about_ports(backend)
+
+
+def _doubt_about_ports(backend: Backend) -> Doubt | None:
+    """A loose selector also matches other programs, whose pods are endpoints but may serve none of the requests."""
+    if len(backend.workloads) < 2 or backend.election is not None:
+        return None
+    for service in (service for service in backend.services if not service.headless):
+        for port in (port for port in service.spec.ports or () if not is_metrics_port_name(port.name)):
+            others = [pod for pod in backend.pods if port.target not in declared_ports(pod)]
+            if 0 < len(others) < len(backend.pods):
+                reason = f"{service.reference} also selects {others[0].owner.reference}, which does not declare port"
+                advice = "narrow the selector, or declare the port"
+                return Doubt(len(backend.pods) - len(others) - 1, f"{reason} {port.target} ({advice})")
     return None
+
+
+def declared_ports(pod: SimulatedPod) -> set[int | str]:
+    """Return the numbers and names of the ports that the pod's containers declare."""
+    ports = [port for container in pod.info.spec.running_containers for port in container.ports or ()]
+    return {*(port.container_port for port in ports), *(port.name for port in ports)}
 
 
 def _tolerated(election: LeaderElection) -> int:
