@@ -226,7 +226,7 @@ def _is_down(row: Row) -> bool:
 
 def _down_now_sentences(matrix: Matrix) -> Iterator[str]:
     services = application_services(matrix.rows)
-    if down := len(application_services(filter(_is_down, matrix.rows))):
+    if down := sum(any(map(_is_down, service)) for service in services):
         yield f"{_services_phrase(down, len(services)).capitalize()} {'is' if down == 1 else 'are'} down now."
     for row in matrix.rows:
         if row.shared and _is_down(row):
@@ -244,7 +244,7 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
 
     worst_row, worst = min(failing, key=lambda pair: rank(*pair))
     worst_rank = rank(worst_row, worst)
-    count = len(application_services(row for row, cell in failing if rank(row, cell) == worst_rank))
+    count = count_services(matrix.rows, lambda cell: cell.fails and rank(worst_row, cell) == worst_rank)
     if worst_row.shared:
         subject = _SHARED_NAMES.get(worst_row.name, worst_row.name)
         singular = not subject.endswith("s")
@@ -266,12 +266,14 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
     within_limit = 0 if worst_row.shared else _count_outages(matrix, worst.scenario) - at_risk
     allowed = f" That leaves out {wording.count(within_limit, 'allowed outage')}." if within_limit else ""
     if event:
-        if not worst.possible and count == len(evaluated_services(matrix.rows)):
+        if worst.possible:
+            return f"{subject.capitalize()} may go down with {event}.{allowed}{dns}"
+        if count == len(evaluated_services(matrix.rows)):
             noun = _service_noun(matrix)
             none = f"Neither {noun}" if count == 2 else f"None of the {count:,} {noun}s"
             return f"{none} survives {event}.{dns}"
         others = f", and {more:,} more may not" if more else ""
-        return f"{subject.capitalize()} {'may' if worst.possible else 'do'} not survive {event}{others}.{allowed}{dns}"
+        return f"{subject.capitalize()} do not survive {event}{others}.{allowed}{dns}"
     return f"If {condition}, {subject} {verb}{f', and {more:,} more may' if more else ''}.{allowed}{dns}"
 
 
@@ -292,7 +294,9 @@ def _count_outages(matrix: Matrix, scenario: Scenario) -> int:
 def _allowed_node_outages(matrix: Matrix) -> str:
     """Return a sentence about the outages of a matrix in which none fails, or an empty string."""
     if count := _count_outages(matrix, Scenario.NODE):
-        return f"The failure of a node can take {_evaluated_services_phrase(count, matrix)} down, which is allowed."
+        return (
+            f"The failure of a node can take {_evaluated_services_phrase(count, matrix)} down, as the profile allows."
+        )
     return ""
 
 

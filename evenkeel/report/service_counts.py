@@ -28,10 +28,16 @@ class ServiceCounts(msgspec.Struct):
 
 
 def group_by_service(rows: Iterable[Row]) -> list[list[Row]]:
-    """Return the rows of each service: those that are served by the same workloads."""
+    """Return the rows of each service: those that are served by the same workloads.
+
+    A row for several workloads that all have rows of their own, such as a primary and its replicas, joins the first.
+    """
+    rows = list(rows)
+    with_own_row = {row.workloads[0] for row in rows if len(row.workloads) == 1}
     services: dict[object, list[Row]] = defaultdict(list)
     for row in rows:
-        services[frozenset(row.workloads) or row.name].append(row)
+        workloads = row.workloads[:1] if with_own_row.issuperset(row.workloads) else row.workloads
+        services[frozenset(workloads) or row.name].append(row)
     return list(services.values())
 
 
@@ -51,7 +57,8 @@ def evaluated_services(rows: Iterable[Row]) -> list[list[Row]]:
 
 def count_services(rows: Iterable[Row], condition: Callable[[Cell], bool]) -> int:
     """Return the number of application services that have a cell which meets the condition."""
-    return len(application_services(row for row in rows if any(map(condition, row.cells))))
+    services = application_services(rows)
+    return sum(any(condition(cell) for row in service for cell in row.cells) for service in services)
 
 
 def count_by_scenario(rows: Iterable[Row]) -> dict[Scenario, ServiceCounts]:

@@ -98,7 +98,7 @@ class Cluster(Struct, kw_only=True, frozen=True):
         bool, Meta(description="false: the audit of the whole repository does not depend on this environment")
     ] = True
     rendered_from: Annotated[
-        str, Meta(description="what the sources in the repository are", examples=["2 charts with default values"])
+        str, Meta(description="what the sources in the repository are", examples=["charts with default values"])
     ] = ""
     has_destination: Annotated[
         bool, Meta(description="true: a GitOps resource, a conventional name or a dump shows where these objects run")

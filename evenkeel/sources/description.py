@@ -6,7 +6,7 @@ import os
 from collections import Counter
 from collections.abc import Sequence
 
-from evenkeel.sources.directory_names import is_pre_production, stage_word
+from evenkeel.sources.directory_names import environment_label, is_pre_production, stage_word
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.kustomize import has_kustomization
 from evenkeel.sources.model import HelmValues
@@ -19,40 +19,51 @@ _ARGO_CD = "Argo CD Applications"
 def find_destinations(groups: Sequence[Group], declared_names: Sequence[str]) -> list[bool]:
     """Return whether the repository shows where each group runs.
 
-    A repository that has Flux clusters says what runs in them, so other Flux resources and names prove nothing there.
+    A repository with named Flux clusters says what runs in them, so other Flux resources prove nothing there. A name
+    such as `prod` is evidence only if GitOps resources are not the main way in which the repository is deployed.
     """
-    has_clusters = any(group.is_flux_cluster for group in groups)
+    has_clusters = any(group.is_flux_cluster and group.label for group in groups)
+    installed = (group for group in groups if group.gitops and not group.side_directory)
+    installed_size = max((len(group.components) for group in installed), default=0)
 
     def has_destination(group: Group, declared_as: str) -> bool:
         if group.side_directory:
             return False
-        if group.is_flux_cluster or group.is_remote_cluster or (group.gitops and _ARGO_CD in _installers(group)):
+        if group.is_remote_cluster or (group.gitops and _ARGO_CD in _installers(group)):
             return True
-        return not has_clusters and bool(declared_as or (group.gitops and _FLUX in _installers(group)))
+        if has_clusters:
+            return group.is_flux_cluster and bool(group.label)
+        return group.gitops or (bool(declared_as) and len(group.components) >= installed_size)
 
     return list(map(has_destination, groups, declared_names))
 
 
 def describe(group: Group) -> str:
-    """Return what the group was rendered from, such as `Flux cluster` or `2 charts with default values`."""
+    """Return what the group was rendered from, such as `Flux cluster` or `charts with default values`."""
     if group.is_stage_of_cluster:
         return "pre-production namespaces"
-    namespaces = {workload.namespace for workload in group.workloads}
-    early = sorted(namespace for namespace in namespaces if is_pre_production(stage_word(namespace)))
-    is_mixed = 0 < len(early) < len(namespaces) and not is_pre_production(group.label)
-    return _describe_sources(group) + (f", including namespaces such as {early[0]}" if is_mixed else "")
+    namespace = _namespace_of_another_stage(group)
+    return _describe_sources(group) + (f", including namespaces such as {namespace}" if namespace else "")
+
+
+def _namespace_of_another_stage(group: Group) -> str:
+    """Return a production namespace if the group is named like pre-production, or else the reverse, if there is one."""
+    namespaces = sorted({workload.namespace for workload in group.workloads})
+    if is_pre_production(group.label):
+        return next(iter(group.production_namespaces), "")
+    early = [each for each in namespaces if is_pre_production(environment_label([stage_word(each)]))]
+    return early[0] if 0 < len(early) < len(namespaces) else ""
 
 
 def _describe_sources(group: Group) -> str:
     if group.is_remote_cluster:
         return "destination cluster"
-    if group.is_flux_cluster:
+    if group.is_flux_cluster and group.label:
         return "Flux cluster"
     if installers := _installers(group):
         return ", ".join(installers) + ("" if group.gitops else " and the manifests beside them")
-    parts = [part for part in group.parts if part.path in group.sources and not part.is_of_another_tool]
-    counts = Counter(map(_source_kind, parts))
-    return ", ".join(_count(number, *kind) for kind, number in sorted(counts.items())) or "not rendered"
+    counts = Counter(_source_kind(part) for part in group.parts if part.objects)
+    return ", ".join(kind.format(s="s" if count > 1 else "") for kind, count in counts.most_common()) or "not rendered"
 
 
 def _installers(group: Group) -> list[str]:
@@ -61,25 +72,20 @@ def _installers(group: Group) -> list[str]:
     return sorted(names) or (["installer resources"] if group.installers else [])
 
 
-def _source_kind(part: Part) -> tuple[str, str]:
-    """Return a noun for the part's source, and what follows it. The noun is empty if it is not worth counting."""
+def _source_kind(part: Part) -> str:
+    """Return the words for the part's source, with `{s}` in the place of a plural ending."""
     if part.plain or part.decoded:
-        return "", "plain manifests"
+        return "plain manifests"
     is_chart = os.path.exists(part.path / "Chart.yaml")
     if has_kustomization(part.path) and not (is_chart and _has_only_chart_layers(part)):
-        return "kustomization", ""
+        return "kustomization{s}"
     if not is_chart:
-        return "", "plain manifests"
+        return "plain manifests"
     options = part.repository.options
     if options.values or options.set_values:
-        return "chart", "with the given values"
-    return "chart", f"with the values for {part.label}" if part.label else "with default values"
+        return "chart{s} with the given values"
+    return "chart{s} with the values of that name" if part.label else "chart{s} with default values"
 
 
 def _has_only_chart_layers(part: Part) -> bool:
     return all(isinstance(layer, HelmValues) for document in part.rendered.documents for layer in document.layers)
-
-
-def _count(number: int, noun: str, suffix: str) -> str:
-    counted = f"{number:,} {noun}{'' if number == 1 else 's'}" if noun else ""
-    return f"{counted} {suffix}".strip()

@@ -52,9 +52,8 @@ def declares_environment(label: str, segments: Sequence[str]) -> bool:
 
 
 def is_cluster_directory(segments: Sequence[str]) -> bool:
-    """Return whether a path is `clusters/NAME`, or `clusters/STAGE/NAME`, and not a base that clusters share."""
-    below = segments[segments.index("clusters") + 1 :] if "clusters" in segments[:2] else ()
-    return len(below) in (1, 2) and not any(map(_BASE_NAME.search, below)) and not template_directory(below)
+    """Return whether a path ends in `clusters/NAME`, and is not a base that clusters share."""
+    return tuple(segments[-2:-1]) == ("clusters",) and names_environment(segments) and not template_directory(segments)
 
 
 def canonical_label(label: str) -> str:

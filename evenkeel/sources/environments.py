@@ -29,6 +29,7 @@ from evenkeel.sources import alternatives, archives, description, discovery, nam
 from evenkeel.sources.directory_names import side_directory
 from evenkeel.sources.dumps import several
 from evenkeel.sources.dumps.reading import read_dump
+from evenkeel.sources.entry_points import with_cluster_label, without_repeats
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.model import Environment
@@ -114,11 +115,12 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     parts = [each for result in results for part in result.parts for each in alternatives.split(part)]
     if stdin_text is not None:
         parts.append(_read_stdin(open_repository(top, options), top, stdin_text))
-    installed = [group for result in results for group in result.groups]
+    installed = without_repeats([with_cluster_label(group) for result in results for group in result.groups])
     # What Flux leaves out is not counted, which must not hide what another tool installs.
     has_flux_cluster = any(group.is_flux_cluster for group in installed)
     apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
-    other_groups = [*group_parts([part for part in parts if part not in apart], top), *group_parts(apart, top)]
+    other_groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
+    other_groups += group_parts(apart, top)
     others = [each for group in other_groups for each in follow_installers(group)]
     groups = [each for group in (*installed, *others) for each in stages.split(group)]
     named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]

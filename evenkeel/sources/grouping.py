@@ -26,6 +26,7 @@ from evenkeel.sources.directory_names import (
     is_cluster_directory,
     is_production,
     side_directory,
+    stage_word,
     template_directory,
     without_stage,
 )
@@ -88,6 +89,11 @@ class Group:
         return [obj for part in self.parts for obj in part.workloads if obj.namespace != _FLUX_NAMESPACE]
 
     @cached_property
+    def production_namespaces(self) -> list[str]:
+        """The namespaces of the workloads that are named like production, such as `shop-prod`."""
+        return sorted({each.namespace for each in self.workloads if is_production(stage_word(each.namespace))})
+
+    @cached_property
     def files(self) -> set[str]:
         """The files that define the workloads and the gaps."""
         gaps = (gap for part in self.parts for gap in part.rendered.gaps)
@@ -110,9 +116,15 @@ class _Key(NamedTuple):
     template_directory: str
 
 
-def group_parts(parts: Sequence[Part], top: Path) -> list[Group]:
-    """Return the groups of parts that can run together. `top` is the audited directory, which holds them all."""
+def group_parts(parts: Sequence[Part], top: Path, *, keep_lone_label: bool = False) -> list[Group]:
+    """Return the groups of parts that can run together. `top` is the audited directory, which holds them all.
+
+    A lone `prod` directory is applied together with its neighbours, except with `keep_lone_label`.
+    """
     labels = _labels(parts, top)
+    is_lone = len(set(map(canonical_label, labels.values())) - {""}) <= 1 and not any(part.label for part in parts)
+    if is_lone and not keep_lone_label:
+        labels = dict.fromkeys(parts, "")
     with_production_values = {part.path for part in parts if not part.plain and is_production(part.label)}
     with_production_values |= charts_with_committed_output(parts, top)
     by_key: dict[_Key, list[Part]] = defaultdict(list)
@@ -155,10 +167,7 @@ def _labels(parts: Sequence[Part], top: Path) -> dict[Part, str]:
     }
     for part in (part for part in parts if not labels[part]):
         labels[part] = "test" if any(map(part.path.is_relative_to, test_directories)) else ""
-    if len(set(map(canonical_label, labels.values())) - {""}) > 1 or any(part.label for part in parts):
-        return labels
-    # A lone `prod` directory is applied together with its neighbours.
-    return dict.fromkeys(parts, "")
+    return labels
 
 
 def _segments(part: Part, top: Path) -> tuple[str, ...]:

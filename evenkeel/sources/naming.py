@@ -23,7 +23,7 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
     """
     if len(groups) == 1:
         return [_with_label(groups[0].path, groups[0].label)]
-    ranks = [list(Purpose).index(purpose) for purpose in purposes]
+    ranks = [(list(Purpose).index(purpose), not group.gitops) for group, purpose in zip(groups, purposes, strict=True)]
     choices = [_choices(group) for group in groups]
     names: dict[int, str] = {}
     for level in range(len(choices[0])):
@@ -66,6 +66,8 @@ def _declared_label(group: Group) -> str:
 def _choices(group: Group) -> list[str]:
     """Return the names that a group could have, the shortest first."""
     short = _with_label(group.path, group.label) if group.label else _declared_label(group) or group.path
+    if group.label and (group.is_remote_cluster or group.is_flux_cluster):
+        short = group.label
     if short == WHOLE_INPUT:
         short = _unlabelled(group)
     located = _with_label(_unlabelled(group), group.label)

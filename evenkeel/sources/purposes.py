@@ -34,7 +34,10 @@ def find_purposes(groups: Sequence[Group]) -> list[Purpose]:
     remaining = [group for group in groups if group not in purposes]
     deployed = [group for group in remaining if not is_pre_production(_description(group))]
     deployed_charts = {part.path for group in groups if group.has_only_chart_defaults for part in group.parts}
+    in_production = {namespace for group in deployed for namespace in group.production_namespaces}
     for group in remaining:
+        if not in_production.issuperset(group.production_namespaces):
+            continue  # a cluster called `dev` may be the only one that runs `shop-prod`
         is_of_deployed_charts = bool(deployed) and all(part.path in deployed_charts for part in group.parts)
         if group not in deployed and (_precedes(group, deployed) or (is_of_deployed_charts and not group.gitops)):
             purposes[group] = Purpose.PRE_PRODUCTION

@@ -19,6 +19,7 @@ from evenkeel.sources.repository import Repository
 INSTALLERS: dict[tuple[str, str], Installer] = collect_by_key(gitops, "INSTALLERS")
 LOCAL = ""
 """The destination of what is installed in the cluster that runs the controller."""
+DEFINED_TWICE = "it is defined twice, differently, and only the first was evaluated; remove one definition"
 
 Pending = tuple[str, Document]  # a GitOps resource, and the destination that holds it
 
@@ -118,8 +119,7 @@ class _Clusters:
         is_same_source = existing.location == document.location and (is_installer(document) or not existing.layers)
         if is_same_source or existing.content.get("spec") == document.content.get("spec"):
             return
-        reason = "it is defined twice, differently, and only the first was evaluated; remove one definition"
-        self._results[destination].gaps.append(document.gap(reason))
+        self._results[destination].gaps.append(document.gap(DEFINED_TWICE))
 
     def _may_follow(self, destination: str, resource: Document) -> bool:
         self._followed += 1

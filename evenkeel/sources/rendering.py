@@ -11,6 +11,7 @@ from pathlib import Path
 
 from evenkeel.sources import plain, unused_files
 from evenkeel.sources.discovery import Inventory
+from evenkeel.sources.entry_points import follow_by_stage
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.grouping import Group, group_parts
@@ -96,7 +97,7 @@ def _follow_outermost(
     followed: list[tuple[Group, list[Group]]] = []
     for entry_point in entry_points:
         if not any(installs(environments, entry_point) for _, environments in followed):
-            added = follow_installers(entry_point, chart_sources)
+            added = follow_by_stage(entry_point, partial(follow_installers, chart_sources=chart_sources))
             followed = [*(pair for pair in followed if not installs(added, pair[0])), (entry_point, added)]
     return [replace(group, gitops=True) for _, environments in followed for group in environments]
 

@@ -51,6 +51,7 @@ def test_the_services_of_one_workload_are_counted_once() -> None:
     cells = [outage_cell(Scenario.NODE, 358)]
     rows = [Row(name=f"db-{role}", workloads=["Cluster db"], cells=cells) for role in ("r", "ro", "rw")]
     rows.append(Row(name="web", workloads=["Deployment web"], cells=cells))
+    rows.append(Row(name="all", workloads=["Deployment web", "Cluster db"], cells=cells))
     assert matrix.headline(Matrix(rows=rows)) == "Neither service survives the failure of a node."
     assert count_by_scenario(rows)[Scenario.NODE].certain == 2
 
@@ -59,7 +60,7 @@ def test_headline_with_a_gap_still_names_the_outages_that_are_allowed() -> None:
     rows = [Row(name="web", cells=[outage_cell(Scenario.NODE, 4)]), Row(name="chart db", gap=True)]
     assert matrix.headline(Matrix(rows=rows)) == (
         "The impact of failures is only partly known. "
-        "The failure of a node can take the only evaluated service down, which is allowed."
+        "The failure of a node can take the only evaluated service down, as the profile allows."
     )
 
 

@@ -13,9 +13,10 @@ from evenkeel.cli import annotations, audit_output, environment_audits, simulate
 from evenkeel.cli.audit import app
 from evenkeel.report import environment_headline, html, junit, markdown, short_text, text
 from evenkeel.report.coverage import describe_coverage
-from evenkeel.report.environments import worst_first
+from evenkeel.report.environments import rows_of, worst_first
 from evenkeel.report.exchange import csv, sarif
 from evenkeel.result.coverage import CoverageGap
+from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.result.model import Run, Verdict
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment
@@ -171,14 +172,32 @@ def test_the_headline_makes_one_claim_for_each_destination_and_none_for_the_rest
     certain = audit(environment(tmp_path / "one.yaml"))
     possible = audit(environment(tmp_path / "two.yaml"))
     tools = replace(certain, cluster=replace(certain.cluster, environment="tools"))
+    outages = "It has outages over the limit."
     runs = worst_first([tools, declared(possible, "west"), declared(certain, "east"), declared(certain, "north")])
     assert environment_headline.headline(runs) == [
         "east, north (plain manifests): If a node dies, the only service goes down.",
         "west (plain manifests): If a node dies, the only service may go down.",
-        "Counted although nothing that was read shows whether or where it is deployed: tools. "
-        "It has outages over the limit.",
+        f"Counted although nothing that was read shows whether or where it is deployed: tools. {outages}",
     ]
     assert describe_coverage(runs) == "Evaluated 1 workload in east; the table has the others."
+
+
+@pytest.mark.parametrize(("ports", "effect"), [("[{containerPort: 9}]", Effect.OUT), ("[]", Effect.UNKNOWN)])
+def test_another_program_behind_a_loose_selector_is_no_replica(tmp_path: Path, ports: str, effect: Effect) -> None:
+    def program(name: str, declared_ports: str) -> str:
+        container = (
+            f"{{name: a, image: '{name}:1', ports: {declared_ports}, readinessProbe: {{exec: {{command: [a]}}}}}}"
+        )
+        labels = f"{{app: shop, part: {name}}}"
+        template = f"{{metadata: {{labels: {labels}}}, spec: {{containers: [{container}]}}}}"
+        spec = f"{{selector: {{matchLabels: {labels}}}, template: {template}}}"
+        return f"---\n{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: {name}}}, spec: {spec}}}\n"
+
+    loose = service("shop", "shop").replace("spec: {", "spec: {ports: [{port: 80}], ")
+    write(tmp_path, {"all.yaml": program("web", "[{containerPort: 80}]") + program("worker", ports) + loose})
+    rows = rows_of(audit(environment(tmp_path), "--controls=APP-36"))
+    effects = {(row.name, cell.scenario): cell.effect for row in rows for cell in row.cells}
+    assert effects["shop", Scenario.POD] is effect
 
 
 def test_variants_are_not_called_environments_or_added_up(tmp_path: Path) -> None:

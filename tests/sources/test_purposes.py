@@ -99,6 +99,11 @@ def test_samples_are_counted_if_there_is_nothing_else(tmp_path: Path) -> None:
     assert left_out(tmp_path, {"examples/a/web.yaml": WEB, "examples/b/web.yaml": WEB}) == {}
 
 
+def test_a_cluster_named_like_pre_production_is_counted_if_only_it_runs_a_production_namespace(tmp_path: Path) -> None:
+    files = {"clusters/home/web.yaml": WEB, "clusters/dev/web.yaml": in_namespace("web", "shop-prod")}
+    assert left_out(tmp_path, files) == {}
+
+
 def test_what_the_user_names_is_counted(tmp_path: Path) -> None:
     write(tmp_path, {"prod/web.yaml": WEB, "dev/web.yaml": WEB, "examples/a/web.yaml": WEB})
     assert [each.counted for each in select_environments(read(tmp_path), ["dev"])] == [True]
@@ -238,11 +243,30 @@ class TestRendering:
             "prod": ("plain manifests", False),
         }
 
+    def test_applications_that_install_the_same_workload_for_two_stages_are_two_clusters(self, tmp_path: Path) -> None:
+        files = {
+            f"argo/shop-{stage}.yaml": application(stage, f"values/{size}").replace(
+                f"namespace: {stage}", "namespace: a"
+            )
+            for stage, size in (("dev", "small"), ("prod", "large"))
+        }
+        files |= {"values/small/web.yaml": deployment("web", 1), "values/large/web.yaml": deployment("web", 3)}
+        assert replicas(read(write(tmp_path, files))) == {"dev": {"web": 1}, "prod": {"web": 3}}
+
+    def test_an_application_that_another_installs_is_not_evaluated_again(self, tmp_path: Path) -> None:
+        files = {
+            "root.yaml": application("root", "web, directory: {include: app.yaml}"),
+            "web/app.yaml": application("web", "web"),
+            "web/web.yaml": WEB,
+            "web/kustomization.yaml": "resources: [web.yaml]",
+        }
+        assert list(replicas(read(write(tmp_path, files))).values()) == [{"web": 1}]
+
     def test_a_chart_is_described_with_its_values(self, tmp_path: Path) -> None:
         files = {"Chart.yaml": CHART, "templates/web.yaml": WEB, "values-large.yaml": "a: 1"}
         assert {each.rendered_from: each.has_destination for each in read(write(tmp_path, files))} == {
-            "1 chart with default values": False,
-            "1 chart with the values for large": False,
+            "chart with default values": False,
+            "chart with the values of that name": False,
         }
 
     def test_production_is_counted_if_flux_installs_only_staging(self, tmp_path: Path) -> None:

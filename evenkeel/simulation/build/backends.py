@@ -108,7 +108,8 @@ def _without_other_programs(pods: list[SimulatedPod], service: Service) -> list[
     if service.headless or len({pod.owner for pod in pods}) < 2:
         return pods
     wanted = {port.target for port in service.spec.ports or () if not is_metrics_port_name(port.name)}
-    serving = {pod for pod in pods if wanted & declared_ports(pod)}
+    wanted &= set().union(*map(declared_ports, pods))
+    serving = {pod for pod in pods if wanted and wanted <= declared_ports(pod)}
     images = {image for pod in serving for image in _image_names(pod)}
     others = {pod for pod in pods if pod not in serving and declared_ports(pod) and not _image_names(pod) <= images}
     return [pod for pod in pods if pod not in others] if serving else pods

@@ -1,0 +1,87 @@
+"""Corrects the first guess at which GitOps resources belong to one cluster, from what they turn out to install."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from evenkeel.sources.directory_names import environment_label, stage_word
+from evenkeel.sources.grouping import Group
+from evenkeel.sources.model import Document, Location, Rendered
+from evenkeel.sources.parts import Part
+from evenkeel.sources.reconcile import DEFINED_TWICE, is_installer
+
+_WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
+
+
+def follow_by_stage(entry_point: Group, follow: Callable[[Group], list[Group]]) -> list[Group]:
+    """Return what `follow` makes of the entry point, or of each of its stages if those can't share a cluster.
+
+    Applications for `dev` and `prod` that install the same workload "in-cluster" belong to two Argo CD instances.
+    Together, only the first definition would be evaluated.
+    """
+    together = follow(entry_point)
+    if entry_point.is_flux_cluster or not any(map(_defines_workload_twice, together)):
+        return together
+    for stages in _splits(entry_point):
+        apart = [group for stage in stages for group in follow(stage)]
+        if not any(map(_defines_workload_twice, apart)):
+            return apart
+    return together
+
+
+def with_cluster_label(group: Group) -> Group:
+    """Give the only Flux cluster the name of its directory, so that it is not named after what it installs."""
+    if group.label or not group.is_flux_cluster:
+        return group
+    return replace(group, label=environment_label(Path(group.directory).parts))
+
+
+def without_repeats(groups: Sequence[Group]) -> list[Group]:
+    """Leave out each unnamed group that another one installs completely, from the same files."""
+    locations = {group: _locations(group) for group in groups}
+    remaining = list(groups)
+    for group in (group for group in reversed(groups) if group.installers and not group.label):
+        gap_names = {gap.name for part in group.parts for gap in part.rendered.gaps}
+        for other in (other for other in remaining if other is not group):
+            other_gap_names = {gap.name for part in other.parts for gap in part.rendered.gaps}
+            is_part_of_other = locations[group] <= locations[other] and gap_names <= other_gap_names
+            if is_part_of_other and all(workload in other.workloads for workload in group.workloads):
+                remaining.remove(group)
+                break
+    return remaining
+
+
+def _locations(group: Group) -> set[Location]:
+    return {document.location for part in group.parts for document in part.rendered.documents}
+
+
+def _defines_workload_twice(group: Group) -> bool:
+    repeated = {gap.name for part in group.parts for gap in part.rendered.gaps if gap.reason == DEFINED_TWICE}
+    documents = (document for part in group.parts for document in part.rendered.documents)
+    return any(each.reference in repeated for each in documents if each.kind in _WORKLOAD_KINDS or is_installer(each))
+
+
+def _splits(group: Group) -> Iterator[list[Group]]:
+    """Yield the group divided by words such as `dev`, and then by whole names such as `aws-dev`."""
+    names = {id(installer): _staged_name(group, installer) for installer in group.installers}
+    by_word = {key: stage_word(name) for key, name in names.items()}
+    for stages in (by_word, names) if names != by_word else (names,):
+        if len(labels := sorted(set(stages.values()) - {""})) > 1:
+            yield [_only_stage(group, label, stages) for label in labels]
+
+
+def _staged_name(group: Group, installer: Document) -> str:
+    """Return the first name with a stage in the path of a GitOps resource, or else its own name if that has one."""
+    file = installer.location.file
+    segments = file.relative_to(group.top).with_suffix("").parts if file.is_relative_to(group.top) else ()
+    return next(filter(stage_word, (*segments, installer.name)), "")
+
+
+def _only_stage(group: Group, label: str, stages: dict[int, str]) -> Group:
+    def of_stage(part: Part) -> Part:
+        documents = [each for each in part.rendered.documents if stages.get(id(each), "") in ("", label)]
+        return replace(part, rendered=Rendered(documents, list(part.rendered.gaps), part.rendered.inputs))
+
+    return replace(group, label=label, path=".", parts=list(map(of_stage, group.parts)))
