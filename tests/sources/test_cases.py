@@ -41,7 +41,7 @@ EXPECTED = {
     "lease-guess/in": Expected(1, {"planner": "OUT"}, ("it may be a controller",)),
     "needs-single-database/in": Expected(1, {"web": "OUT?"}, ("goes down, and 1 more may.", "web → db")),
     "operator-has-no-row/in": Expected(1, {"db-rw": "STUCK", "queue": "STUCK", "search-es-http": "STUCK"}),
-    "overlay-flood/in": Expected(0, prints=("Environments a, b, c",), omits=("Failed controls",)),
+    "overlay-flood/in": Expected(0, prints=("Matrix of a, b, c",), omits=("Failed controls",)),
     "overlay-ignored/in": Expected(1, {"prod/web": "OUT"}),
     "overlay-ignored/in/prod": Expected(1, {"prod/web": "OUT"}),
     "own-budget-fails/in": Expected(1, {"web": "OUT?"}, not_failed=("APP-16",)),
