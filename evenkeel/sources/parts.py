@@ -99,11 +99,16 @@ def in_parallel(function: Callable[[T], R], items: Iterable[T]) -> list[R]:
         pool.shutdown(cancel_futures=True)  # after Ctrl-C, nothing new is started
 
 
-def render_source(repository: Repository, source: Source) -> Part:
-    """Render a source. If that fails, the part holds only the gap."""
+def render_sources(repository: Repository, sources: Sequence[Source]) -> list[Part]:
+    """Render sources in parallel, and return their parts in order. The part of one that fails holds only the gap."""
+    positions = [f"{number} of {len(sources)}" for number in range(1, len(sources) + 1)]
+    return in_parallel(lambda pair: _render_source(repository, *pair), zip(sources, positions, strict=True))
+
+
+def _render_source(repository: Repository, source: Source, position: str) -> Part:
     kind = "variant" if source.variant else source.kind  # ten values files of one chart are not ten charts
     name = f"{kind} {repository.label(source.path)}" + (f" ({source.variant})" if source.variant else "")
-    repository.options.progress(name)
+    repository.options.progress(f"{position}: {name}")
     try:
         rendered = source.render()
     except SourceError as error:

@@ -18,7 +18,7 @@ from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.install_targets import is_targeted, target_patterns
 from evenkeel.sources.kustomize import has_kustomization
 from evenkeel.sources.model import Document, Rendered, SourceError
-from evenkeel.sources.parts import Part, in_parallel, read_directories, render_source
+from evenkeel.sources.parts import Part, read_directories, render_sources
 from evenkeel.sources.reconcile import INSTALLERS, LOCAL, is_installer, reconcile
 from evenkeel.sources.repository import Repository
 
@@ -56,7 +56,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
     bootstraps = {source for source in targets if _is_own_bootstrap(repository, source, targets[source])}
     while targets:
         sources = _next_sources(repository, targets, bootstraps)
-        parts = in_parallel(partial(render_source, repository), sources)
+        parts = render_sources(repository, sources)
         entry_points = [part for part in parts if target_patterns(part.rendered.documents)]
         result.parts += [part for part in parts if part not in entry_points]
         source_of_part = dict(zip(parts, sources, strict=True))

@@ -198,6 +198,8 @@ def _environment(home: Path, *, network: bool) -> dict[str, str]:
         "TMPDIR": str(home.parent),
         "KUBECONFIG": str(home / "kubeconfig"),
         "HELM_NO_PLUGINS": "1",
+        "GOGC": "400",  # saves about 30 % of the time of Kustomize
+        "GOMEMLIMIT": f"{MAX_RENDER_MEMORY_MIB.value // 2}MiB",  # so that garbage does not exceed the limit
         "GIT_CONFIG_NOSYSTEM": "1",
         "GIT_TERMINAL_PROMPT": "0",
         "GIT_ALLOW_PROTOCOL": "http:https",

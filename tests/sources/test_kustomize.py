@@ -224,3 +224,30 @@ def test_helm_charts_are_rendered_and_can_be_patched(tmp_path: Path) -> None:
     )
     assert database.location == Location(overlay / "charts/db/templates/app.yaml")
     assert database.layers == (values, Overlay(overlay))
+
+
+DEFINITION = """\
+kind: CustomResourceDefinition
+apiVersion: apiextensions.k8s.io/v1
+metadata: {name: carts.shop.example}
+spec:
+  versions:
+  - schema:
+      openAPIV3Schema:
+        description: |
+          A cart.
+
+        type: object
+    name: v1
+"""
+
+
+def test_the_schema_of_a_definition_is_built_only_if_a_patch_names_it(tmp_path: Path) -> None:
+    def versions(**fields: Any) -> Any:
+        rendered = build(tmp_path, {"resources": ["crd.yaml"], **fields}, {"prod/crd.yaml": DEFINITION})
+        return next(each.content["spec"]["versions"] for each in rendered.documents if each.kind != "Deployment")
+
+    assert versions() == [{"name": "v1", "schema": {"openAPIV3Schema": {}}}]
+    patch = json.dumps([{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/description"}])
+    [version] = versions(patches=[{"target": {"kind": "CustomResourceDefinition"}, "patch": patch}])
+    assert version["schema"] == {"openAPIV3Schema": {"type": "object"}}

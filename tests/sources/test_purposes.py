@@ -219,7 +219,7 @@ class TestRendering:
         rendered: list[str] = []
         read(write(tmp_path, files), RenderOptions(progress=rendered.append))
         assert "Kustomization flux-system/a" in rendered
-        assert "kustomization web/east" not in rendered
+        assert not any(name.endswith("kustomization web/east") for name in rendered)
 
     def test_what_terraform_installs_beside_flux_is_counted(self, tmp_path: Path) -> None:
         files = {

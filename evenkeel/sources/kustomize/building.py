@@ -9,7 +9,7 @@ from contextlib import suppress
 from evenkeel.inputs.limits import RENDER_TIMEOUT_S
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.sources import helm, plain, sandbox
-from evenkeel.sources.kustomize import failures, kustomization
+from evenkeel.sources.kustomize import failures, kustomization, schemas
 from evenkeel.sources.kustomize.staging import Origin, Tree
 from evenkeel.sources.model import Document, HelmValues, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -41,7 +41,7 @@ def _run(repository: Repository, tree: Tree) -> str:
     while time.monotonic() < deadline:
         files = {f"{name}/kustomization.yaml": sandbox.encode(fields) for name, fields in tree.kustomizations.items()}
         try:
-            return sandbox.render("kustomize", ["build", "0"], tree.files | files)
+            return sandbox.render("kustomize", ["build", "0"], schemas.files_without_schemas(tree) | files)
         except sandbox.ProgramError as error:
             failure = failures.Failure.parse(error.stderr)
         # Without a gap, an edit that lacks its object is a mistake in the repository.
