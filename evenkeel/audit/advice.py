@@ -10,12 +10,18 @@ from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
 from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
 from evenkeel.snapshot.views.replication import STATE_ANNOTATION
+from evenkeel.snapshot.views.workloads import Workload
 
 ADVICE = "advice"
 ANY_OBJECT = ""
 NOT_IN_MANIFESTS = "; audit the cluster to see"
 """Ends the reason of a cell that was simulated, but whose cause may be removed by something outside the manifests."""
 HIGH, MEDIUM, _ = SEVERITIES
+POSSIBLE_CAUSES = frozenset({"APP-01", "APP-03", "APP-09", "APP-12", "APP-13", "APP-17", "APP-18", "APP-19", "APP-20"})
+"""The `advice` controls whose finding on a workload can be the primary cause of an outage.
+
+They count where the impact is unknown. The others would be advice whatever it is.
+"""
 
 
 class FindingClassifier:
@@ -53,7 +59,8 @@ class FindingClassifier:
         if not cause_severity and self._is_irrelevant(control, finding):
             return ADVICE
         is_advice = control.advice and not finding.harmful
-        if not cause_severity and is_advice and self.has_matrix and finding.object not in self.unknown_impact:
+        may_be_cause = control.id in POSSIBLE_CAUSES and finding.object in self.unknown_impact
+        if not cause_severity and is_advice and self.has_matrix and not may_be_cause:
             return ADVICE
         if (finding.same_as, finding.object) in self.severity_by_cause:
             return ADVICE
@@ -64,7 +71,8 @@ class FindingClassifier:
 
     def _is_irrelevant(self, control: Control, finding: Finding) -> bool:
         """Return whether the finding is about a workload that no client needs, or only follows from a single node."""
-        if finding.object in self.auxiliary and (control.for_services or control.advice):
+        has_no_pods = isinstance(finding.subject, Workload) and finding.subject.scaled_to_zero
+        if (has_no_pods or finding.object in self.auxiliary) and (control.for_services or control.advice):
             return True
         return control.needs_nodes and self.has_single_node
 

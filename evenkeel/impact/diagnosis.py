@@ -6,6 +6,7 @@ from evenkeel.audit.application import singletons, spread
 from evenkeel.impact.causes import evictions, leaders, redundancy, replacement, rollouts, traffic
 from evenkeel.impact.outages import Outage
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
+from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.result.matrix import Cause, Scenario
 from evenkeel.simulation.model import Backend, Cluster, Owner, Traffic, Trigger
@@ -188,7 +189,17 @@ def _unschedulable_cause(obstacle: Obstacle, in_rollout: bool) -> Cause:
     claim = next((claim for claim in pod.info.claims if claim.node_affinity is not None), None)
     if claim is not None and obstacle.volume_bound:
         return replacement.zonal_volume(pod.owner, claim.name)
-    workload = pod.owner.workload
-    if workload is not None and (node := (workload.spec.node_selector or {}).get(HOSTNAME_LABEL)):
+    if pod.owner.workload is not None and (node := _only_node(pod.owner.workload.spec)):
         return replacement.pinned_to_node(pod.owner, node)
     return replacement.unschedulable_replacement(pod.owner, obstacle.detail)
+
+
+def _only_node(spec: PodSpec) -> str:
+    """Return the one node that the node selector or the required node affinity names, or an empty string."""
+    if node := (spec.node_selector or {}).get(HOSTNAME_LABEL):
+        return node
+    affinity = spec.affinity.node_affinity
+    terms = (affinity.required.node_selector_terms or []) if affinity and affinity.required else []
+    requirements = (terms[0].match_expressions or []) if len(terms) == 1 else []
+    lists = (each.values or [] for each in requirements if each.key == HOSTNAME_LABEL and each.operator == "In")
+    return next((names[0] for names in lists if len(names) == 1), "")

@@ -130,6 +130,7 @@ _NON_SERVER_VARIABLE = re.compile(r"(?i)(NO_?PROXY|DNS|NAMESERVER|LISTEN|BIND)")
     "ACC-12",
     "Servers outside the cluster are reached through a Service, with two addresses or a host name",
     severity="medium",
+    for_services=True,
     reason="A program configured with a server's address can't switch to another server when that one fails.",
     remedy="Create a Service without selector and an EndpointSlice of two or more addresses, or an ExternalName "
     "Service; let programs use the Service's name.",

@@ -13,6 +13,7 @@ from evenkeel.kube.unstructured import parse_time
 from evenkeel.snapshot.views.operators import possible_owner, workload_allowed_to_update
 from evenkeel.snapshot.views.ports import check_target_port
 from evenkeel.snapshot.views.services import namespaces_with_unexposed_workloads
+from evenkeel.snapshot.views.sidecars import may_be_injected_port
 
 LAST_CHANGE_ANNOTATION = "endpoints.kubernetes.io/last-change-trigger-time"
 
@@ -32,7 +33,8 @@ def test_selector_and_ports_match_pods(services: Services, snapshot: Snapshot, e
     numeric one need not be declared, but is unknown if the containers declare only other ports for that protocol. In
     manifests, a selector that matches nothing is unknown in three cases: custom resources or the cluster itself may
     create matching pods; a workload in the namespace may modify pods, as some do to label their leader; or every
-    workload in the namespace has another Service, so that the pods seem to be defined elsewhere.
+    workload in the namespace has another Service, so that the pods seem to be defined elsewhere. So is a named
+    port that an injected sidecar may declare.
     """
     for service in services.with_selector():
         backends = services.backends(service)
@@ -51,6 +53,8 @@ def test_selector_and_ports_match_pods(services: Services, snapshot: Snapshot, e
             )
             if is_declared is None:
                 expect.uncertain(service, f"{message}. A container may listen on it anyway")
+            elif may_be_injected_port(snapshot, [service.namespace], str(port.target)):
+                expect.uncertain(service, f"{message}. An injected sidecar may declare it")
             else:
                 expect(service, False, message, path=f"spec.ports[{index}].targetPort", value=port.target)
 

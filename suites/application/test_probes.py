@@ -26,15 +26,19 @@ def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: E
     declare a port are checked. Ports whose name is or contains metrics, prom or prometheus (such as http-metrics) are
     ignored, and so are those of kube-rbac-proxy, which guards metrics, and of Prometheus exporters that run as
     sidecars. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. It is advice without
-    a Service, and for a single pod that an update stops first: no other pod could get the requests instead.
+    a Service, and for a single pod that an update stops first: no other pod could get the requests instead. It is
+    also advice for a sidecar beside a container that has the probe, and counts once per workload.
     """
     for workload in workloads.all():
         if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
+            main = next(iter(workload.spec.containers or ()), None)
+            is_covered = main is not None and main.readiness_probe is not None
             for container_path, container in serving_containers(workload):
                 message = f"container {container.name} serves without a readiness probe"
                 has_probe = container.readiness_probe is not None
-                minor = not has_probe and (not workload.services or _never_has_second_pod(workload))
+                minor = not has_probe and (is_covered or not workload.services or _never_has_second_pod(workload))
                 expect(workload, has_probe, message, path=f"{container_path}.readinessProbe", minor=minor)
+                is_covered = True
 
 
 def _never_has_second_pod(workload: Workload) -> bool:
@@ -169,7 +173,8 @@ def test_probe_ports_and_periods_are_valid(workloads: Workloads, profile: Profil
     """This control checks every probe of every long-running container. A named port must be declared for TCP by the
     container itself. A port number need not be declared, but the pod must not declare it only for another protocol.
     Probes of another host are skipped. The period of an exec probe must be at least the profile's
-    `application.min_exec_period_s`, except for startup probes, which stop after they succeed.
+    `application.min_exec_period_s`, except for startup probes, which stop after they succeed; a shorter one is
+    advice.
     """
     min_period_s = profile.application.min_exec_period_s
     for workload in workloads.all():
@@ -182,7 +187,8 @@ def test_probe_ports_and_periods_are_valid(workloads: Workloads, profile: Profil
                     message = (
                         f"{name} runs a probe command every {period} s; wanted at least {min_period_s:g} s between runs"
                     )
-                    expect(workload, period >= min_period_s, message, path=f"{path}.periodSeconds", value=period)
+                    field_path = f"{path}.periodSeconds"
+                    expect(workload, period >= min_period_s, message, path=field_path, value=period, minor=True)
                 port = probes.probe_port(probe)
                 if port is not None:
                     message = f"{name}: {field} uses port {port}, which is not declared for TCP"

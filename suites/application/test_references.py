@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 
 from evenkeel.audit.application import addresses
@@ -16,6 +17,13 @@ from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import is_hook
 
 UTILITY_IMAGES = frozenset({"alpine", "bash", "busybox", "curl"})
+OFFICIAL_IMAGES = UTILITY_IMAGES | {
+    *("adminer", "caddy", "cassandra", "centos", "consul", "couchdb", "debian", "docker", "drupal", "fedora", "ghost"),
+    *("golang", "haproxy", "httpd", "influxdb", "mariadb", "memcached", "mongo", "mongo-express", "mysql", "nats"),
+    *("neo4j", "nextcloud", "nginx", "node", "php", "phpmyadmin", "postgres", "python", "rabbitmq", "redis", "redmine"),
+    *("registry", "ruby", "solr", "sonarqube", "telegraf", "tomcat", "traefik", "ubuntu", "wordpress", "zookeeper"),
+}
+"""Common images whose plain name is enough to pull them."""
 MUTABLE_TAGS = frozenset(
     {"latest", "stable", "main", "master", "develop", "dev", "edge", "nightly", "canary", "current", "lts"}
 )
@@ -29,24 +37,29 @@ MUTABLE_TAGS = frozenset(
     for_services=True,
     reason="When a tag moves to a new image, a restarted pod runs other code than the other replicas, and a rollback "
     "may bring no old version back.",
-    remedy="Name a version in the tag; better, add its digest (image:1.2.3@sha256:…), which never changes.",
+    remedy="Name the version that runs now in the tag; better, add its digest (image:1.2.3@sha256:…), which never "
+    "changes.",
     source="S1-10, S0-2",
 )
 def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
     """Every image must have a digest, or a tag that is not known to be mutable (latest, stable, main, master, develop,
     dev, edge, nightly, canary, current, lts). A missing tag means latest. This applies to all containers, including
     init containers, of workloads, Jobs, bare pods and, in manifests, Knative Services. An image that a build tool
-    (ko://…) or Istio's injector (auto) replaces is unknown. The report notes how many images have a digest. A
-    utility such as busybox in an init container gets only advice, and so do Jobs. An image counts once per pod.
+    (ko://…) or Istio's injector (auto) replaces is unknown. So is, in manifests, a plain name without a tag that is no
+    well-known image, which Skaffold or Kustomize fills in. The report notes how many images have a digest. Only the
+    first container of a workload counts; sidecars, init containers, utilities such as busybox, Jobs and bare pods get
+    advice.
     """
     total = 0
     with_digest = 0
     for subject, path, spec in _pod_specs(workloads):
-        reported: set[str] = set()
-        is_job = subject.kind in ("Job", "CronJob")
+        is_service = subject.kind not in ("Job", "CronJob", "Pod")
+        main = next(iter(spec.containers or ()), None)
         for container_path, container in spec.all_containers:
             reference = container.image
-            has_unknown_tag = is_placeholder(reference.rpartition("/")[2])
+            has_unknown_tag = is_placeholder(reference.rpartition("/")[2]) or (
+                not workloads.snapshot.live and _is_build_artifact(reference)
+            )
             if "://" in reference or reference == ISTIO_AUTO_IMAGE or has_unknown_tag:  # a real one has no scheme
                 expect.uncertain(
                     subject, f"image {reference} is a placeholder that is replaced later: audit the final manifests"
@@ -59,20 +72,16 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
                 pinned = digest or tag.lower() not in MUTABLE_TAGS
                 name = f"container {container.name}: " if container.name else ""
                 message = f"{name}image tag {tag!r} can move to another version"
-                is_utility = container_path.startswith("init") and image_name(reference) in UTILITY_IMAGES
+                counts = is_service and container is main and image_name(reference) not in UTILITY_IMAGES
                 field = f"{path}.{container_path}.image"
-                expect(
-                    subject,
-                    pinned,
-                    message,
-                    path=field,
-                    value=reference,
-                    minor=is_utility or is_job or reference in reported,
-                )
-                if not is_utility:
-                    reported.add(reference)
+                expect(subject, pinned, message, path=field, value=reference, minor=not counts)
     if total:
         expect.note(f"{with_digest} of {total} images are pinned by digest")
+
+
+def _is_build_artifact(reference: str) -> bool:
+    """Return whether the image is only a name such as `checkout`, which no registry would serve."""
+    return re.fullmatch(r"[\w.-]+", reference) is not None and reference not in OFFICIAL_IMAGES
 
 
 def _pod_specs(workloads: Workloads) -> Iterator[tuple[Workload | Object, str, PodSpec]]:

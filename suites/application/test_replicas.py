@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from evenkeel.audit.application import controllers, singletons
-from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
+from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.snapshot.views.webhooks import all_webhooks
 
 
 @control(
@@ -58,7 +57,8 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
     or variable may disable leader election, and either its account may update Leases or one of its pods holds one. The
     result is unknown for a leader election variable that its ConfigMap does not set, for a workload named like a
     controller whose bindings are not in the manifests, and for a controller without leader election that serves
-    webhooks. Waive this control for a controller that shards its work among its replicas.
+    webhooks. It is advice if only the permissions suggest a controller, because workers that take their jobs from a
+    queue create pods too. Waive this control for a controller that shards its work among its replicas.
     """
     for workload in workloads.replicated_nonzero():
         if not isinstance(workload.object, Deployment | StatefulSet) or workload.effective_replicas < 2:
@@ -83,7 +83,7 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
             elif disabled_by is not None:
                 message = f"leader election is switched off: {disabled_by}"
                 expect(workload, False, message, path=f"{path}.containers", value=str(disabled_by))
-            elif not (has_election := controllers.uses_leader_election(workload)) and _serves_webhooks(workload):
+            elif not (elects := controllers.uses_leader_election(workload)) and controllers.serves_webhooks(workload):
                 reason = "has no leader election; its webhooks need none, but it may also run a controller that does"
                 expect.uncertain(workload, reason)
             else:
@@ -91,10 +91,5 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
                 message = (
                     f"{summary}: service account {account} has a controller's permissions, but may not update Leases"
                 )
-                expect(workload, has_election, message, path=f"{path}.serviceAccountName", value=account)
-
-
-def _serves_webhooks(workload: Workload) -> bool:
-    references = (webhook.client_config.service for _, _, webhook in workload.snapshot.derive(all_webhooks))
-    webhook_services = {service.key for service in references if service is not None}
-    return any(service.key in webhook_services for service in workload.services)
+                minor = not controllers.has_controller_name(workload)
+                expect(workload, elects, message, path=f"{path}.serviceAccountName", value=account, minor=minor)

@@ -20,8 +20,8 @@ from evenkeel.snapshot.views.workloads import Workload
     advice=True,
     reason="With Recreate, or a maxUnavailable as large as the workload, all old pods are stopped before a new one is "
     "Ready.",
-    remedy="Use RollingUpdate with maxUnavailable smaller than the replicas (maxUnavailable 0 with maxSurge 1 always "
-    "keeps all replicas).",
+    remedy="If two versions may run at once, use RollingUpdate with maxUnavailable smaller than the replicas "
+    "(maxUnavailable 0 with maxSurge 1 always keeps all replicas).",
     source="S0-26, S0-27",
 )
 def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect) -> None:
@@ -188,6 +188,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
     limits = profile.application
     routed = routed_services(workloads.snapshot, profile)
     for workload in workloads.long_running():
+        is_reported = False
         grace_s = workload.spec.grace_seconds
         path = f"{workload.spec_path}.terminationGracePeriodSeconds"
         serving_paths = (
@@ -220,7 +221,8 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                 detail = "it has no preStop hook and no flag for a graceful shutdown"
                 if any(service.key in routed for service in workload.services):
                     message = f"{name} may stop while a proxy or load balancer still sends it requests: {detail}"
-                    minor = workload.effective_replicas == 1 or _is_down_in_updates(workload)
+                    minor = is_reported or workload.effective_replicas == 1 or _is_down_in_updates(workload)
+                    is_reported = True
                     hook_path = f"{container_path}.lifecycle.preStop"
                     expect(workload, False, message, path=hook_path, harmful=not minor, minor=minor)
                 else:

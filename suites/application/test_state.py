@@ -16,10 +16,12 @@ from evenkeel.snapshot.views.software import image_name
     "APP-25",
     "Stateless workloads keep no state",
     severity="high",
+    for_services=True,
     reason="Files in a Deployment's pod are lost when the pod is replaced. A volume that only one node can mount "
     "keeps replicas on other nodes from starting.",
     remedy="Keep state in a database or object store, share files through a ReadWriteMany claim, and run databases as "
-    "a StatefulSet with volumeClaimTemplates, or with their operator.",
+    "a StatefulSet with volumeClaimTemplates, or with their operator. Save the data first: any such change replaces "
+    "the pod.",
     source="S4-7, S4-31, S0-37",
 )
 def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
@@ -38,7 +40,7 @@ def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snaps
             path = f"{workload.spec_path}.volumes[{index}]"
             directory = mounts.host_data_path(volume)
             host_path_detail = f"container {container.name} can write to {directory} on its node"
-            message = f"{host_path_detail}: use a volume that is not tied to the node"
+            message = f"{host_path_detail}: copy its data to a volume that is not tied to the node"
             expect(workload, not directory, message, path=f"{path}.hostPath.path", value=directory)
             empty_dir_detail = f"container {container.name} keeps {mount.mount_path} in an emptyDir"
             is_ephemeral = state.stores_data_in_empty_dir(volume, mount)
@@ -85,7 +87,7 @@ def _check_shared_claims(workload: Workload, snapshot: Snapshot, expect: Expect)
     reason="Members need names of their own to form a cluster, and volumes to keep their data when a pod is replaced. "
     "An even number of members survives no more failures than one member fewer.",
     remedy="Set spec.serviceName to a headless Service that selects the pods, add volumeClaimTemplates, run 3 or 5 "
-    "members.",
+    "members. Save the data first: new volumes start empty.",
     source="S4-32, S0-19",
 )
 def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:

@@ -11,7 +11,7 @@ import msgspec
 from evenkeel.audit.application import validity, versions
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.networking import Ingress, Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
@@ -85,7 +85,8 @@ def _check_duplicates(workloads: Workloads, expect: Expect) -> None:
                     f"is defined differently in {earlier.file}:{earlier.line}: "
                     "the definition that is applied last overwrites the other"
                 )
-                expect(current, False, message, path="metadata.name", value=current.name)
+                may_be_variant = earlier.file != current.file and isinstance(current, ConfigMap | Secret)
+                expect(current, False, message, path="metadata.name", value=current.name, minor=may_be_variant)
             else:
                 in_several_folders.add(current.reference)
     if in_several_folders:

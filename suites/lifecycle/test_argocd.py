@@ -21,8 +21,8 @@ from evenkeel.kube.unstructured import get_nested, integer, mapping, text
 def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """Applications and the templates of ApplicationSets must enable syncPolicy.automated with prune and selfHeal (both
     false by default), and retry.limit (5 by default) must not be 0. Every source's targetRevision must be fixed: not
-    one of the profile's `lifecycle.moving_revisions`, not a range, and one exact version for a chart. A revision that
-    an ApplicationSet's generator fills in is not checked. On a cluster, each Application must also be Synced and
+    one of the profile's `lifecycle.moving_revisions`, not a range, and one exact version or OCI tag for a chart. A
+    revision that a generator or a variable fills in is not checked. On a cluster, each Application must be Synced and
     Healthy; one that is Progressing is unknown. If the profile requires an approval (`lifecycle.approvals`), the sync
     may be manual. A manual sync, prune, selfHeal and a followed Git branch are common choices that cause no outage, so
     these findings are advice unless `lifecycle.required` has `gitops`.
@@ -78,7 +78,9 @@ def _check_automated_sync(
     # Argo CD retries five times by default (controller/appcontroller.go, autoSync), and never if `retry` has no limit.
     is_templated = "{{" in text(policy, "retry.limit")
     retried = policy.get("retry") is None or is_templated or integer(policy, "retry.limit")
-    expect(subject, retried, "a failed sync is not retried", path=f"{path}.syncPolicy.retry.limit", value=0)
+    expect(
+        subject, retried, "a failed sync is not retried", path=f"{path}.syncPolicy.retry.limit", value=0, minor=minor
+    )
 
 
 def _check_synced_and_healthy(application: ArgoApplication, expect: Expect) -> None:

@@ -10,6 +10,7 @@ from evenkeel.audit.lifecycle import caches
     "LCM-17",
     "Caches are replicated, fail over automatically, and limit their memory",
     severity="high",
+    for_services=True,
     reason="Two Redis without replication behind one Service hold different data. When a cache is lost, all its "
     "requests go to the database, which may fail under them.",
     remedy="Use replication with three Sentinels, or a Redis Cluster of six members; set maxmemory below the "

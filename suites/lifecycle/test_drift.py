@@ -30,7 +30,8 @@ def test_no_drift(view: View, expect: Expect) -> None:
     configuration (kubectl apply, Argo CD) must still match every field of it that the controls know. Lists are compared
     by name and quantities by value. Fields that the manifest omits are not compared, nor are an autoscaled
     spec.replicas, or certificates and addresses that others fill in. Values of fields that may hold a secret are not
-    shown. For Secrets, only the deletion is checked, if they may be listed.
+    shown. For Secrets, only the deletion is checked, if they may be listed. A difference is advice unless it is in
+    the replicas or the pod template, where the next apply would stop pods.
     """
     autoscaled = _autoscaled_targets(view.snapshot)
     for subject in _readable_objects(view, expect):
@@ -46,7 +47,8 @@ def test_no_drift(view: View, expect: Expect) -> None:
                 continue
             applied = "" if difference.applied is None else f": {difference.applied}"
             message = f"{difference.path} differs from the last applied configuration{applied}"
-            expect(subject, False, message, path=difference.path, value=difference.found)
+            minor = difference.path != REPLICAS_PATH and not difference.path.startswith("spec.template.")
+            expect(subject, False, message, path=difference.path, value=difference.found, minor=minor)
 
 
 def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:

@@ -13,6 +13,7 @@ from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.unstructured import get_nested, integer, mappings, text
 from evenkeel.snapshot.namespace_coverage import covers_namespace
 from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.snapshot.views.sidecars import may_be_injected_port
 from evenkeel.snapshot.views.software import Software, find_without_operator
 
 SCRAPE_ANNOTATION = "prometheus.io/scrape"
@@ -35,7 +36,7 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
     or a podAntiAffinity (APP-19 checks plain workloads), and several plain Alertmanagers must form a cluster
     (--cluster.peer). Alerts must go to Alertmanagers found by discovery, or to a list of all of them, because a single
     address in front of several reaches only one. The Service that a Prometheus object names in alerting.alertmanagers
-    must exist. Configuration that is not found is unknown.
+    must exist. A Prometheus without rules gets only advice about alerts. Configuration that is not found is unknown.
     """
     snapshot = workloads.snapshot
     limits = workloads.profile.lifecycle
@@ -78,7 +79,8 @@ def _check_operator_alerting(prometheus: Prometheus, snapshot: Snapshot, expect:
     if not entries and "additionalAlertManagerConfigs" in prometheus.spec:
         expect.uncertain(prometheus, "its Alertmanagers are configured in a Secret, which is not read")
     elif not entries:
-        expect(prometheus, False, "sends its alerts to no Alertmanager", path=path)
+        has_no_rules = prometheus.spec.get("ruleSelector") is None  # it then only stores metrics
+        expect(prometheus, False, "sends its alerts to no Alertmanager", path=path, minor=has_no_rules)
     for index, entry in enumerate(entries):
         name = text(entry, "name")
         namespace = text(entry, "namespace") or prometheus.namespace
@@ -105,7 +107,8 @@ def _check_config_file_alerting(software: Software, alertmanager_count: int, exp
         path = "prometheus.yml: alerting.alertmanagers"
         if addresses is None:
             continue
-        if expect(software.workload, addresses, "sends its alerts to no Alertmanager", path=path):
+        has_no_rules = not configuration.get("rule_files")
+        if expect(software.workload, addresses, "sends its alerts to no Alertmanager", path=path, minor=has_no_rules):
             message = f"sends alerts to {len(addresses)} address(es), but there are {alertmanager_count} Alertmanagers"
             expect(
                 software.workload,
@@ -132,7 +135,8 @@ def test_monitors_select_targets_and_are_selected(services: Services, expect: Ex
     PodMonitor, with pod templates and container ports. A Prometheus object must select the monitor by its labels and
     those of its namespace. An absent selector selects nothing, and an absent namespace selector selects only the
     Prometheus object's own namespace. Without any Prometheus object this is unknown, because other software reads
-    monitors too. In manifests, so is a monitor that may select something in a namespace that they don't describe.
+    monitors too. In manifests, so is a monitor that may select something in a namespace that they don't describe, and
+    a port that an injected sidecar may have.
     """
     prometheuses = services.snapshot.list_objects(Prometheus)
     for monitor in monitoring.all_monitors(services):
@@ -183,7 +187,10 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
         field, name = monitoring.endpoint_port(endpoint)
         names = service_port_names if target_kind == "Service" and field == "port" else declared
         message = f"no {target_kind} that it selects has a port {name!r}; their ports are {sorted(names)}"
-        expect(monitor, name in names, message, path=f"spec.{endpoints}[{index}].{field}", value=name)
+        if name not in names and names is declared and may_be_injected_port(snapshot, namespaces, name):
+            expect.uncertain(monitor, f"{message}, but an injected sidecar may have it")
+        else:
+            expect.present(monitor, name in names, message, path=f"spec.{endpoints}[{index}].{field}", value=name)
 
 
 @control(

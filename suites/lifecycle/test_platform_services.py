@@ -41,9 +41,11 @@ QUORUM_IMAGES = frozenset({"nacos-server"})
     "LCM-19",
     "Configuration center, registries and CI are redundant",
     severity="medium",
+    for_services=True,
     reason="Without the image registry, nodes can't pull images for new pods. Without the configuration center, new "
     "pods can't start.",
-    remedy="Run two or more replicas of each, with shared storage; waive those that can't (a Jenkins controller).",
+    remedy="Set up the product's own mode for high availability (shared database, storage and sessions), and only then "
+    "add a replica; waive those that have none (a Jenkins controller).",
     source="S0-35, S0-36, S4-18",
 )
 def test_platform_services_are_redundant(workloads: Workloads, profile: Profile, expect: Expect) -> None:

@@ -10,9 +10,10 @@ from evenkeel.audit.lifecycle import queues
     "LCM-16",
     "Message queues have a quorum, and keep several copies of every message",
     severity="high",
+    for_services=True,
     reason="A queue with one member, or one copy of each message, loses messages that it has already acknowledged.",
-    remedy="Run three members (an odd number for a quorum) with persistent volumes. Kafka: replication factor 3, "
-    "min.insync.replicas 2. RabbitMQ: pause_minority.",
+    remedy="Join three members (an odd number for a quorum) into one cluster, with persistent volumes. Kafka: "
+    "replication factor 3, also for existing topics, and only then min.insync.replicas 2. RabbitMQ: pause_minority.",
     source="S0-36",
 )
 def test_queues_have_quorum_and_replication(workloads: Workloads, expect: Expect) -> None:

@@ -18,10 +18,11 @@ DELAYED_BINDING = "WaitForFirstConsumer"
     "LCM-11",
     "State is on storage that outlives a node",
     severity="high",
+    for_services=True,
     reason="If a pod's data is only on a lost node or in a lost zone, the pod can't start again, or starts without "
     "its data.",
-    remedy="Use a storage class with replication and WaitForFirstConsumer, or software that keeps copies on several "
-    "nodes; don't use hostPath.",
+    remedy="Copy the data to a storage class with replication and WaitForFirstConsumer, or use software that keeps "
+    "copies on several nodes; don't use hostPath. A new volume starts empty.",
     source="S0-37, S4-8",
 )
 def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:

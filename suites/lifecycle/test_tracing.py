@@ -38,7 +38,8 @@ def test_tracing_is_redundant_and_persistent(
     OpenTelemetryCollector in mode deployment (the default) or statefulset needs that many replicas or
     autoscaler.minReplicas. Among plain workloads in any namespace, Jaeger all-in-one and Zipkin must set a persistent
     storage in their environment or arguments, and collectors need that many replicas. Jaeger 2 needs that many pods and
-    no in-memory storage, and Badger's files must be on a claim or a hostPath.
+    no in-memory storage, and Badger's files must be on a claim or a hostPath. No request fails without traces, so
+    the findings are advice unless `lifecycle.required` has `tracing`.
     """
     required = profile.min_replicas
     all_workloads = workloads.in_all_namespaces()
@@ -70,6 +71,8 @@ def test_tracing_is_redundant_and_persistent(
             expect(workload, not ephemeral, message, path=f"{software.path}.{field}", value=ephemeral)
         if software.name not in ALL_IN_ONE_IMAGES:
             members.check_replicas(workload, required, expect, role="collector")
+    for finding in expect.findings:
+        finding.minor = "tracing" not in profile.lifecycle.required
 
 
 def _check_jaeger(jaeger: Jaeger, required: int, expect: Expect) -> None:

@@ -23,7 +23,7 @@ SERVICE_PATH = "webhooks[].clientConfig.service"
     reason="While such a webhook is down, the objects that it checks can't be created. If it checks pods, not even "
     "its own pods can start again.",
     remedy="Run two replicas on two nodes, set timeoutSeconds to 10 or less, exclude kube-system and the webhook's own "
-    "namespace with namespaceSelector, or use failurePolicy Ignore.",
+    "namespace with namespaceSelector, or use failurePolicy Ignore if objects may skip the webhook.",
     source="F-24; Kubernetes: Admission Webhook Good Practices",
 )
 def test_fail_closed_webhooks_are_safe(
@@ -36,7 +36,7 @@ def test_fail_closed_webhooks_are_safe(
     in those namespaces is accepted too; other objectSelectors and matchConditions make the result unknown. On a
     cluster, its Service must have two or more Ready endpoints on different nodes. In manifests, the workloads behind
     its Service must have two or more replicas, and a missing workload is unknown. The redundancy of a URL outside the
-    cluster can't be checked.
+    cluster can't be checked. A long timeout is advice for a webhook that matches none of the objects above.
     """
     webhooks_by_service: dict[tuple[str, str], list[tuple[Object, str]]] = defaultdict(list)
     for configuration, path, webhook in snapshot.derive(all_webhooks):
@@ -45,8 +45,10 @@ def test_fail_closed_webhooks_are_safe(
         seconds = webhook.timeout_seconds
         limit_s = profile.max_webhook_timeout_s
         message = f"the API server waits up to {seconds} s for webhook {webhook.name}, the limit is {limit_s} s"
-        expect(configuration, seconds <= limit_s, message, path=f"{path}.timeoutSeconds", value=seconds)
-        if _intercepts_critical_resources(webhook):
+        is_critical = _intercepts_critical_resources(webhook)
+        field = f"{path}.timeoutSeconds"
+        expect(configuration, seconds <= limit_s, message, path=field, value=seconds, minor=not is_critical)
+        if is_critical:
             _check_excluded_namespaces(configuration, f"{path}.namespaceSelector", webhook, snapshot, expect)
         service = webhook.client_config.service
         if service is None:

@@ -110,3 +110,45 @@ def test_on_one_node_the_cause_is_the_node_and_not_a_missing_spread_rule(scenari
 )
 def test_a_second_pod_is_offered_without_a_condition_only_on_evidence(objects: list[Manifest], remedy: str) -> None:
     assert cell(Scenario.NODE, *objects, service("http"), live=False).causes[0].remedy.startswith(remedy)
+
+
+def renamed(workload: Manifest, name: str, namespace: str = "shop", **spec: object) -> Manifest:
+    return workload | {"metadata": {"name": name, "namespace": namespace}, "spec": workload["spec"] | spec}
+
+
+def auxiliary_workloads(*objects: Manifest) -> list[str]:
+    return [name for row in estimate_matrix(*objects, live=False).rows if row.auxiliary for name in row.workloads]
+
+
+@pytest.mark.parametrize(("name", "namespace"), [("web-staging", "shop"), ("web", "shop-dev")])
+def test_a_staging_copy_has_no_limit_only_beside_its_original(name: str, namespace: str) -> None:
+    copy = renamed(pod(), name, namespace)
+    assert auxiliary_workloads(copy, pod()) == [f"Deployment {namespace}/{name}"]
+    assert not auxiliary_workloads(copy, renamed(pod(), "cart", "store"))
+
+
+@pytest.mark.parametrize(("port_name", "expected"), [("http", True), ("webhook", False)])
+def test_an_operator_is_auxiliary_unless_it_serves_a_webhook(port_name: str, expected: bool) -> None:
+    objects = [renamed(pod(), "queue-operator"), service(port_name), *may_change("statefulsets", elects=False)]
+    assert bool(auxiliary_workloads(*objects)) is expected
+
+
+@pytest.mark.parametrize(
+    ("workload", "expected"),
+    [
+        (pod("indexer", readinessProbe=None), True),
+        (pod("cloudflared", readinessProbe=None), False),
+        (pod("indexer", readinessProbe=None, ports=[{"containerPort": 80}]), False),
+    ],
+)
+def test_a_singleton_by_design_is_auxiliary_if_no_client_reaches_it(workload: Manifest, expected: bool) -> None:
+    other_service = shop_object("Service", "cart", spec={"selector": {"app": "cart"}})
+    assert bool(auxiliary_workloads(renamed(workload, "web", strategy={"type": "Recreate"}), other_service)) is expected
+    assert not auxiliary_workloads(workload, other_service)
+
+
+def test_a_single_pod_that_an_affinity_pins_to_a_node_is_the_finding_about_its_replicas() -> None:
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["big"]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    cause = cell(Scenario.DRAIN, *web(1, spec={"affinity": affinity}), live=False).causes[0]
+    assert (cause.what, "APP-01" in cause.controls) == ("may run only on node big", True)

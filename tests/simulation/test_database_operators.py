@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel.result.matrix import Effect, Scenario
 from tests.impact.clusters import Manifest, estimate_matrix, shop_object
 from tests.simulation.builders import cell_of, estimate, outcome, state
 
@@ -82,3 +83,32 @@ def test_the_clients_of_sentinel_need_a_primary_that_accepts_writes(redis: Manif
 def test_the_service_of_the_primary_follows_later_than_sentinel() -> None:
     matrix = estimate_matrix(redis_failover(sentinel={"customConfig": ["down-after-milliseconds 2000"]}), live=False)
     assert [cell_of(matrix, "node", name).seconds for name in ("rfs-cache", "rfrm-cache")] == [2, 32]
+
+
+def postgres(**spec: object) -> Manifest:
+    return shop_object("Cluster", "db", "postgresql.cnpg.io/v1", spec=spec)
+
+
+@pytest.mark.parametrize("in_progress", [True, False])
+def test_a_maintenance_window_lets_a_drain_evict_the_only_postgres_instance(in_progress: bool) -> None:
+    rows = estimate_matrix(postgres(nodeMaintenanceWindow={"inProgress": in_progress}), live=False).rows
+    assert (
+        any(
+            cell.blocked or cell.effect is Effect.STUCK
+            for row in rows
+            for cell in row.cells
+            if cell.scenario is Scenario.DRAIN
+        )
+        is not in_progress
+    )
+
+
+def test_a_hibernated_postgres_has_no_outage() -> None:
+    cluster = postgres()
+    cluster["metadata"]["annotations"] = {"cnpg.io/hibernation": "on"}
+    assert not estimate_matrix(cluster, live=False).rows
+
+
+def test_a_number_of_postgres_instances_that_is_substituted_later_is_unknown() -> None:
+    rows = estimate_matrix(postgres(instances="${INSTANCES}"), live=False).rows
+    assert {cell.effect for row in rows for cell in row.cells} == {Effect.UNKNOWN}

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import re
 
-from evenkeel.audit.application import controllers
+from evenkeel.audit.application import controllers, singletons, stage_copies
 from evenkeel.audit.application.spread import uses_host_port
 from evenkeel.audit.lifecycle import argocd
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.profile import Profile, matches_any_glob
 from evenkeel.simulation.build import roles
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.ports import is_metrics_port
-from evenkeel.snapshot.views.replication import names_data_store
+from evenkeel.snapshot.views.ports import is_metrics_port, serving_containers
+from evenkeel.snapshot.views.replication import names_data_store, state_sign
 from evenkeel.snapshot.views.routes import routed_services
 from evenkeel.snapshot.views.single_instance import runs_background_tasks
 from evenkeel.snapshot.views.software import image_name
@@ -23,10 +23,22 @@ _RECOVERY_RESOURCES = frozenset({"nodes", "volumeattachments", "bindings", "pods
 _READ_VERBS = frozenset({"get", "list", "watch"})
 _HEALTH_PORT = re.compile(r"health|probe|pprof|monitoring|telemetry")
 _EXPORTER = re.compile(r"[-_.](exporter|state-metrics)$")
-_BACKUP = re.compile(r"(^|[-_.])backups?($|[-_.])")
+_HOUSEKEEPING = re.compile(
+    r"(^|[-_.])(backups?|janitor|reaper|clean(er|up)|sweeper|pruner|shipper|reloader|renovate|image-updater|"
+    r"lag-monitor|events?-(agent|collector|router))($|[-_.])"
+)
+_TUNNEL = re.compile(r"cloudflare|tunnel|tailscale|wireguard|vpn|ngrok|inlets|frpc|newt|proxy|gateway|connector|relay")
+"""Programs that may carry requests over connections that they open themselves, and so need no Service."""
+_OPERATOR = re.compile(r"(^|[-_.])operator$")
+_API_SERVER_PORTS = (443, 8443, 9443)  # where webhooks and aggregated APIs usually listen
 _CONSOLE = re.compile(r"(?P<subject>.+?)[-_]?(ui|admin|commander|express|insight|console|dashboards?|manager|web)\d?")
 _CONSOLE_IMAGES = frozenset(
-    {"adminer", "grafana", "hubble-ui", "karma", "kibana", "mailhog", "mailpit", "pgadmin4", "phpmyadmin"}
+    {
+        *("adminer", "akhq", "cloudbeaver", "flower", "kafdrop", "pgadmin4", "pgweb", "phpmyadmin"),
+        *("grafana", "hubble-relay", "hubble-ui", "jaeger-query", "karma", "kiali", "kibana", "opencost"),
+        *("goldilocks", "headlamp", "kube-ops-view", "kube-web-view", "kubeview", "metrics-scraper", "wego-app"),
+        *("mailcatcher", "maildev", "mailhog", "mailpit"),
+    }
 )
 """Consoles whose image name does not say what they show."""
 _DASHBOARD = re.compile(r"(^|[-_])dashboards?$")
@@ -38,12 +50,15 @@ _OBSERVING_EXTENSIONS = ("viz", "jaeger")  # unlike multicluster, these carry no
 def is_auxiliary(workload: Workload, profile: Profile) -> bool:
     """Return whether one pod is enough by design: for a controller, a scheduler of tasks, an exporter or a console.
 
-    The result is false for what the profile lists in `application.critical`, and if the evidence could not be read.
-    A service that needs such a workload still has a limit for the outage that it inherits.
+    A staging copy beside its original is auxiliary too. The result is false for what the profile lists in
+    `application.critical`, and if the evidence could not be read. A service that needs such a workload still has a
+    limit for the outage that it inherits.
     """
     if matches_any_glob("/".join(workload.key), profile.application.critical):
         return False
     if roles.is_tool(workload) or roles.is_flux_controller(workload):
+        return True
+    if stage_copies.is_pre_production_copy(workload):
         return True
     if not workload.replicated or workload.effective_replicas != 1 or not workload.spec.containers:
         return False
@@ -61,7 +76,9 @@ def is_auxiliary(workload: Workload, profile: Profile) -> bool:
             return False
         if _EXPORTER.search(image):
             return True
-        return not _serves_requests(workload) and _works_in_background(workload)
+        if _serves_requests(workload) and not _is_operator_without_webhook(workload):
+            return False
+        return _works_in_background(workload)
     except Unreadable:
         return False
 
@@ -91,6 +108,15 @@ def _serves_requests(workload: Workload) -> bool:
     return not all(_is_only_monitored(service, workload) for service in workload.services)
 
 
+def _is_operator_without_webhook(workload: Workload) -> bool:
+    """Return whether an operator's Services can only be for its probes, its metrics or the pods that it manages."""
+    if not _OPERATOR.search(workload.name) or not controllers.permissions(workload).is_controller:
+        return False
+    ports = [port for service in workload.services for port in service.spec.ports or ()]
+    has_webhook_port = any(port.port in _API_SERVER_PORTS or "webhook" in port.name for port in ports)
+    return not has_webhook_port and not controllers.serves_webhooks(workload)
+
+
 def _is_only_monitored(service: Service, workload: Workload) -> bool:
     def is_monitoring_port(port: ServicePort) -> bool:
         return is_metrics_port(port, workload.containers) or _HEALTH_PORT.search(port.name) is not None
@@ -109,4 +135,17 @@ def _works_in_background(workload: Workload) -> bool:
     looks_like_controller = controllers.uses_leader_election(workload) or controllers.has_controller_name(workload)
     if permissions.is_controller and looks_like_controller:
         return True
-    return runs_background_tasks(workload) or _BACKUP.search(workload.name) is not None
+    if runs_background_tasks(workload) or _HOUSEKEEPING.search(workload.name):
+        return True
+    return singletons.is_limited_to_one_pod(workload) and _takes_no_connections(workload)
+
+
+def _takes_no_connections(workload: Workload) -> bool:
+    """Return whether nothing suggests that clients reach the pod, also not through a Service that is not shown."""
+    containers = workload.spec.containers or ()
+    if workload.spec.host_network or serving_containers(workload) or state_sign(workload) is not None:
+        return False
+    if any(_TUNNEL.search(name) for name in (workload.name, *(image_name(each.image) for each in containers))):
+        return False
+    has_visible_services = any(each.namespace == workload.namespace for each in workload.snapshot.list_objects(Service))
+    return has_visible_services and all(each.readiness_probe is None for each in containers)

@@ -10,6 +10,7 @@ from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.leases import election_leases
 from evenkeel.snapshot.views.permissions import Permissions, by_account
 from evenkeel.snapshot.views.shutdown import container_settings
+from evenkeel.snapshot.views.webhooks import all_webhooks
 from evenkeel.snapshot.views.workloads import Workload
 
 _CONTROLLER_NAME = re.compile(
@@ -19,6 +20,7 @@ _CONTROLLER_NAME = re.compile(
 _SERVER_NAME_SUFFIX = re.compile(r"[-.](webhooks?|api-?server|server|api|gateway|proxy|dashboard|ui)$")
 _NO_PERMISSIONS = Permissions()
 _LEADER_ELECTION_SETTING = re.compile(r"leader[-_]?elect", re.IGNORECASE)
+_LOCK_NAME = re.compile(r"leader|election|(^|[-_.])lock($|[-_.])")
 
 
 @dataclass(frozen=True)
@@ -77,12 +79,24 @@ def disabled_election_setting(workload: Workload) -> ElectionSetting | None:
 def uses_leader_election(workload: Workload) -> bool:
     """Return whether the workload's service account may update Leases, or one of its pods holds one.
 
+    Older controllers lock with a ConfigMap or Endpoints instead, which counts if a rule names it as a lock.
+
     Source: Kubernetes documentation, "Leases".
     """
     if permissions(workload).allows(("update", "patch"), "coordination.k8s.io", "leases"):
         return True
+    updates = (rule for rule in permissions(workload).rules if "update" in (rule.verbs or ()))
+    if any(_LOCK_NAME.search(name) for rule in updates for name in rule.resource_names or ()):
+        return True
     pod_names = tuple(pod.name for pod in workload.pods)
     return any(identity.startswith(pod_names) for identity in workload.snapshot.derive(_lease_holders))
+
+
+def serves_webhooks(workload: Workload) -> bool:
+    """Return whether an admission webhook calls one of the workload's Services."""
+    references = (webhook.client_config.service for _, _, webhook in workload.snapshot.derive(all_webhooks))
+    webhook_services = {service.key for service in references if service is not None}
+    return any(service.key in webhook_services for service in workload.services)
 
 
 def _lease_holders(snapshot: Snapshot) -> list[str]:

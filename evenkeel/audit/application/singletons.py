@@ -13,7 +13,7 @@ from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.snapshot.snapshot import Unreadable, cached_per_snapshot
 from evenkeel.snapshot.views.replication import STATE_ANNOTATION, state_sign
 from evenkeel.snapshot.views.single_instance import single_instance_sign
 from evenkeel.snapshot.views.software import image_name, program_name
@@ -41,6 +41,7 @@ def responsible_control(workload: Workload) -> str:
     return RESPONSIBLE_CONTROL_BY_IMAGE.get(_main_program_name(workload), "")
 
 
+@cached_per_snapshot
 def second_replica_risk(workload: Workload) -> str:
     """Return why a second replica would be unsafe and what to do instead, or "" if no risk is visible."""
     try:
@@ -68,6 +69,11 @@ def is_made_to_scale(workload: Workload) -> bool:
         return workload.autoscaler is not None or any("leases" in (rule.resources or ()) for rule in rules)
     except Unreadable:
         return False
+
+
+def is_limited_to_one_pod(workload: Workload) -> bool:
+    """Return whether the workload's chart, autoscaler or update strategy keeps two of its pods from running at once."""
+    return _uses_recreate(workload) or bool(_pod_limit_risk(workload))
 
 
 def _runs_stateless_images(workload: Workload) -> bool:

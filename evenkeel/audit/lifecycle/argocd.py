@@ -9,6 +9,7 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from evenkeel.kube.objects.delivery import ApplicationSet, ArgoApplication
+from evenkeel.kube.placeholders import is_placeholder
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.workloads import Workload
@@ -16,6 +17,7 @@ from evenkeel.snapshot.views.workloads import Workload
 ArgoResource = ArgoApplication | ApplicationSet
 _VERSION_RANGE = re.compile(r"[*^~<>=|,\s]|(?:^|\.)[xX](?:\.|$)")
 _EXACT_VERSION = re.compile(r"^v?\d+\.\d+\.\d+([-+].+)?$")
+_BUILD_NUMBER = re.compile(r"\d{4,}")
 COMPONENT_NAMES = (
     "redis",
     "applicationset-controller",
@@ -50,10 +52,11 @@ def application_sources(spec: dict[str, Any], path: str) -> list[tuple[dict[str,
 def has_mutable_revision(source: dict[str, Any], mutable_globs: Iterable[str]) -> bool:
     """Return whether the source's targetRevision can change its content, as a branch or a version range can."""
     revision = text(source, "targetRevision")
-    if "{{" in revision:
-        return False  # an ApplicationSet's generator decides
-    if text(source, "chart"):
-        return _EXACT_VERSION.match(revision) is None
+    if "{{" in revision or is_placeholder(revision):
+        return False  # an ApplicationSet's generator or a substitution decides
+    is_oci = text(source, "repoURL").startswith("oci://") or "://" not in (text(source, "repoURL") or "://")
+    if text(source, "chart") and not is_oci:  # an index also resolves `1.2` to its latest patch; a registry has tags
+        return not (_EXACT_VERSION.match(revision) or _BUILD_NUMBER.fullmatch(revision))
     return bool(_VERSION_RANGE.search(revision)) or any(fnmatchcase(revision, glob) for glob in mutable_globs)
 
 

@@ -27,7 +27,7 @@ from evenkeel.kube.objects.stateful import (
 )
 from evenkeel.kube.objects.workload import CronJob
 from evenkeel.kube.unstructured import get_nested, integer, mapping, mappings, text, texts
-from evenkeel.snapshot.snapshot import Snapshot, View
+from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
 from evenkeel.snapshot.views.software import configuration_text, find_without_operator, images
 from evenkeel.snapshot.views.workloads import Workloads
 
@@ -49,6 +49,7 @@ FAILOVER_TOOLS = frozenset({"patroni", "spilo", "repmgr"})
 """The words in an image name that imply automatic failover, as in `spilo-17` or `postgres-patroni`."""
 NO_SCHEDULE_MESSAGE = "has no backup schedule: a restore must replay all WAL since the operator's first backup"
 NO_BACKUP_MESSAGE = "has no backup: data deleted by mistake is lost in every replica"
+NOT_SCHEDULED_MESSAGE = "has no backup schedule: it can be restored only from a backup that someone made by hand"
 _FAILOVER_CONFIG = re.compile(r"\b(patroni|PATRONI_\w+|repmgr|REPMGR_\w+|stolon-keeper|pg_auto_failover|pg_autoctl)\b")
 _GROUP_REPLICATION = re.compile(
     r"group_replication_group_name|group-replication|wsrep_(cluster_address|on)", re.IGNORECASE
@@ -92,7 +93,11 @@ def check_operator_resources(view: View, expect: Expect) -> None:
         if zalando.spec.get("enableLogicalBackup") is not True:
             expect.uncertain(zalando, "its backups are configured in the operator, which was not checked")
     for resource, backups, path in _backups(view):
-        expect(resource, backups, NO_BACKUP_MESSAGE, path=path)
+        if not backups and _may_have_other_backup(view.snapshot, resource.namespace):
+            expect.uncertain(resource, "its operator makes no backups, but a CronJob or Velero may")
+        else:
+            has_target = mapping(resource.spec, "backup") or mappings(resource.spec, "plugins")
+            expect(resource, backups, NOT_SCHEDULED_MESSAGE if has_target else NO_BACKUP_MESSAGE, path=path)
     for crunchy in view.list_objects(CrunchyPostgres):
         repositories = mappings(crunchy.spec, "backups.pgbackrest.repos")
         scheduled = any(mapping(entry, "schedules") for entry in repositories)
@@ -123,6 +128,13 @@ def _backups(view: View) -> Iterator[tuple[CustomResource, object, str]]:
     }
     for maria in view.list_objects(MariaDB):
         yield maria, maria.key in backed_up, "Backup or PhysicalBackup spec.mariaDbRef.name"
+
+
+def _may_have_other_backup(snapshot: Snapshot, namespace: str) -> bool:
+    try:
+        return not snapshot.derive(_backed_up_namespaces).isdisjoint({"*", namespace})
+    except Unreadable:
+        return False
 
 
 def _has_enabled_entry(resource: CustomResource, path: str) -> bool:

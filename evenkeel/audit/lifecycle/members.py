@@ -27,7 +27,8 @@ def check_count(
     path, value = evidence
     if expect.at_least(subject, count, minimum, f"{role}(s)", path=path, value=value) and needs_quorum:
         message = f"has {count} {role}s: use an odd number, because an even split leaves neither half with a quorum"
-        expect(subject, count % 2 == 1, message, path=path, value=value)
+        survives_one_loss = count > MIN_REDUNDANT_MEMBERS
+        expect(subject, count % 2 == 1, message, path=path, value=value, minor=survives_one_loss)
 
 
 def check_spec_field(

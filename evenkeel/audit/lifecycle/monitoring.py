@@ -164,13 +164,13 @@ def selected_services(snapshot: Snapshot, monitor: ServiceMonitor) -> list[Servi
 
 
 def selected_pod_specs(snapshot: Snapshot, monitor: PodMonitor) -> list[PodSpec]:
-    """Return the specs of the pod templates and bare pods that the PodMonitor selects."""
+    """Return the specs of the pod templates and pods that the PodMonitor selects."""
     scope = selected_namespaces(monitor)
     selector = selectors.label_selector(monitor.spec.get("selector"))
     workloads = [w for w in snapshot.derive(all_workloads) if scope is None or w.namespace in scope]
-    bare_pods = [pod for pod in _list_in_namespaces(snapshot, Pod, scope) if pod.controller is None]
+    pods = _list_in_namespaces(snapshot, Pod, scope)  # unlike templates, they have the injected sidecars
     templates = [workload.spec for workload in workloads if selectors.matches(selector, workload.pod_labels)]
-    return templates + [pod.spec for pod in bare_pods if selectors.matches(selector, pod.labels)]
+    return templates + [pod.spec for pod in pods if selectors.matches(selector, pod.labels)]
 
 
 def _list_in_namespaces(snapshot: Snapshot, model: type[T], scope: set[str] | None) -> Sequence[T]:

@@ -5,9 +5,11 @@ from __future__ import annotations
 from math import isinf
 
 from evenkeel.impact import patches
-from evenkeel.impact.causes.common import cluster_cause, with_reason, workload_cause
+from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, with_reason, workload_cause
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Owner
+
+_MOVE_DATA = "Copy the data to storage that outlives a node"
 
 
 def control_plane_down(component: str) -> Cause:
@@ -83,13 +85,13 @@ def daemonset_pod_not_replaced(owner: Owner) -> Cause:
 
 def node_local_volume(owner: Owner, volume: str) -> Cause:
     """Return the cause for a pod whose `volume` exists on only one node."""
-    return workload_cause(owner, f"keeps volume {volume} on one node", "Use storage that outlives a node", "LCM-11")
+    return workload_cause(owner, f"keeps volume {volume} on one node", _MOVE_DATA, "LCM-11")
 
 
 def data_on_host(owner: Owner, directory: str) -> Cause:
     """Return the cause for a pod that is replaced on another node, which lacks its hostPath `directory`."""
     problem = f"comes back on another node without its data in the hostPath {directory}"
-    return workload_cause(owner, problem, "Use storage that outlives a node", "APP-25")
+    return workload_cause(owner, problem, _MOVE_DATA, "APP-25")
 
 
 def volume_still_attached(owner: Owner, volume: str) -> Cause:
@@ -128,9 +130,10 @@ def unschedulable_replacement(owner: Owner, reason: str) -> Cause:
 
 
 def pinned_to_node(owner: Owner, node: str) -> Cause:
-    """Return the cause for a replacement pod whose node selector names one `node`, so that more nodes don't help."""
-    remedy = "Remove the node selector, after moving what the pod needs on that node"
-    return workload_cause(owner, f"may run only on node {node}", remedy)
+    """Return the cause for a replacement pod that is confined to one `node`, so that more nodes don't help."""
+    remedy = "Remove the node selector or affinity, after moving what the pod needs on that node"
+    controls = MEMBER_CONTROLS if len(owner.pods) == 1 else ()  # a single pod is out wherever it may run
+    return workload_cause(owner, f"may run only on node {node}", remedy, *controls)
 
 
 def init_container_waits(owner: Owner, service: str) -> Cause:
@@ -151,5 +154,5 @@ def webhook_deadlock(configuration: str) -> Cause:
 
 def webhook_down(configuration: str, service: str) -> Cause:
     """Return the cause for an admission webhook that rejects pods while `service`, its backend, is down."""
-    remedy = "Keep the webhook available with two spread pods and a disruption budget, or set failurePolicy Ignore"
+    remedy = "Keep the webhook available with two spread pods and a disruption budget"
     return cluster_cause(configuration, f"rejects new pods and evictions while {service} is down", remedy, "SYS-23")

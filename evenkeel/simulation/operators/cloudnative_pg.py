@@ -14,7 +14,7 @@ from evenkeel.simulation.controllers.statefulset import IdentityController, repl
 from evenkeel.simulation.engine import Process, Simulation
 from evenkeel.simulation.leader_labels import LeaderLabel
 from evenkeel.simulation.model import Backend, Owner, SimulatedPod
-from evenkeel.simulation.operands import Manifest, Operands, manifest
+from evenkeel.simulation.operands import Manifest, Operands, count, manifest
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.software import image_name
 
@@ -93,9 +93,11 @@ def _promote(simulation: Simulation, replica: SimulatedPod, primary: SimulatedPo
 def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
     """Yield the instances of a Cluster, its Services and its PodDisruptionBudgets.
 
-    Source: CloudNativePG documentation, "Service Management", "Scheduling" and "Labels and annotations".
+    Source: CloudNativePG documentation, "Service Management", "Scheduling", "Labels and annotations", "Declarative
+    hibernation" and "Kubernetes Upgrade and Maintenance".
     """
-    instances = unstructured.integer(cluster.spec, "instances", 1)
+    is_hibernated = cluster.annotations.get("cnpg.io/hibernation") == "on"
+    instances = 0 if is_hibernated else count(cluster.spec, "instances", 1)
     labels = {"cnpg.io/cluster": cluster.name, "cnpg.io/podRole": "instance"}
     storage = unstructured.mapping(cluster.spec, "storage.pvcTemplate") | {"accessModes": ["ReadWriteOnce"]}
     if storage_class := unstructured.text(cluster.spec, "storage.storageClass"):
@@ -113,9 +115,12 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
         if name not in disabled:
             yield manifest(cluster, "v1", "Service", {"selector": selector, "ports": [{"port": 5432}]}, f"-{name}")
 
-    if unstructured.text(cluster.spec, "enablePDB") == "false":
+    if is_hibernated or unstructured.text(cluster.spec, "enablePDB") == "false":
         return
     budgets = {"-primary": (primary, 1), "": (replicas, instances - 2)}
+    window = unstructured.mapping(cluster.spec, "nodeMaintenanceWindow")
+    if window.get("inProgress") is True and window.get("reusePVC") is not False:
+        budgets = {"-primary": (primary, 1)} if instances > 1 else {}
     for suffix, (selector, minimum) in budgets.items():
         if minimum > 0:
             budget = {"selector": {"matchLabels": selector}, "minAvailable": minimum}
@@ -154,6 +159,7 @@ def _role_labels(_name: str, ordinal: int) -> dict[str, str]:
 
 OPERANDS = {("postgresql.cnpg.io", "Cluster"): Operands(_describe, pod_labels=_role_labels)}
 OPERATORS = {("postgresql.cnpg.io", "Cluster"): CloudNativePG()}
+SERVICE_NAMES = {("postgresql.cnpg.io", "Cluster"): ("{}-rw", "{}-ro", "{}-r")}
 LEADER_LABELS = {
     "CloudNativePG": LeaderLabel(ROLE_LABELS[0], ("primary",), "cnpg.io/cluster", {"cnpg.io/podRole": "instance"})
 }
