@@ -64,6 +64,7 @@ class ExperimentContext(msgspec.Struct):
 
         No other target gets the cluster's TLS settings or credentials.
         """
+        fields.setdefault("interval_s", self.cluster.api_probe_interval_s)
         return Target(url=f"{self.rest.host}{path}", api=True, **fields)
 
     def workload(self) -> Workload:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping, Sequence
 
 from evenkeel.artifacts.tools import architecture
@@ -33,6 +34,8 @@ from evenkeel.lab.network import balancers, impairment, partition
 from evenkeel.lab.network.impairment import Link
 from evenkeel.lab.spec import LabSpec
 
+MIN_CPUS_FOR_FULL_PROBE_RATE = 4  # with fewer, the probes of the API delay the recovery that they measure
+
 
 class _NamespaceShell(Shell):
     """A shell that enters a node's namespaces directly, so it needs neither the node's network nor the API."""
@@ -59,6 +62,8 @@ class Lab(Cluster):
         self.kubeconfig = spec.home.kubeconfig
         self.kubernetes = spec.artifacts.kubernetes
         self.timings = spec.topology.timings
+        if len(os.sched_getaffinity(0)) < MIN_CPUS_FOR_FULL_PROBE_RATE:
+            self.api_probe_interval_s = 2 * Cluster.api_probe_interval_s
         self.identity = KubeconfigCluster.open(self.kubeconfig, None).identity
 
     @classmethod

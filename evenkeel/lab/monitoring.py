@@ -35,7 +35,7 @@ def start(spec: LabSpec) -> None:
         f"--web.listen-address={FABRIC_ADDRESS}:9090",
         "--log.level=warn",
     ]
-    start_daemon(home, argv, {**spec.artifacts.environment(), "GOMAXPROCS": "1"})
+    start_daemon(home, argv, {**spec.artifacts.environment(), "GOMAXPROCS": "1", "GOGC": "250"})
 
 
 def set_scrape_targets(lab: LabHome, namespace: str, addresses: Sequence[str]) -> None:

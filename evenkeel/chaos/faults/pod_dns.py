@@ -59,7 +59,7 @@ def require_baseline(context: ExperimentContext) -> None:
 
 
 def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
-    """Return the probe target `names`, for which a pod of the application resolves a name ten times a second.
+    """Return the probe target `names`, for which a pod of the application keeps resolving a name.
 
     The pod is on `node` if one is given. The list is empty if no pod can be reached, or if Evenkeel's in-cluster
     clients already probe DNS.
@@ -72,7 +72,8 @@ def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
     except RestError:
         return []
     path = f"{path}?{urlencode(DIAL_QUERY)}"
-    return [context.api_target(path, name="names", kind="dns", reuse=True, interval_s=0.1)]
+    interval_s = 2 * context.cluster.api_probe_interval_s
+    return [context.api_target(path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
 
 
 def _dial_path(context: ExperimentContext, node: str) -> str:

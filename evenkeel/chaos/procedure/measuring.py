@@ -30,9 +30,6 @@ MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to it
 DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, if --data is not given
 API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
 EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
-WRITE_INTERVAL_S = (
-    0.1  # half as often as the others: each write costs every member of etcd a sync, and is removed again
-)
 APP_HEALTH_PATH = "/healthz"
 
 
@@ -104,7 +101,7 @@ def targets(run: ExperimentRun) -> list[Target]:
             headers={"Content-Type": "application/json"},
             body=_write_body(run.id),
             reuse=True,
-            interval_s=WRITE_INTERVAL_S,
+            interval_s=2 * context.cluster.api_probe_interval_s,  # each write costs every member of etcd a sync
         ),
     ]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd

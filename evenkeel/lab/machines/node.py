@@ -24,7 +24,7 @@ BINARIES = "/opt/evenkeel/bin"  # where a node sees the cluster's binaries
 PATH = f"{BINARIES}:/usr/sbin:/usr/bin:/sbin:/bin"
 _ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "KUBECONFIG": "/etc/kubernetes/admin.conf"}
 # A real control-plane node shares no CPUs with workers. Here, starting pods would otherwise slow every API server.
-CONTROL_PLANE_CPU_WEIGHT = 2
+CONTROL_PLANE_CPU_WEIGHT = 4
 _BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 _DATABASES = ("meta.db", "metadata.db")
 
