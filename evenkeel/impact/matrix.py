@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import partial
 
 from evenkeel.dependencies.graph import build_graph
-from evenkeel.impact import adjustments, control_plane, dns
+from evenkeel.impact import adjustments, control_plane, dns, open_connections
 from evenkeel.impact.cells import CellBuilder
 from evenkeel.impact.columns import Column, Columns
 from evenkeel.impact.estimate import Estimate
@@ -63,7 +63,7 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
             for backend in backends
         ]
     rows = blame_single_node([*rows, *shared_rows], snapshot, cluster)
-    assumed = [*assumptions(cluster, snapshot), *graph.gaps]
+    assumed = [*assumptions(cluster, snapshot), *graph.gaps, *open_connections.assumptions(cluster)]
     return Matrix(rows=rows, assumed_defaults=assumed, reason="" if rows else NO_WORKLOAD)
 
 

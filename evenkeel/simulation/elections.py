@@ -34,6 +34,11 @@ def _zookeeper_timeout_s(config: str) -> float | None:
     return (tick_s or 2.0) * (sync_limit or 5.0)
 
 
+def _raft_timeout_s(config: str) -> float | None:
+    """Return twice the Raft multiplier of Consul or Vault: a follower waits for one to two times as many seconds."""
+    return _number_parser(r"(?:raft|performance)_multiplier\W{1,6}(\d+)", 2.0)(config)
+
+
 def _repmgr_timeout_s(config: str) -> float | None:
     """Return reconnect_attempts × reconnect_interval in seconds, with 6 and 10 s where they are not configured."""
     attempts = _number_parser(r"(?i)reconnect_attempts\W{1,4}(\d+)")(config)
@@ -120,8 +125,10 @@ KNOWN_ELECTION_RULES = (
         _number_parser(r"electionTimeoutMillis\W+(\d+)", 1e-3),
         failover_pattern=r"replSet|REPLICA_SET",
     ),
-    ElectionRules("consul", r"^consul(-enterprise)?$", 10, "raft_multiplier", _not_read, crash_detection_s=5),
-    ElectionRules("vault", r"^(vault(-enterprise)?|openbao)$", 10, "performance_multiplier", _not_read, r"(?i)raft"),
+    ElectionRules("consul", r"^consul(-enterprise)?$", 10, "raft_multiplier", _raft_timeout_s),
+    ElectionRules(
+        "vault", r"^(vault(-enterprise)?|openbao)$", 10, "performance_multiplier", _raft_timeout_s, r"(?i)raft"
+    ),
     ElectionRules("cockroachdb", r"^cockroach(db)?$", 9, "the lease duration", _not_read, sharded=True),
     ElectionRules(
         "elasticsearch",

@@ -32,6 +32,9 @@ def statefulset_cell(scenario: Scenario, image: str, replicas: int = 3, configur
         ("rabbitmq:4", "", None, 10),
         ("zookeeper:3.9", "tickTime=1000 syncLimit=3", None, 3),
         ("apache/kafka:4.1.0", "", 9, 9),
+        ("hashicorp/consul:1", "", 10, 10),  # followers ignore closed connections
+        ("hashicorp/consul:1", "performance { raft_multiplier = 2 }", 4, 4),
+        ("hashicorp/vault:1", 'storage "raft" { performance_multiplier = 1 }', 2, 2),
     ],
 )
 def test_the_outage_lasts_as_long_as_the_failover_timeout(

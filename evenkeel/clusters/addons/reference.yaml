@@ -8,7 +8,7 @@ apiVersion: v1
 kind: ResourceQuota
 metadata: {name: tenant, namespace: reference}
 spec:
-  hard: {pods: "60", requests.cpu: "8", requests.memory: 8Gi}
+  hard: {pods: "80", requests.cpu: "8", requests.memory: 10Gi}
 ---
 apiVersion: v1
 kind: LimitRange

@@ -9,6 +9,7 @@ from evenkeel.artifacts.tools import ArtifactError, run_tool
 
 JRE_PACKAGE = "default-jre-headless"  # the Debian package
 MAVEN_FILES_DIR = Path(__file__).parent / "maven"
+_OLDEST_RUNTIME = "11"  # the Java version of that package in Ubuntu 22.04
 
 
 def checksum_file(name: str) -> Path:
@@ -32,6 +33,18 @@ def download_jars(name: str, target: Path) -> None:
         ["sha256sum", "--quiet", "--check", checksum_file(name)],
         cwd=target,
     )
+
+
+def compile_program(source: Path, jars: Path, target: Path) -> None:
+    """Compile a Java source file against the jars in the directory `jars`, into the directory `target`.
+
+    Raises:
+        ArtifactError: The compiler is missing or fails.
+    """
+    if shutil.which("javac") is None:
+        raise ArtifactError(f"{source.name} must be compiled, and javac is not on PATH: install a JDK")
+    options = ["--release", _OLDEST_RUNTIME, "-proc:none", "-classpath", f"{jars}/*"]
+    run_tool(f"javac failed for {source.name}", ["javac", *options, "-d", target, source])
 
 
 def link_java(root: Path) -> None:

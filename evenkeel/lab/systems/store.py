@@ -5,29 +5,17 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
-from evenkeel.artifacts.tools import Progress
 from evenkeel.installation import content
-from evenkeel.lab.artifacts.artifacts import Artifacts
-from evenkeel.lab.artifacts.dockersave import File, Recipe
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
 SOURCE_DIR = content.folder("fixtures") / "applications" / "store"
 PROFILE = SOURCE_DIR / "profile.yaml"
 PROGRAMS = (SOURCE_DIR / "store.py", SOURCE_DIR.parent / "web.py")
-
-
-def _with_programs(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
-    """Add the programs to the image. In a ConfigMap, the audit could read the addresses that are built into them."""
-    programs = {f"/app/{file.name}": File(source=file, mode=0o644) for file in PROGRAMS}
-    return msgspec.structs.replace(recipe, files={**recipe.files, **programs})
-
-
+# In a ConfigMap, the audit could read the addresses that are built into the programs.
 IMAGE = packages.image(
     "localhost/store:1", ["python3"], user=("store", 1000), prepare=packages.compile_python
-).modified(lambda: [file.read_bytes() for file in PROGRAMS], _with_programs)
+).with_programs(PROGRAMS)
 
 
 class Store(Component, frozen=True, kw_only=True):

@@ -12,7 +12,7 @@ from evenkeel.artifacts.cache import cache_root, ensure_entry_with_lock, key
 from evenkeel.artifacts.tools import Progress, architecture
 from evenkeel.lab.artifacts import dockersave
 from evenkeel.lab.artifacts.artifacts import Artifacts
-from evenkeel.lab.artifacts.dockersave import Recipe
+from evenkeel.lab.artifacts.dockersave import File, Recipe
 
 
 class ExtraImage(msgspec.Struct, frozen=True, kw_only=True):
@@ -36,6 +36,14 @@ class ExtraImage(msgspec.Struct, frozen=True, kw_only=True):
             recipe=lambda artifacts, scratch, progress: change(
                 self.recipe(artifacts, scratch, progress), artifacts, progress
             ),
+        )
+
+    def with_programs(self, programs: Sequence[Path]) -> ExtraImage:
+        """Return this image with these source files in /app."""
+        files = {f"/app/{file.name}": File(source=file, mode=0o644) for file in programs}
+        return self.modified(
+            lambda: [file.read_bytes() for file in programs],
+            lambda recipe, *_: msgspec.structs.replace(recipe, files={**recipe.files, **files}),
         )
 
 
