@@ -99,7 +99,7 @@ load: $(READY) prober artifacts
 # As `evenkeel lab systems` lists them; those joined by a comma run together. Their objects are audited, and those that have a
 # leader lose it in every way. In the last set the objects are only audited: its systems were broken before.
 SHOP := etcd,traefik,redis,postgresql,rabbitmq,shop
-SETS ?= etcd,seaweedfs postgresql redis rabbitmq zookeeper kafka alertmanager,prometheus,victorialogs,jaeger argocd,local-path istio $(SHOP)
+SETS ?= etcd,seaweedfs postgresql redis rabbitmq zookeeper consul kafka alertmanager,prometheus,victorialogs,jaeger argocd,local-path istio $(SHOP)
 LEADERS := --controls ACC,LCM,REC-27,REC-47
 AUDIT := --controls ACC,LCM
 REFERENCE := reports/runs/reference

@@ -21,7 +21,7 @@ def assumptions(cluster: Cluster) -> Iterator[str]:
     needed = {link.target for link in cluster.links if link.edge.strength is not Strength.SOFT}
     names = {"/".join(service.key) for backend in needed for service in backend.services if _serves_grpc(service)}
     if names:
-        yield f"gRPC clients have keepalive, or they fail for longer with a node of: {join_truncated(sorted(names))}"
+        yield f"gRPC clients without keepalive fail for minutes when a node of these Services dies: {join_truncated(sorted(names))}"
 
 
 def _serves_grpc(service: Service) -> bool:

@@ -113,7 +113,7 @@ def evaluate(
     if forgotten is None:
         unacknowledged = len(version) - len(acknowledged)
         message = (
-            f"all {len(acknowledged)} acknowledged writes are there, none twice, in order; "
+            f"all {len(acknowledged)} acknowledged writes to the Kubernetes API are there, none twice, in order; "
             f"{unacknowledged} more were made, but their acknowledgement did not reach the client"
         )
     else:
