@@ -21,6 +21,7 @@ from tests.lab.waiting import wait
 pytestmark = [pytest.mark.lab, pytest.mark.nightly]
 
 CHANNELS = ("/default", "/keepalive")
+STOP_AFTER_S = 20.0  # a channel without keepalive would fail for minutes
 
 
 def estimate(lab: Lab, profile: Path) -> Matrix:
@@ -36,7 +37,9 @@ def effect(matrix: Matrix, service: str, scenario: Scenario) -> Effect:
 def run_fault(lab: Lab, profile: Path, fault: str, *workloads: str) -> Result:
     """Run a fault on the first of the workloads, and probe all of them."""
     app = ",".join(f"reference/{name}" for name in workloads)
-    settings = runner.settings_for(lab, profile=str(profile), app=app, allow_disruption=True, accept_outage=True)
+    settings = runner.settings_for(
+        lab, profile=str(profile), app=app, allow_disruption=True, accept_outage=True, stop_after_outage=STOP_AFTER_S
+    )
     try:
         return runner.run(fault, settings)
     finally:
@@ -88,7 +91,7 @@ def test_grpc_channel_leaves_a_killed_pod_at_once_but_a_silent_node_only_with_ke
     assert effect(matrix, "grpc-client", Scenario.POD) is Effect.OK
     assert outage_s(killed) < 3
     assert any("keepalive" in line and "reference/grpc-server" in line for line in matrix.assumed_defaults)
-    assert outage_s(cut_off, "/default") > outage_s(cut_off, "/keepalive") + 3
+    assert outage_s(cut_off, "/keepalive") < 15 < outage_s(cut_off, "/default")
 
 
 def test_dubbo_consumer_keeps_serving_when_a_provider_is_killed(lab: Lab) -> None:
