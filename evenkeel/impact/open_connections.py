@@ -15,13 +15,15 @@ from evenkeel.result.matrix import Strength
 from evenkeel.simulation.model import Cluster
 from evenkeel.wording import join_truncated
 
+NEEDS_KEEPALIVE = "clients of these gRPC Services have keepalive, or else a failed node costs them minutes"
+
 
 def assumptions(cluster: Cluster) -> Iterator[str]:
     """Yield one sentence if any workload needs a gRPC Service."""
     needed = {link.target for link in cluster.links if link.edge.strength is not Strength.SOFT}
     names = {"/".join(service.key) for backend in needed for service in backend.services if _serves_grpc(service)}
     if names:
-        yield f"gRPC clients without keepalive fail for minutes when a node of these Services dies: {join_truncated(sorted(names))}"
+        yield f"{NEEDS_KEEPALIVE}: {join_truncated(sorted(names))}"
 
 
 def _serves_grpc(service: Service) -> bool:
