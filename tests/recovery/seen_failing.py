@@ -86,7 +86,7 @@ def evaluate_recovery(
         "profile": profile,
         "experiments": list(before),
         "cluster": CAPABLE_CLUSTER,
-        "workloads": SimpleNamespace(serving=lambda: workloads),
+        "workloads": SimpleNamespace(replicated_nonzero=lambda: workloads),
     }
     return verdict.evaluate_control(catalogue.all_controls()[control], Snapshot({}, source="live"), arguments)
 
