@@ -71,7 +71,8 @@ OPTIONS = {
     "since": Option("Earlier run to compare with; default: the newest of this cluster beside --run-dir.", "RUN"),
     "approved_by": Option("Who approved this run, or its change number, for the report.", "TEXT"),
     "app": Option(
-        "Application to test: a deployment unless KIND is statefulset or service. Separate several with commas; "
+        "Application to test: a deployment unless KIND is statefulset, service, rollout or cluster. "
+        "Separate several with commas; "
         "faults target the first.",
         "[KIND/]NAMESPACE/NAME",
         "reference/web",  # the lab's reference application

@@ -145,10 +145,7 @@ class RollingUpdates(RollingUpdate):
         return evidence
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        deployments = [
-            {"deployment": part.name, "tag": part.tag, "revert": rolling_update.patches(each, part)[1]}
-            for each, part in self._parts(context, victim)
-        ]
+        deployments = [rolling_update.restore_arguments(*part) for part in self._parts(context, victim)]
         text = f"roll {victim.namespace}/{victim.name} back to the template it had"
         arguments = {"namespace": victim.namespace, "deployments": deployments}
         return rollback(revisions.restore_deployments, text, context.cluster, arguments)

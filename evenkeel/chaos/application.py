@@ -1,22 +1,31 @@
-"""The applications under test, as `--app` names them: a Deployment, a StatefulSet, or the Service in front of one."""
+"""The applications under test, as `--app` names them: a workload, or the Service in front of one."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
+
 import msgspec
 
+from evenkeel.kube import decode
 from evenkeel.kube.access import ClusterError
-from evenkeel.kube.objects.base import Object
+from evenkeel.kube.kinds import by_model
+from evenkeel.kube.objects.base import CustomResource, Kind, Object
 from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches_map
+from evenkeel.result.matrix import FAULT_KINDS, ROLLOUT_KINDS
 from evenkeel.safety.preflight import Permission, allow
+from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.snapshot.snapshot import Unreadable
 
 DEPLOYMENT = "Deployment"
 STATEFUL_SET = "StatefulSet"
 SERVICE = "Service"
-NAME_FORMATS = "NAMESPACE/NAME of a Deployment, or KIND/NAMESPACE/NAME with deployment, statefulset or service as KIND"
-_KINDS = {kind.lower(): kind for kind in (DEPLOYMENT, STATEFUL_SET, SERVICE)}
+_BUILT_IN: dict[str, type[Object]] = {DEPLOYMENT: Deployment, STATEFUL_SET: StatefulSet, SERVICE: Service}
+_KINDS = {kind.lower(): kind for kind in (*_BUILT_IN, *CUSTOM_WORKLOADS)}
+NAME_FORMATS = f"NAMESPACE/NAME of a Deployment, or KIND/NAMESPACE/NAME with one of {', '.join(_KINDS)} as KIND"
 
 Workload = Deployment | StatefulSet
 
@@ -33,12 +42,29 @@ class Application(msgspec.Struct, frozen=True):
         return f"{self.kind} {self.namespace}/{self.name}"
 
     @property
+    def is_custom(self) -> bool:
+        """Whether it is an operator's custom resource."""
+        return self.kind in CUSTOM_WORKLOADS
+
+    @property
     def permissions(self) -> tuple[Permission, ...]:
         """The permissions needed to read the application, including the lookup by its Service."""
+        kind = _api_kind(self.kind)
+        own = allow("get", kind.plural, kind.group, self.namespace)
         if self.kind != SERVICE and not self.service:
-            return allow("get", f"{self.kind.lower()}s", "apps", self.namespace)
-        workloads = [allow("get list", kind, "apps", self.namespace) for kind in ("deployments", "statefulsets")]
-        return (*allow("get", "services", "", self.namespace), *workloads[0], *workloads[1])
+            return own
+        workloads = [allow("get list", plural, "apps", self.namespace) for plural in ("deployments", "statefulsets")]
+        return tuple(dict.fromkeys([*allow("get", "services", "", self.namespace), *workloads[0], *workloads[1], *own]))
+
+
+def fault_permissions(declared: Iterable[Permission], applications: Sequence[Application]) -> list[Permission]:
+    """Return what a fault needs for these applications. One that patches Deployments also patches their equivalents."""
+    namespace = applications[0].namespace
+    needed = [permission.within(namespace) for permission in declared]
+    if Permission("patch", "deployments", "apps", namespace) in needed:
+        kinds = [_api_kind(app.kind) for app in applications if app.is_custom and app.kind in ROLLOUT_KINDS]
+        needed += [Permission("patch", kind.plural, kind.group, namespace) for kind in kinds]
+    return needed
 
 
 def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
@@ -59,18 +85,61 @@ def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
     return tuple(dict.fromkeys(applications))
 
 
-def _path(app: Application) -> str:
-    return resource_path("services" if app.kind == SERVICE else f"apps/v1/{app.kind.lower()}s", app.namespace, app.name)
+def _api_kind(kind: str) -> Kind:
+    return by_model(CUSTOM_WORKLOADS[kind].model if kind in CUSTOM_WORKLOADS else _BUILT_IN[kind])
+
+
+def api_path(app: Application) -> str:
+    """Return the API path of the object that `app` names."""
+    kind = _api_kind(app.kind)
+    collection = f"{kind.group}/{kind.version}/{kind.plural}" if kind.group else kind.plural
+    return resource_path(collection, app.namespace, app.name)
 
 
 def workload(rest: Rest, app: Application) -> Workload:
-    """Return the application's Deployment or StatefulSet. Raises `RestError` if it is missing or can't be read."""
-    return rest.get(_path(app), StatefulSet) if app.kind == STATEFUL_SET else rest.get(_path(app), Deployment)
+    """Return the application's Deployment or StatefulSet, or the equivalent of its custom resource.
+
+    Raises:
+        RestError: It is missing or can't be read.
+    """
+    if not app.is_custom:
+        return rest.get(api_path(app), StatefulSet) if app.kind == STATEFUL_SET else rest.get(api_path(app), Deployment)
+
+    def read_deployment(name: str) -> Deployment | None:
+        return rest.find(api_path(Application(DEPLOYMENT, app.namespace, name)), Deployment)
+
+    resource = rest.get(api_path(app), CustomResource)
+    try:
+        manifest = CUSTOM_WORKLOADS[app.kind].equivalent(resource, read_deployment)
+        equivalent = decode.from_dict(_api_kind(manifest["kind"]), manifest)
+    except (Unreadable, msgspec.ValidationError) as error:
+        raise RestError(f"{app} can't be read: {error}; check its spec") from error
+    assert isinstance(equivalent, Workload)
+    return msgspec.structs.replace(equivalent, metadata=resource.metadata)
+
+
+def rollout_obstacle(rest: Rest, app: Application) -> str:
+    """Return why a custom resource can't get a test revision, or an empty string. Raises `RestError`."""
+    return CUSTOM_WORKLOADS[app.kind].rollout_obstacle(rest.get(api_path(app), CustomResource)) if app.is_custom else ""
 
 
 def exists(rest: Rest, app: Application) -> bool:
     """Return whether the object that `app` names exists. Raises `RestError` if the request fails."""
-    return rest.find(_path(app), Object) is not None
+    return rest.find(api_path(app), Object) is not None
+
+
+def fixed_selector(service: Service) -> dict[str, str]:
+    """Return the Service's selector without the labels by which operators move traffic, which no template has."""
+    moving = {custom.moving_label for custom in CUSTOM_WORKLOADS.values()}
+    return {key: value for key, value in (service.spec.selector or {}).items() if key not in moving}
+
+
+def behind_service(rest: Rest, app: Application, pods: Sequence[Pod]) -> list[Pod]:
+    """Return those of the application's `pods` to which the Service that names it leads now. Raises `RestError`."""
+    if not (app.service and app.is_custom):
+        return list(pods)
+    selector = rest.get(api_path(Application(SERVICE, app.namespace, app.service)), Service).spec.selector
+    return [pod for pod in pods if matches_map(selector, pod.labels)]
 
 
 def resolve(rest: Rest, app: Application) -> Application:
@@ -82,15 +151,22 @@ def resolve(rest: Rest, app: Application) -> Application:
     """
     if app.kind != SERVICE:
         return app
-    selector = rest.get(_path(app), Service).spec.selector
+    service = rest.get(api_path(app), Service)
     workloads: list[Workload] = [*rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)]
     workloads += rest.items(resource_path("apps/v1/statefulsets", app.namespace), StatefulSet)
-    selected = [
-        Application(type(candidate).__name__, app.namespace, candidate.name, app.name)
-        for candidate in workloads
-        if matches_map(selector, candidate.spec.template.metadata.labels or {})
-    ]
+    matching = [w for w in workloads if matches_map(service.spec.selector, w.spec.template.metadata.labels or {})]
+    selected = [Application(type(each).__name__, app.namespace, each.name, app.name) for each in matching]
+    if all(each.spec.replicas == 0 for each in matching):  # a Rollout may take its template from such a Deployment
+        selected = _custom_workloads(rest, app, service) or selected
     if len(selected) == 1:
         return selected[0]
-    names = ", ".join(map(str, selected)) or "no Deployment and no StatefulSet"
+    names = ", ".join(map(str, selected)) or f"no workload ({', '.join(FAULT_KINDS)})"
     raise ClusterError(f"{app} selects {names}, but a fault needs exactly one workload: name one with --app")
+
+
+def _custom_workloads(rest: Rest, app: Application, service: Service) -> list[Application]:
+    """Return the custom resources that own the Service's pods. Their own API is not read, so it need not exist."""
+    pods = rest.items(resource_path("pods", app.namespace), Pod)
+    selected = [pod for pod in pods if matches_map(fixed_selector(service), pod.labels)]
+    owners = {(kind, custom.owner_name(pod)) for kind, custom in CUSTOM_WORKLOADS.items() for pod in selected}
+    return [Application(kind, app.namespace, name, app.name) for kind, name in sorted(owners) if name]

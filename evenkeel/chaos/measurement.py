@@ -117,6 +117,7 @@ def _target(
         name=target.name,
         kind=kind,
         application=target.application,
+        service=target.service,
         probe=target.probe or target.request,
         functional=target.functional,
         budget_s=limit_s,

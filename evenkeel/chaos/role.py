@@ -10,7 +10,7 @@ from pathlib import Path
 import jinja2
 import msgspec
 
-from evenkeel.chaos.application import SERVICE, Application
+from evenkeel.chaos.application import SERVICE, Application, fault_permissions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure.preparation import NODE_POD_PERMISSIONS, common_permissions
@@ -51,11 +51,8 @@ def manifests(faults: Sequence[Fault], applications: Sequence[Application], opti
     """
     nodes = any(fault.requirements.capabilities for fault in faults)
     needed = {*common_permissions(applications), *(NODE_POD_PERMISSIONS if nodes else ())}
-    needed |= {
-        permission.within(applications[0].namespace)
-        for fault in faults
-        for permission in fault.requirements.permissions
-    }
+    for fault in faults:
+        needed.update(fault_permissions(fault.requirements.permissions, applications))
     if any(map(reaches_other_namespaces, faults)):
         needed |= set(blast_radius.PERMISSIONS)
     app = " and ".join(dict.fromkeys(application.namespace for application in applications))

@@ -8,8 +8,10 @@ from evenkeel.impact.outages import Outage
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.quantities import InvalidValueError
+from evenkeel.kube.selectors import matches_map
 from evenkeel.result.matrix import Cause, Scenario
-from evenkeel.simulation.model import Backend, Cluster, Owner, Traffic, Trigger
+from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.simulation.model import Backend, Cluster, Owner, SimulatedPod, Traffic, Trigger
 from evenkeel.simulation.timeline import Obstacle, ObstacleKind, Timeline
 from evenkeel.snapshot.views.replication import data_on_node
 from evenkeel.snapshot.views.rollout import rollout_bounds
@@ -93,6 +95,8 @@ def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenar
     if scenario is Scenario.ROLLOUT and backend.selects_revision:
         return rollouts.selects_one_revision(backend.key)
     if len(backend.pods) == 1 and len(owner.pods) > 1:
+        if _is_promoted_by_operator(pod):
+            return leaders.primary_restarted(owner) if scenario is Scenario.ROLLOUT else leaders.no_promotion(owner)
         return redundancy.selects_one_pod(backend.key, owner)
     if scenario is Scenario.ROLLOUT and owner.kind == "DaemonSet" and backend.serving > 1:
         return rollouts.daemonset_updates_all_pods(owner)
@@ -116,6 +120,12 @@ def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenar
         if cluster.from_manifests
         else redundancy.colocated_pods(owner, topology)
     )
+
+
+def _is_promoted_by_operator(pod: SimulatedPod) -> bool:
+    """Return whether the pod is a primary whose operator would give its role to a replica."""
+    custom = CUSTOM_WORKLOADS.get(pod.owner.kind)
+    return custom is not None and matches_map(custom.switchover_labels, pod.info.labels)
 
 
 def _update_cause(owner: Owner) -> Cause | None:

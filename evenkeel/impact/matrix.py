@@ -135,6 +135,7 @@ class _RowBuilder:
             name=name,
             backend_summary="scaled from zero" if is_idle else self._summary(backend),
             workloads=[workload.reference for workload in backend.workloads],
+            shares_workload=_shares_workload(backend),
             owner=next(filter(None, map(owner, (*backend.services, *backend.workloads))), ""),
             probed_as="app" if backend.services else "",
             down_reason="" if backend.serving or is_idle else NO_READY_POD,
@@ -220,6 +221,12 @@ class _RowBuilder:
             except Unreadable as error:
                 cells.append(self._cells.unknown(scenario, objective, str(error)))
         return cells
+
+
+def _shares_workload(backend: Backend) -> bool:
+    """Return whether an operator also puts other Services in front of the backend's workload, such as one per role."""
+    owners = {pod.owner for pod in backend.pods if pod.owner.workload and stands_for_resource(pod.owner.workload)}
+    return any(other is not backend for owner in owners for pod in owner.pods for other in pod.backends)
 
 
 def _has_no_rollout(backend: Backend) -> bool:

@@ -57,12 +57,13 @@ def _cover(scenario: Scenario, options: Options) -> list[PlannedFault]:
 def _group_services(
     application: Application, scenario: Scenario, options: Options, alone: Collection[Subject]
 ) -> list[PlannedFault]:
-    """Return faults in which no tested service needs a target other than its own."""
+    """Return faults in which no tested service needs a target other than its own, and no workload is hit twice."""
     by_target = _by_target(options)
     needs = cache(application.needs)
 
     def independent(targets: Sequence[str]) -> bool:
-        return not any(
+        workloads = [workload for target in targets for workload in application.services[target].row.workloads]
+        return len(set(workloads)) == len(workloads) and not any(
             subject in alone or other in needs(subject.service)
             for target, other in permutations(targets, 2)
             for subject in by_target[target]

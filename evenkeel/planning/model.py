@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from evenkeel.result.matrix import Cell, Row, Scenario
+from evenkeel.result.matrix import FAULT_KINDS, Cell, Row, Scenario
 from evenkeel.result.plan import Subject, Untested
 
 
@@ -25,14 +25,19 @@ class Service:
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
 
     @property
+    def kind(self) -> str:
+        """The kind of its first workload; empty if it has none."""
+        return self.row.workloads[0].partition(" ")[0] if self.row.workloads else ""
+
+    @property
     def unsupported_reason(self) -> str:
         """Why no fault can test the service; empty if one can."""
         row = self.row
         if row.down_reason:
             return f"it is down already ({row.down_reason}); repair it first"
-        if len(row.workloads) != 1 or not row.workloads[0].startswith(("Deployment ", "StatefulSet ")):
+        if len(row.workloads) != 1 or self.kind not in FAULT_KINDS:
             backends = ", ".join(row.workloads) or "no workload"
-            return f"a fault needs exactly one Deployment or StatefulSet, and behind it is {backends}"
+            return f"a fault needs exactly one workload ({', '.join(FAULT_KINDS)}), and behind it is {backends}"
         if not row.probed_as:
             return "no Service selects its pods, so it can't be probed; `evenkeel chaos run` tests its recovery"
         return "" if self.nodes else "it has no Ready pod"

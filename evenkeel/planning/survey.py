@@ -13,11 +13,11 @@ from evenkeel.result.matrix import Row, Strength
 from evenkeel.simulation.build.cluster import build_clusters
 from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.simulation.build.inferred_workloads import with_inferred_workloads
+from evenkeel.simulation.controllers.revisions import REVISION_LABELS
 from evenkeel.simulation.model import Backend
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_delay_s
 
-REVISION_LABELS = ("pod-template-hash", "controller-revision-hash")
 MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken until then to start
 
 

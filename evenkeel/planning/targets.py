@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.planning.model import Application
-from evenkeel.result.matrix import Cell, Effect, Scenario
+from evenkeel.result.matrix import ROLLOUT_KINDS, Cell, Effect, Scenario
 from evenkeel.result.measurement import is_worst_case
 from evenkeel.result.plan import Subject
 
@@ -37,8 +37,8 @@ def _service_to_hit(application: Application, name: str, cell: Cell) -> str:
     """Return the service itself, or the dependency whose pod or rollout is its worst case."""
     cause = application.services.get(cell.chain[-1]) if cell.chain else None
     service = application.services[name] if cause is None or cause.unsupported_reason else cause
-    if cell.scenario is Scenario.ROLLOUT and not service.row.workloads[0].startswith("Deployment "):
-        raise UnsupportedError("only a Deployment can be rolled out")
+    if cell.scenario is Scenario.ROLLOUT and service.kind not in ROLLOUT_KINDS:
+        raise UnsupportedError(f"only a {' or '.join(ROLLOUT_KINDS)} can be rolled out")
     return service.row.name
 
 

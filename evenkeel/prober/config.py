@@ -41,6 +41,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     good_status: tuple[int, int] = (200, 299)
     expect: str = ""  # a successful response's body contains this text
     application: str = ""  # the workload that responds, such as StatefulSet shop/db; empty: the fault's target
+    service: str = ""  # NAMESPACE/NAME of the Service that leads there, if known
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
     from_profile: bool = False  # it must be sent, and its request may hold secrets

@@ -10,7 +10,7 @@ import yaml
 
 from evenkeel.report import matrix, timeline, wording
 from evenkeel.report.fixes import Fix, rank_fixes, remedy_of
-from evenkeel.result.matrix import Cell, Matrix, Patch, Row, Scenario
+from evenkeel.result.matrix import FAULT_KINDS, ROLLOUT_KINDS, Cell, Matrix, Patch, Row, Scenario
 from evenkeel.result.measurement import Measurement, worst_measurement
 from evenkeel.result.model import Finding, Run
 
@@ -88,7 +88,7 @@ class Overview:
             return ""  # these faults target an application
         if row.shared:
             return f"evenkeel chaos run {cell.fault}{cluster_options} --allow-disruption"
-        supported_kinds = ["Deployment"] if cell.scenario is Scenario.ROLLOUT else ["Deployment", "StatefulSet"]
+        supported_kinds = ROLLOUT_KINDS if cell.scenario is Scenario.ROLLOUT else FAULT_KINDS
         if len(row.workloads) != 1 or row.workloads[0].partition(" ")[0] not in supported_kinds:
             return ""  # faults are aimed at one workload
         name = row.name if "/" in row.name else f"NAMESPACE/{row.name}"

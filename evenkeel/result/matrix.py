@@ -39,6 +39,10 @@ class Scenario(StrEnum):
 
 LEADER_FAULTS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
 """The id of the fault that applies each scenario to the leader of a system, which is the worst case."""
+ROLLOUT_KINDS = ("Deployment", "Rollout")
+"""The kinds of workloads of which a fault can roll out a test revision."""
+FAULT_KINDS = (*ROLLOUT_KINDS, "StatefulSet", "Cluster")
+"""The kinds of workloads that faults can target."""
 
 
 class Effect(StrEnum):
@@ -106,6 +110,9 @@ class Cause(Struct, kw_only=True, frozen=True):
     what: Annotated[str, Meta(examples=["runs one pod"])]
     remedy: Annotated[str, Meta(description="what to change", examples=["set spec.replicas to 2"])] = ""
     controls: Annotated[list[str], Meta(description="ids of the controls that detect it", examples=[["APP-01"]])] = []
+    shares_workload: Annotated[
+        bool, Meta(description="true: other rows have other pods of its workload, so only its own Service measures it")
+    ] = False
     owner: Annotated[str, Meta(description="the owner, from the annotation or label `owner` or `team`")] = ""
     patch: Annotated[Patch | None, Meta(description="null: no change to a single object fixes it")] = None
 
@@ -203,6 +210,9 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
     probed_as: Annotated[str, Meta(description="the kind of the probe targets that measure it", examples=["app"])] = (
         "app"
     )
+    shares_workload: Annotated[
+        bool, Meta(description="true: other rows have other pods of its workload, so only its own Service measures it")
+    ] = False
     owner: Annotated[str, Meta(description="the owner, from the labels or annotations of its workloads")] = ""
     down_reason: Annotated[str, Meta(description="why it is down now; if set, there are no cells")] = field(
         default="", name="down"

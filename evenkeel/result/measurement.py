@@ -244,6 +244,8 @@ def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
 
 def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
     """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`."""
+    if row.shares_workload and target.service != row.name:
+        return False
     if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
         hit_unknown = row.shared or experiment.hit is None
         if cell.scenario in _OWN_SCENARIOS and hit_unknown and experiment.application not in row.workloads:

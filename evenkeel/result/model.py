@@ -260,6 +260,7 @@ class Target(Struct, kw_only=True, frozen=True):
         str,
         Meta(description="the workload behind it; empty: the experiment's, or none", examples=["StatefulSet shop/db"]),
     ] = ""
+    service: Annotated[str, Meta(description="the Service that was probed, if known", examples=["shop/db-rw"])] = ""
     probe: Annotated[
         str,
         Meta(

@@ -133,8 +133,8 @@ class Snapshot:
         if reason := self.unread_namespaces:
             raise Unreadable(reason)
 
-    def with_objects(self, objects: Mapping[type[Object], Sequence[Object]]) -> Snapshot:
-        """Return a copy that has these objects instead, without evidence and without cached results."""
+    def with_objects(self, objects: Mapping[type[Object], Sequence[Object]], *, evidence: bool = False) -> Snapshot:
+        """Return a copy that has these objects instead, without cached results, and by default without `evidence`."""
         return Snapshot(
             objects,
             source=self.source,
@@ -143,6 +143,7 @@ class Snapshot:
             problems=self.problems,
             gaps=self.gaps,
             other_objects=self.other_objects,
+            evidence_source=self._evidence_source if evidence else None,
             cluster=self.cluster,
             recorded_dependencies=self.recorded_dependencies,
             observations=self.observations,
@@ -152,9 +153,8 @@ class Snapshot:
 
     def with_observations(self, observations: Observations) -> Snapshot:
         """Return a copy whose dependency graph includes these observed dependencies."""
-        observed = self.with_objects(self.objects)
+        observed = self.with_objects(self.objects, evidence=True)
         observed.observations = observations
-        observed._evidence_source = self._evidence_source
         return observed
 
     def restrict_to_namespace(self, namespace: str) -> Snapshot:

@@ -166,7 +166,7 @@ class FakeApi:
             case "GET" if path == "/api/v1/namespaces/kube-system":
                 return 200, {"metadata": {"name": "kube-system"}}
             case "GET" if path.endswith("/poddisruptionbudgets"):
-                return 200, {"items": [budget(self.disruptions_allowed)]}
+                return 200, {"items": self.list_objects(path) or [budget(self.disruptions_allowed)]}
             case "GET" if path.endswith("/endpointslices"):
                 return 200, {"items": [endpoints(self.list_objects(PODS))]}
             case "GET" if path.endswith("/log") and self.kubelet is not None:

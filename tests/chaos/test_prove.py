@@ -65,7 +65,7 @@ def test_only_the_requested_scenarios_are_selected() -> None:
 def test_the_services_that_are_hit_come_first_and_all_others_are_probed_too() -> None:
     shop = application(service("shop/web"), service("shop/agent", kind="DaemonSet"), service("shop/db"))
     assert experiments.with_probed_services(Settings(), shop, ["shop/db"]).app == "service/shop/db,service/shop/web"
-    with pytest.raises(UsageError, match="exactly one Deployment or StatefulSet"):
+    with pytest.raises(UsageError, match=r"exactly one workload .*behind it is DaemonSet"):
         Scope(service="shop/agent").check(application(shop.services["shop/agent"]))
 
 

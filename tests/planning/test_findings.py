@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from typing import Any
 
 import pytest
@@ -16,7 +17,7 @@ from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Res
 from evenkeel.result.matrix import Basis, Effect, Matrix, Scenario, Strength
 from evenkeel.result.model import Experiment, Target, Verdict
 from evenkeel.result.plan import Subject, WeaknessKind
-from tests.planning.applications import application, cell, outage, service
+from tests.planning.applications import application, cell, outage, plan, service
 from tests.reports.measurements import buckets, experiment, target
 
 CHAIN = application(*map(service, ("web", "api", "db")), calls="web>api api>db")
@@ -49,6 +50,23 @@ def test_a_service_that_stood_by_is_not_a_measured_ok_even_if_the_plan_expected_
     assert bases == {"web": Basis.MEASURED, "moved": Basis.ESTIMATED, "other": Basis.ESTIMATED}
     assert [[each.service for each in kept] for kept in (findings.tested, findings.unmeasured)] == [["web"], ["moved"]]
     assert result.verdict is Verdict.UNKNOWN
+
+
+def services_of_one_database() -> Application:
+    roles = [service(name, cell(Scenario.POD)) for name in ("db-ro", "db-rw")]
+    rows = [replace(each.row, workloads=["Cluster db"], shares_workload=True) for each in roles]
+    return application(*(dataclasses.replace(each, row=row) for each, row in zip(roles, rows, strict=True)))
+
+
+def test_the_probe_of_one_role_does_not_measure_the_service_of_another() -> None:
+    standbys = replace(target(0, name="db-ro", application="Cluster db"), service="db-ro")
+    result = experiment(standbys, fault="F-01", hit=["Cluster db"])
+    _, bases = after(services_of_one_database(), Scenario.POD, "db-ro", result)
+    assert bases == {"db-ro": Basis.MEASURED, "db-rw": Basis.ESTIMATED}
+
+
+def test_one_fault_never_kills_two_pods_of_one_workload() -> None:
+    assert [fault.targets for fault in plan(services_of_one_database()).faults] == [("db-ro",), ("db-rw",)]
 
 
 def test_a_bystander_that_fails_refutes_its_estimate() -> None:

@@ -162,7 +162,7 @@ def test_what_no_fault_can_test_is_listed_with_the_reason() -> None:
     assert not made.faults
     assert {str(each.subject): (each.omission, each.reason[:22]) for each in made.untested} == {
         "web -> db": (Omission.UNSUPPORTED, "only a real request sh"),
-        "db rollout": (Omission.UNSUPPORTED, "only a Deployment can "),
+        "db rollout": (Omission.UNSUPPORTED, "only a Deployment or R"),
         "down pod": (Omission.REFUSED, "it is down already (no"),
     }
 

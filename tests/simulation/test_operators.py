@@ -56,6 +56,22 @@ def test_an_argo_rollout_follows_its_strategy(strategy: Manifest, expected: str)
     assert outcome("rollout", *NODES, *replica_set) == expected
 
 
+def running_rollout(on: str, **spec: object) -> list[Manifest]:
+    resource = rollout(replicas=len(on.split()), template=template(), **spec)
+    return [*NODES, *owned_by(resource, app("web", on, kind="ReplicaSet"))]
+
+
+def test_a_running_argo_rollout_is_the_workload_of_its_row_with_or_without_a_service() -> None:
+    objects = running_rollout("a1")
+    for shown in (objects, [each for each in objects if each["kind"] != "Service"]):
+        matrix = estimate_matrix(*shown)
+        assert (row_of(matrix).workloads, state(cell_of(matrix, "pod"))) == (["Rollout shop/web"], "out")
+
+
+def test_a_paused_argo_rollout_never_ends() -> None:
+    assert outcome("rollout", *running_rollout("a1 b1", paused=True)) == "blocked"
+
+
 def postgres(instances: int = 3, **spec: object) -> Manifest:
     return shop_object("Cluster", "db", "postgresql.cnpg.io/v1", spec={"instances": instances, **spec})
 
@@ -75,6 +91,21 @@ def test_cloudnative_pg_promotes_a_replica(scenario: str, at_most_s: float) -> N
     cell = estimate(scenario, *running_postgres("a1 b1 c1"), name="db-rw")
     assert cell.effect == "out"
     assert cell.seconds <= at_most_s
+
+
+@pytest.mark.parametrize(
+    ("scenario", "on", "remedy"), [("node", "a1 a1", "Spread its instances"), ("rollout", "a1 b1", "switch over first")]
+)
+def test_cloudnative_pg_is_not_told_to_add_the_failover_that_it_has(scenario: str, on: str, remedy: str) -> None:
+    cell = estimate(scenario, *running_postgres(on), name="db-rw")
+    assert remedy in cell.causes[0].remedy
+
+
+@pytest.mark.parametrize(("scenario", "longer_s"), [("pod", 45), ("node", 45), ("drain", 0)])
+def test_cloudnative_pg_waits_for_the_lease_unless_the_primary_releases_it(scenario: str, longer_s: int) -> None:
+    default = estimate(scenario, *running_postgres("a1 b1"), name="db-rw")
+    patient = estimate(scenario, *running_postgres("a1 b1", primaryLease={"leaseDurationSeconds": 60}), name="db-rw")
+    assert patient.seconds == default.seconds + longer_s
 
 
 def test_the_failover_delay_of_cloudnative_pg_lengthens_the_outage() -> None:

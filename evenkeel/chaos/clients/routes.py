@@ -44,6 +44,8 @@ def default_targets(
         template = application.workload(rest, app).spec.template
         selecting = [service for service in services if selects(service, template)]
         selecting.sort(key=lambda service: (service.name != app.service, service.name))
+        if app.service and app.is_custom:  # its other Services may lead to other pods
+            selecting = selecting[:1]
         by_route: dict[str, Target] = {}
         for service in selecting:
             ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
@@ -60,6 +62,7 @@ def default_targets(
                     target = msgspec.structs.replace(
                         DEFAULT_TARGET, name=name, kind="app", application=str(app), url=url, expect=text
                     )
+                    target = msgspec.structs.replace(target, service=f"{app.namespace}/{service.name}")
                     by_route[route] = health.classify_target(target, template, by_user=False)
         targets += by_route.values()
         text = ""
@@ -68,7 +71,7 @@ def default_targets(
 
 def selects(service: Service, template: PodTemplate) -> bool:
     """Return whether the Service sends requests to pods of this template, given that they share a namespace."""
-    return matches_map(service.spec.selector, template.metadata.labels or {})
+    return matches_map(application.fixed_selector(service), template.metadata.labels or {})
 
 
 def addresses(service: Service, port: ServicePort, namespace: str, template: PodTemplate) -> dict[str, str]:

@@ -61,7 +61,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
         for number, probe in enumerate(probes, 1):
             name = f"{key} #{number}" if len(probes) > 1 else key
             try:
-                request = _request(probe, name, str(backend))
+                request = _request(probe, name, str(backend), key)
                 if probe.url:
                     resolved.outside.append(_by_url(context, probe, request, templates[backend]))
                 elif probe.service_proxy:
@@ -95,6 +95,7 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
             name="app",
             kind="app",
             application=str(backend),
+            service=backend.service and f"{backend.namespace}/{backend.service}",
             url=context.external_url,
             headers=_header_options(settings.app_header),
             tls=Tls(ca_file=_file(settings.app_ca)),
@@ -141,7 +142,7 @@ def _port(probe: Probe, service: Service) -> ServicePort:
     raise ValueError(f"{problem}; the Service has {choices}")
 
 
-def _request(probe: Probe, name: str, backend: str) -> Target:
+def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
     """Return the probe as a target without a URL."""
     headers = {header: _text(value) for header, value in probe.headers.items()}
     if probe.bearer_token:
@@ -152,6 +153,7 @@ def _request(probe: Probe, name: str, backend: str) -> Target:
         name=name,
         kind="app",
         application=backend,
+        service=service,
         url="",
         method=probe.method or "GET",
         headers=headers,

@@ -15,6 +15,7 @@ from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.procedure import baseline, consent
+from evenkeel.result.matrix import ROLLOUT_KINDS
 from evenkeel.safety.preflight import Refusal, RefusedError
 from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
@@ -93,12 +94,12 @@ def prepare(run: ExperimentRun) -> None:
 
 def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] | None:
     """Return the workloads that lose Ready pods with the victim, and their Services; None for other kinds of victim."""
-    if victim.kind not in ("Pod", "Pods", "Node", "Zone", "Deployment"):
+    if victim.kind not in ("Pod", "Pods", "Node", "Zone", *ROLLOUT_KINDS):
         return None
     hit = []
     for app in context.applications:
-        if victim.kind == "Deployment":
-            is_hit = app.kind == victim.kind and app.namespace == victim.namespace and app.name in victim.names
+        if victim.kind in ROLLOUT_KINDS:
+            is_hit = app.kind in ROLLOUT_KINDS and app.namespace == victim.namespace and app.name in victim.names
         else:
             pods = [pod for pod in context.about(app).app_pods() if pod.ready]
             is_hit = any(

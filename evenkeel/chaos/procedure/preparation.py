@@ -8,7 +8,7 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from evenkeel.chaos import safety_session
-from evenkeel.chaos.application import NAME_FORMATS, Application, exists, resolve
+from evenkeel.chaos.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
 from evenkeel.chaos.clients import client, user_probes
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.edges import NamedEdge
@@ -204,7 +204,7 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        *(permission.within(context.app_namespace) for permission in fault.requirements.permissions),
+        *fault_permissions(fault.requirements.permissions, context.applications),
     ]
 
 

@@ -43,3 +43,15 @@ def failover(owner: Owner, seconds: float) -> Cause:
     remedy = "Run two pods of the operator on different nodes, and do not delay its failover"
     problem = f"accepts no writes until a replica is promoted: {seconds:g} s"
     return workload_cause(owner, problem, remedy if seconds > PROMPT_FAILOVER_S else "")
+
+
+def no_promotion(owner: Owner) -> Cause:
+    """Return the cause for a failover that lacks a replica, the operator or the control plane."""
+    remedy = "Spread its instances, two pods of its operator and the control plane over nodes and zones"
+    return workload_cause(owner, "loses its primary together with what is needed to promote a replica", remedy)
+
+
+def primary_restarted(owner: Owner) -> Cause:
+    """Return the cause for an update in which the operator restarts the primary instead of promoting a replica."""
+    remedy = "Make the operator switch over first, in CloudNativePG with primaryUpdateMethod: switchover"
+    return workload_cause(owner, "accepts no writes while an update restarts its primary", remedy)

@@ -24,6 +24,7 @@ from evenkeel.lab.systems.system import Component, LeaderElectedSystem, NotBuilt
 _READY_TIMEOUT_S = 240.0
 _SETUP_TIMEOUT_S = 60.0
 _KINDS = {"StatefulSet": "statefulsets", "Deployment": "deployments", "DaemonSet": "daemonsets"}
+_APPLY = ("apply", "--server-side", "--force-conflicts")
 _DELETE = ("delete", "--ignore-not-found", "--timeout=120s")
 
 
@@ -46,14 +47,21 @@ def add(lab: Lab, system: Component, progress: Progress) -> None:
         # The lab's Prometheus has no Kubernetes service discovery, so it cannot honour this annotation.
         annotations = item.get("spec", {}).get("template", {}).get("metadata", {}).get("annotations") or {}
         annotations.pop("prometheus.io/scrape", None)
-    disks = volumes.disks(objects, _workers(lab))
+    disks = volumes.disks([*objects, *system.operands()], _workers(lab))
     for disk in disks:
         _run(lab, disk.node, "mkdir", "-p", disk.path)
     all_objects = [*volumes.objects(disks), *_new_secret(access, system), *objects]
     progress(f"starting {system.title}")
-    apply = partial(_kubectl, lab, ("apply", "--server-side", "--force-conflicts"), all_objects)
+    apply = partial(_kubectl, lab, _APPLY, all_objects)
     readiness.wait_for(f"the manifest of {system.title}", apply, _SETUP_TIMEOUT_S)
     readiness.wait_for(system.title, partial(_workloads_missing, access, objects), _READY_TIMEOUT_S)
+    if operands := system.operands():
+        apply = partial(_kubectl, lab, _APPLY, operands)
+        readiness.wait_for(f"the operator to admit {system.title}", apply, _SETUP_TIMEOUT_S)
+        wait = partial(
+            _kubectl, lab, ("wait", f"--for=condition={system.operand_condition}", "--timeout=20s"), operands
+        )
+        readiness.wait_for(system.title, wait, _READY_TIMEOUT_S)
     if system.post_deploy:
         set_up = system.post_deploy
         readiness.wait_for(f"{system.title} to settle", lambda: set_up(access), _SETUP_TIMEOUT_S)
@@ -74,7 +82,7 @@ def remove(lab: Lab, system: Component) -> None:
         objects = system.objects()
     except NotBuiltError:
         return
-    disks = volumes.disks(objects, _workers(lab))
+    disks = volumes.disks([*objects, *system.operands()], _workers(lab))
     _kubectl(lab, _DELETE, [*reversed(objects), secret(system, {})])
     # Objects that Kubernetes or the system itself created.
     generated = ("endpoints,persistentvolumeclaims", f"--selector={LABEL}={system.name}", f"--namespace={NAMESPACE}")

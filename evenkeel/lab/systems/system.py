@@ -33,6 +33,7 @@ class Component(msgspec.Struct, frozen=True, kw_only=True):
     secrets: tuple[str, ...] = ()  # the keys of its Secret, each of which gets a random password
     cleanup_arguments: tuple[str, ...] = ()  # `kubectl delete` arguments for objects that it creates elsewhere
     post_deploy: Callable[[SystemAccess], None] | None = None  # setup after its pods are ready; retried on `RestError`
+    operand_condition: str = "Ready"  # the status condition of each of `operands` that is waited for
     generated_size: tuple[int, int] = (0, 0)  # the pods and bytes of memory of objects outside its manifest
 
     @property
@@ -47,6 +48,10 @@ class Component(msgspec.Struct, frozen=True, kw_only=True):
             NotBuiltError: They are generated with its images, which have not been built.
         """
         return parse_documents(self.manifest.read_text(encoding="utf-8"))
+
+    def operands(self) -> list[dict[str, Any]]:
+        """Return the custom resources that are applied once `objects` are ready, and are deleted with them."""
+        return []
 
     def require_built(self, file: Path) -> Path:
         """Return the path of a file that is generated with the component's images.
@@ -72,6 +77,31 @@ class Component(msgspec.Struct, frozen=True, kw_only=True):
 def parse_documents(text: str) -> list[dict[str, Any]]:
     """Return the non-empty documents of a YAML stream."""
     return [dict(document) for document in yaml.load_all(text, yaml.CSafeLoader) if document]
+
+
+class Operator(Component, frozen=True, kw_only=True):
+    """An operator from the manifest that its project publishes, with a custom resource in the component's manifest."""
+
+    upstream_manifest: Callable[[], Path]  # where building the images puts it
+    namespace: str  # of the operator
+    kind: str  # of the custom resource
+
+    def objects(self) -> list[dict[str, Any]]:
+        upstream = parse_documents(self.require_built(self.upstream_manifest()).read_text(encoding="utf-8"))
+        own = [item for item in super().objects() if item["kind"] != self.kind]
+        return [*own, *map(self._adapt_to_lab, upstream)]
+
+    def operands(self) -> list[dict[str, Any]]:
+        return [item for item in super().objects() if item["kind"] == self.kind]
+
+    def _adapt_to_lab(self, item: dict[str, Any]) -> dict[str, Any]:
+        """Set the namespace of an upstream object, and make the operator run the first of the component's images."""
+        if item["kind"] in ("ConfigMap", "Deployment", "Secret", "Service", "ServiceAccount"):
+            item["metadata"]["namespace"] = self.namespace
+        if item["kind"] == "Deployment":
+            [container] = item["spec"]["template"]["spec"]["containers"]
+            container |= {"image": self.images[0].reference, "imagePullPolicy": "IfNotPresent"}
+        return item
 
 
 class System(Component, frozen=True, kw_only=True):

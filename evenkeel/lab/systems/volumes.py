@@ -58,6 +58,10 @@ def _iter_claims(item: Mapping[str, Any]) -> Iterator[tuple[int, str, Mapping[st
     """Yield the ordinal of the pod that uses each of an object's claims, the claim's name, and the claim."""
     if item["kind"] == "PersistentVolumeClaim":
         yield 0, item["metadata"]["name"], item
+    if item["kind"] == "Cluster":  # CloudNativePG numbers its instances, and their claims, from 1
+        claim = {"spec": {"resources": {"requests": {"storage": item["spec"]["storage"]["size"]}}}}
+        for ordinal in range(item["spec"]["instances"]):
+            yield ordinal, f"{item['metadata']['name']}-{ordinal + 1}", claim
     if item["kind"] == "StatefulSet":
         for claim in item["spec"].get("volumeClaimTemplates", ()):
             for ordinal in range(item["spec"]["replicas"]):

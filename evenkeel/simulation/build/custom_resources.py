@@ -22,12 +22,15 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.simulation import operators
+from evenkeel.simulation.custom_workloads import CustomWorkload
 from evenkeel.simulation.operands import Manifest, Operands, manifest
 from evenkeel.snapshot import unknown_kinds
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import CONTROLLER_ADDED_LABELS
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
+CUSTOM_WORKLOADS: Mapping[str, CustomWorkload] = collect_by_key(operators, "WORKLOADS")
 _OPERANDS: Mapping[tuple[str, str], Operands] = collect_by_key(operators, "OPERANDS")
 _SERVICE_NAMES: Mapping[tuple[str, str], Sequence[str]] = collect_by_key(operators, "SERVICE_NAMES")
 _RENDERED_KINDS = (delivery.ArgoApplication, delivery.ApplicationSet, delivery.Kustomization, delivery.HelmRelease)
@@ -36,12 +39,14 @@ _PLACEHOLDER_LABEL = "evenkeel.dev/placeholder"
 
 
 def with_operands(snapshot: Snapshot) -> Snapshot:
-    """Return manifests with the objects that operators would add. A cluster has them already, and is returned as it is.
+    """Return manifests with the objects that operators would add, or a cluster with its custom workloads.
 
     Raises:
         Unreadable: The workloads, pods or Services could not be read.
     """
-    resources = [] if snapshot.live else list(_resources(snapshot))
+    if snapshot.live:
+        return _with_custom_workloads(snapshot)
+    resources = list(_resources(snapshot))
     if not resources:
         return snapshot
     operands: list[Object] = []
@@ -57,6 +62,22 @@ def with_operands(snapshot: Snapshot) -> Snapshot:
     snapshot = _with_objects(snapshot, operands, replaced)
     placeholders = list(_placeholders(undescribed, snapshot))
     return _with_objects(snapshot, placeholders, {obj.reference for obj in placeholders})
+
+
+def _with_custom_workloads(cluster: Snapshot) -> Snapshot:
+    """Return the cluster with a workload for each custom resource that owns pods without one, such as a Rollout."""
+    resources = [obj for custom in CUSTOM_WORKLOADS.values() for obj in cluster.objects.get(custom.model, ())]
+    if not resources:
+        return cluster
+    owners = cluster.derive(indexes.pods_by_owner)
+    workloads: list[Object] = []
+    replaced = set()
+    for resource in resources:
+        if (resource.namespace, resource.kind, resource.name) in owners and (operands := _described(resource, cluster)):
+            workloads += [obj for obj in operands if isinstance(obj, Deployment | StatefulSet)]
+            replaced.add(_OPERANDS[_key(resource)].replaced_object(resource))
+    running = {f"{kind} {namespace}/{name}" for namespace, kind, name in owners}
+    return _with_objects(cluster, workloads, replaced - running)
 
 
 def stands_for_resource(workload: Workload) -> bool:
@@ -183,4 +204,4 @@ def _with_objects(snapshot: Snapshot, added: Sequence[Object], removed: Collecti
         objects[model] = [obj for obj in objects.get(model, ()) if obj.reference not in removed]
     for obj in added:
         objects.setdefault(type(obj), []).append(obj)
-    return snapshot.with_objects(objects)
+    return snapshot.with_objects(objects, evidence=True)

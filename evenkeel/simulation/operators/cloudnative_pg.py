@@ -10,7 +10,10 @@ from collections.abc import Iterator
 from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import CustomResource
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.stateful import PostgresCluster
 from evenkeel.simulation.controllers.statefulset import IdentityController, replace_in_turn
+from evenkeel.simulation.custom_workloads import CustomWorkload, DeploymentReader
 from evenkeel.simulation.engine import Process, Simulation
 from evenkeel.simulation.leader_labels import LeaderLabel
 from evenkeel.simulation.model import Backend, Owner, SimulatedPod
@@ -20,6 +23,8 @@ from evenkeel.snapshot.views.software import image_name
 
 PROMOTION_S = 10.0
 """The assumed seconds without a primary during a failover or switchover."""
+PRIMARY_LEASE_S = 15
+"""The default duration of the primary's Lease in version 1.30. It is assumed for every version."""
 ROLE_LABELS = ("cnpg.io/instanceRole", "role")
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
@@ -32,11 +37,11 @@ class CloudNativePG(IdentityController):
         _demote(simulation, pod, PROMOTION_S)
 
     def on_unreachable(self, simulation: Simulation, pod: SimulatedPod) -> None:
-        _demote(simulation, pod, _failover_delay_s(pod.owner) + PROMOTION_S)
+        _demote(simulation, pod, _failover_s(pod.owner))
 
     def on_terminating(self, simulation: Simulation, pod: SimulatedPod) -> None:
         super().on_terminating(simulation, pod)
-        _demote(simulation, pod, _failover_delay_s(pod.owner) + PROMOTION_S)
+        _demote(simulation, pod, _failover_s(pod.owner))
 
     def roll_out(self, simulation: Simulation, owner: Owner) -> Process:
         primary = _initial_primary(owner)
@@ -60,8 +65,10 @@ def _initial_primary(owner: Owner) -> SimulatedPod | None:
     return next((pod for pod in owner.pods if "primary" in map(pod.info.labels.get, ROLE_LABELS)), None)
 
 
-def _failover_delay_s(owner: Owner) -> float:
-    return unstructured.integer(owner.resource_spec, "failoverDelay")
+def _failover_s(owner: Owner) -> float:
+    """Return the seconds from the detection of a lost primary, which has not released its Lease, to its successor."""
+    lease_s = unstructured.integer(owner.resource_spec, "primaryLease.leaseDurationSeconds", PRIMARY_LEASE_S)
+    return unstructured.integer(owner.resource_spec, "failoverDelay") + lease_s + PROMOTION_S
 
 
 def _demote(simulation: Simulation, pod: SimulatedPod, promotion_s: float) -> None:
@@ -98,7 +105,7 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
     """
     is_hibernated = cluster.annotations.get("cnpg.io/hibernation") == "on"
     instances = 0 if is_hibernated else count(cluster.spec, "instances", 1)
-    labels = {"cnpg.io/cluster": cluster.name, "cnpg.io/podRole": "instance"}
+    labels = _instance_labels(cluster)
     storage = unstructured.mapping(cluster.spec, "storage.pvcTemplate") | {"accessModes": ["ReadWriteOnce"]}
     if storage_class := unstructured.text(cluster.spec, "storage.storageClass"):
         storage["storageClassName"] = storage_class
@@ -125,6 +132,32 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
         if minimum > 0:
             budget = {"selector": {"matchLabels": selector}, "minAvailable": minimum}
             yield manifest(cluster, "policy/v1", "PodDisruptionBudget", budget, suffix)
+
+
+def _instance_labels(cluster: CustomResource) -> dict[str, str]:
+    return {"cnpg.io/cluster": cluster.name, "cnpg.io/podRole": "instance"}
+
+
+def _equivalent(cluster: CustomResource, _read_deployment: DeploymentReader) -> Manifest:
+    """Return the Cluster as a StatefulSet. No instance counts as available while the primary changes."""
+    labels = _instance_labels(cluster)
+    inherited = unstructured.mapping(cluster.spec, "inheritedMetadata.labels")
+    spec = {
+        "replicas": unstructured.integer(cluster.spec, "instances", 1),
+        "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": inherited | labels}},
+    }
+    has_primary = cluster.status.get("currentPrimary") == cluster.status.get("targetPrimary")
+    status = {
+        "observedGeneration": cluster.metadata.generation,  # the operator does not report it
+        "replicas": unstructured.integer(cluster.status, "instances"),
+        "availableReplicas": unstructured.integer(cluster.status, "readyInstances") if has_primary else 0,
+    }
+    return manifest(cluster, "apps/v1", "StatefulSet", spec) | {"status": status}
+
+
+def _owner_name(pod: Pod) -> str:
+    return pod.labels.get("cnpg.io/cluster", "") if pod.labels.get("cnpg.io/podRole") == "instance" else ""
 
 
 def _pod_spec(cluster: CustomResource, labels: dict[str, str]) -> Manifest:
@@ -160,6 +193,15 @@ def _role_labels(_name: str, ordinal: int) -> dict[str, str]:
 OPERANDS = {("postgresql.cnpg.io", "Cluster"): Operands(_describe, pod_labels=_role_labels)}
 OPERATORS = {("postgresql.cnpg.io", "Cluster"): CloudNativePG()}
 SERVICE_NAMES = {("postgresql.cnpg.io", "Cluster"): ("{}-rw", "{}-ro", "{}-r")}
+WORKLOADS = {
+    "Cluster": CustomWorkload(
+        model=PostgresCluster,
+        equivalent=_equivalent,
+        owner_name=_owner_name,
+        moving_label=ROLE_LABELS[0],
+        switchover_labels={ROLE_LABELS[0]: "primary"},
+    )
+}
 LEADER_LABELS = {
     "CloudNativePG": LeaderLabel(ROLE_LABELS[0], ("primary",), "cnpg.io/cluster", {"cnpg.io/podRole": "instance"})
 }

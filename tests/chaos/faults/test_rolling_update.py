@@ -9,6 +9,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.application import parse
 from evenkeel.chaos.conclusion.observations import fault_checks
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.experiment_run import ExperimentRun
@@ -196,7 +197,9 @@ def test_a_new_revision_is_verified_by_its_replica_set() -> None:
 )
 def test_an_update_that_would_never_begin_is_refused(spec: dict[str, Any], message: str) -> None:
     deployment = msgspec.convert({"spec": {"replicas": 4, **spec}}, Deployment)
-    context = cast(ExperimentContext, SimpleNamespace(app="Deployment reference/web", deployment=lambda: deployment))
+    [app] = applications = parse("reference/web")
+    fields = SimpleNamespace(app=str(app), applications=applications, rest=None, deployment=lambda: deployment)
+    context = cast(ExperimentContext, fields)
     refusals = RollingUpdate().disruption.refusals(context, victim("good"))
     assert [message in str(r) for r in refusals] == ([True] if message else [])
 

@@ -31,7 +31,7 @@ WAIVERS = Path(package.__file__).with_name("waivers.yaml")
 SYSTEMS_WITH_CLIENTS = {name: system for name, system in systems().items() if isinstance(system, System)}
 """The systems that have their own clients."""
 SYSTEMS_WITH_OWN_MANIFESTS = [
-    system for name, system in systems().items() if name not in ("argocd", "istio", "store-fixed")
+    system for name, system in systems().items() if name not in ("argocd", "cloudnative-pg", "istio", "store-fixed")
 ]
 """The systems whose manifests are part of this project. The fixed store has the manifest of the store."""
 for_each_system = pytest.mark.parametrize("name", SYSTEMS_WITH_CLIENTS)

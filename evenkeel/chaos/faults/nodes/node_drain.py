@@ -16,7 +16,7 @@ from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal, read_budgets
+from evenkeel.safety.preflight import Permission, Refusal
 from evenkeel.safety.rollback import Rollback, rollback
 
 DRAIN_TIMEOUT_S = 180.0
@@ -37,7 +37,7 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
     """Return one footprint with the node's evictable pods and the budgets that limit their eviction."""
     pods = evictable(context.rest, victim.node)
     namespaces = sorted({pod.namespace for pod in pods})
-    budgets = [budget for namespace in namespaces for budget in read_budgets(context.rest, namespace)]
+    budgets = [budget for namespace in namespaces for budget in app_pods.binding_budgets(context.rest, namespace)]
     return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=budgets)]
 
 

@@ -5,20 +5,25 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from evenkeel.chaos.application import behind_service
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.selectors import matches
+from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.selectors import matches, matches_map
 from evenkeel.safety.preflight import Refusal, budget_violations, read_budgets
+from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
 
 
 def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
-    """Return the application's Ready pods, by default in order of name.
+    """Return the application's Ready pods, by default in order of name. A Service that names it narrows them.
 
     Raises:
         NoVictimError: No pod is Ready.
     """
-    pods = sorted((pod for pod in context.app_pods() if pod.ready), key=sort_key)
+    serving = behind_service(context.rest, context.applications[0], context.app_pods())
+    pods = sorted((pod for pod in serving if pod.ready), key=sort_key)
     if not pods:
         raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
     return pods
@@ -36,7 +41,29 @@ def require_allowed_disruptions(contexts: Sequence[ExperimentContext], victim: V
         pods = context.app_pods()
         if not includes_all_ready_pods(victim, pods):
             lost += [pod for pod in pods if pod.metadata.uid in victim.uids]
-    return budget_violations(read_budgets(contexts[0].rest, victim.namespace), lost) if lost else []
+    return budget_violations(binding_budgets(contexts[0].rest, victim.namespace), lost) if lost else []
+
+
+def binding_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
+    """Return the PodDisruptionBudgets of a namespace, except those that only hold an eviction until a switchover.
+
+    Such a budget never allows a disruption, and does not keep the primary's Service up. Raises `RestError`.
+    """
+    return [budget for budget in read_budgets(rest, namespace) if not _awaits_switchover(rest, budget)]
+
+
+def _awaits_switchover(rest: Rest, budget: PodDisruptionBudget) -> bool:
+    """Return whether an operator's budget selects its primary, and another node has a Ready member to take over."""
+    owner = budget.controller
+    custom = CUSTOM_WORKLOADS.get(owner.kind) if owner is not None else None
+    if owner is None or custom is None:
+        return False
+    pods = rest.items(resource_path("pods", budget.namespace), Pod)
+    members = [pod for pod in pods if custom.owner_name(pod) == owner.name]
+    selected = [pod for pod in members if matches(budget.spec.selector, pod.labels)]
+    if len(selected) != 1 or not matches_map(custom.switchover_labels, selected[0].labels):
+        return False
+    return any(pod.ready and pod.spec.node_name != selected[0].spec.node_name for pod in members)
 
 
 def includes_all_ready_pods(victim: Victim, pods: Sequence[Pod]) -> bool:
@@ -53,7 +80,7 @@ def exhausted_budgets(context: ExperimentContext, pods: Sequence[Pod]) -> list[R
             "wait until all its pods are Ready; a budget that never allows any blocks all maintenance",
         )
         for namespace in sorted({pod.namespace for pod in pods})
-        for budget in read_budgets(context.rest, namespace)
+        for budget in binding_budgets(context.rest, namespace)
         if any(pod.namespace == namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
         and not (budget.status and budget.status.disruptions_allowed)
     ]

@@ -1,4 +1,4 @@
-"""Rolls out a test revision of a Deployment, observes the rollout, and removes the revision without a trace.
+"""Rolls out a test revision of a workload, observes the rollout, and removes the revision without a trace.
 
 An annotation in the pod template creates the new revision and identifies its pods and its ReplicaSet.
 """
@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.application import DEPLOYMENT, Application, api_path
 from evenkeel.chaos.context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.observing.observer import Poller
@@ -19,7 +20,8 @@ from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
 from evenkeel.safety.rollback import RollbackError, rollback_action
-from evenkeel.snapshot.views.rollout import REVISION_LABEL, RolloutBounds, deployment_bounds, pods_counted_for_surge
+from evenkeel.simulation.controllers.revisions import REVISION_LABELS
+from evenkeel.snapshot.views.rollout import RolloutBounds, deployment_bounds, pods_counted_for_surge
 from evenkeel.timing.waiting import attempts, run_concurrently
 
 TAG_ANNOTATION = "evenkeel.dev/revision"
@@ -84,22 +86,22 @@ def rollout_bounds(deployment: Deployment) -> RolloutBounds:
     return deployment_bounds(deployment, desired_replicas(deployment))
 
 
-def read_template(rest: Rest, namespace: str, deployment: str) -> dict[str, Any]:
-    """Return a Deployment's pod template with all its fields.
+def read_template(rest: Rest, app: Application) -> dict[str, Any]:
+    """Return a workload's pod template with all its fields.
 
     Raises:
-        RestError: The Deployment could not be read.
+        RestError: The workload could not be read.
     """
-    return dict(rest.get(_deployment_path(namespace, deployment), dict)["spec"]["template"])
+    return dict(rest.get(api_path(app), dict)["spec"]["template"])
 
 
-def apply_patch(rest: Rest, namespace: str, deployment: str, patch: Patch) -> None:
-    """Apply a JSON patch to a Deployment atomically.
+def apply_patch(rest: Rest, app: Application, patch: Patch) -> None:
+    """Apply a JSON patch to a workload atomically.
 
     Raises:
         RestError: The patch failed. The status is 422 if one of its `test` operations failed.
     """
-    rest.request("PATCH", _deployment_path(namespace, deployment), body=patch, content_type=JSON_PATCH)
+    rest.request("PATCH", api_path(app), body=patch, content_type=JSON_PATCH)
 
 
 def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet]:
@@ -113,13 +115,17 @@ def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet
 
 
 def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
-    """Return the desired replicas of each ReplicaSet in a namespace, by its pod-template-hash label.
+    """Return the desired replicas of each ReplicaSet in a namespace, by its revision label.
 
     Raises:
         RestError: The ReplicaSets could not be listed.
     """
     replica_sets = _replica_sets(rest, namespace, timeout_s)
-    return {r.labels.get(REVISION_LABEL, ""): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
+    return {_revision(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
+
+
+def _revision(labels: Mapping[str, str]) -> str:
+    return next((labels[key] for key in REVISION_LABELS if key in labels), "")
 
 
 def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> list[ReplicaSet]:
@@ -142,7 +148,7 @@ def rollout_poller(context: ExperimentContext) -> Poller:
                 old_ready=sum(pod.ready for pod in pods if TAG_ANNOTATION not in pod.annotations),
                 new_pods=frozenset(pod.name for pod in new),
                 new_ready=sum(pod.ready for pod in new),
-                total=pods_counted_for_surge(Counter(pod.labels.get(REVISION_LABEL, "") for pod in pods), desired),
+                total=pods_counted_for_surge(Counter(_revision(pod.labels) for pod in pods), desired),
             )
         }
 
@@ -189,7 +195,9 @@ def check_no_traffic(observation: Observation) -> Check:
 
 
 @rollback_action("restore-deployment")
-def restore_deployment(cluster: Cluster, namespace: str, deployment: str, tag: str, revert: Patch) -> None:
+def restore_deployment(
+    cluster: Cluster, namespace: str, deployment: str, tag: str, revert: Patch, kind: str = DEPLOYMENT
+) -> None:
     """Revert the pod template, and delete the test ReplicaSet so that `kubectl rollout undo` never returns to it.
 
     A template that someone else has replaced meanwhile is kept. The ReplicaSet is deleted only once it has no pods.
@@ -198,7 +206,7 @@ def restore_deployment(cluster: Cluster, namespace: str, deployment: str, tag: s
         RollbackError: The ReplicaSet still has pods after `SCALE_DOWN_TIMEOUT_S`.
     """
     rest = Rest.for_cluster(cluster)
-    revert_template(rest, namespace, deployment, revert)
+    revert_template(rest, Application(kind, namespace, deployment), revert)
     remaining: Sequence[ReplicaSet] = ()
     for _ in attempts(SCALE_DOWN_TIMEOUT_S, every_s=0.25):
         remaining = tagged_replica_sets(rest, namespace, tag)
@@ -210,7 +218,7 @@ def restore_deployment(cluster: Cluster, namespace: str, deployment: str, tag: s
                 rest.delete_by_uid(path, replica_set.metadata.uid)
     raise RollbackError(
         f"ReplicaSet {namespace}/{remaining[0].name} still has {remaining[0].status.replicas} pod(s) after "
-        f"{SCALE_DOWN_TIMEOUT_S:.0f} s: see `kubectl rollout status` of Deployment {deployment}"
+        f"{SCALE_DOWN_TIMEOUT_S:.0f} s: see the status of {kind} {deployment}"
     )
 
 
@@ -225,18 +233,14 @@ def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[
     )
 
 
-def revert_template(rest: Rest, namespace: str, deployment: str, revert: Patch) -> None:
-    """Apply the `revert` patch, unless the Deployment is gone or no longer has the test revision.
+def revert_template(rest: Rest, app: Application, revert: Patch) -> None:
+    """Apply the `revert` patch, unless the workload is gone or no longer has the test revision.
 
     Raises:
         RestError: The patch failed for another reason.
     """
     try:
-        apply_patch(rest, namespace, deployment, revert)
+        apply_patch(rest, app, revert)
     except RestError as error:
         if error.status not in (404, 422):
             raise
-
-
-def _deployment_path(namespace: str, deployment: str) -> str:
-    return resource_path("apps/v1/deployments", namespace, deployment)

@@ -10,7 +10,9 @@ import secrets
 import time
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
+from typing import Any
 
+from evenkeel.chaos import application
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
@@ -36,6 +38,7 @@ ROLLBACK_TARGET = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
+_REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
 _COMPLETION_TEXTS = {
     GOOD_REVISION_TARGET: "every replica is of the new revision and Ready",
     BAD_REVISION_TARGET: "the bad revision has pods",
@@ -48,6 +51,8 @@ def require_working_strategy(context: ExperimentContext, victim: Victim) -> list
     deployment = context.deployment()
     if deployment.spec.paused:
         return [Refusal(context.app, "is paused", "nothing would be rolled out: `kubectl rollout resume` it first")]
+    if obstacle := application.rollout_obstacle(context.rest, context.applications[0]):
+        return [Refusal(context.app, obstacle, "test the rollout of a copy that is promoted without that")]
     try:
         bounds = revisions.rollout_bounds(deployment)
     except InvalidValueError as error:
@@ -130,9 +135,9 @@ class RollingUpdate(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         deployment = context.deployment()
-        revision = deployment.annotations.get("deployment.kubernetes.io/revision", "?")
+        revision = next((deployment.annotations[key] for key in _REVISION_KEYS if key in deployment.annotations), "?")
         return Victim(
-            "Deployment",
+            context.applications[0].kind,
             deployment.name,
             context.app_namespace,
             reason=f"{self.targets[target]}, after revision {revision}",
@@ -142,11 +147,11 @@ class RollingUpdate(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         forward, revert = patches(context, victim)
-        revisions.apply_patch(context.rest, victim.namespace, victim.name, forward)
+        revisions.apply_patch(context.rest, context.applications[0], forward)
         if victim.target == ROLLBACK_TARGET:
             _wait_for_first_pod(context)
             time.sleep(ROLLBACK_DELAY_S)
-            revisions.revert_template(context.rest, victim.namespace, victim.name, revert)
+            revisions.revert_template(context.rest, context.applications[0], revert)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the state of the ReplicaSet whose template has this run's tag."""
@@ -155,15 +160,21 @@ class RollingUpdate(Fault):
         return {"ReplicaSet of the new revision": "; ".join(summaries) or "none"}
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        _, revert = patches(context, victim)
         text = f"roll {victim.namespace}/{victim.name} back to the template it had"
-        arguments = {"namespace": victim.namespace, "deployment": victim.name, "tag": victim.tag, "revert": revert}
+        arguments = {"namespace": victim.namespace, **restore_arguments(context, victim)}
         return rollback(revisions.restore_deployment, text, context.cluster, arguments)
+
+
+def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
+    """Return the arguments of `restore_deployment` for the victim, except for its namespace."""
+    app = context.applications[0]
+    arguments = {"deployment": victim.name, "tag": victim.tag, "revert": patches(context, victim)[1]}
+    return arguments | {"kind": app.kind} if app.is_custom else arguments
 
 
 def patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
     """Return the JSON patches that create the victim's test revision, and that revert it."""
-    template = revisions.read_template(context.rest, victim.namespace, victim.name)
+    template = revisions.read_template(context.rest, context.applications[0])
     return revisions.revision_and_revert_patches(
         template, victim.tag, never_ready=victim.target != GOOD_REVISION_TARGET
     )
