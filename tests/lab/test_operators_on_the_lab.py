@@ -1,0 +1,57 @@
+"""Faults find, hit and measure the pods of a real operator, as they would in a user's cluster."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems import deploy
+from evenkeel.lab.systems.catalogue import find
+from evenkeel.result import model
+from tests.lab.example import kubectl
+
+pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+
+PROFILE = """
+extends: lab
+inside: [service]
+recovery_budget_s: 120
+budgets:
+  F-01: {app: 0, replacement-ready: 60}
+  F-26: {app: 0, api-read: 30, api-write: 30}
+"""
+
+
+@contextmanager
+def installed(lab: Lab, name: str) -> Iterator[None]:
+    deploy.add(lab, find(name), lambda _: None)
+    try:
+        yield
+    finally:
+        deploy.remove(lab, find(name))
+
+
+def disrupt(folder: Path, *arguments: str) -> model.Run:
+    """Run a command that must succeed, and return its report."""
+    profile = folder / "profile.yaml"
+    profile.write_text(PROFILE)
+    options = ("--cluster=lab", f"--profile={profile}", f"--run-dir={folder / 'run'}", "--allow-disruption")
+    command = [sys.executable, "-m", "evenkeel", *arguments, *options]
+    result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return model.decode((folder / "run" / "run.json").read_bytes())
+
+
+def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates(lab: Lab, tmp_path: Path) -> None:
+    with installed(lab, "argo-rollouts"):
+        run = disrupt(tmp_path, "prove", "canary/web", "--scenario=pod,rollout")
+        replica_sets = kubectl(lab, "get", "replicasets", "-ncanary", "-oname").split()
+    assert run.plan is not None
+    assert {(each.subject.column, each.verdict) for each in run.plan.tested} == {("pod", "pass"), ("rollout", "pass")}
+    assert len(replica_sets) == 1, "the test revision is left"
