@@ -12,7 +12,7 @@ from enum import IntEnum
 
 from evenkeel.report import environments, matrix
 from evenkeel.result.matrix import Effect
-from evenkeel.result.model import Run
+from evenkeel.result.model import Run, Verdict
 from evenkeel.result.purpose import Purpose
 from evenkeel.wording import one_line
 
@@ -139,7 +139,12 @@ def _risk(run: Run) -> _Risk:
         return _Risk.OUTAGE
     if failing:
         return _Risk.POSSIBLE_OUTAGE if outages else _Risk.BLOCKED
-    is_unknown = not rows or any(cell.effect is Effect.UNKNOWN for row in rows for cell in row.cells)
-    if is_unknown:
+    has_unknown_cell = any(cell.effect is Effect.UNKNOWN for row in rows for cell in row.cells)
+    if has_unknown_cell or not (rows or _is_fully_evaluated(run)):
         return _Risk.UNKNOWN
     return _Risk.SCALED_TO_ZERO if has_stopped else _Risk.NONE
+
+
+def _is_fully_evaluated(run: Run) -> bool:
+    """Return whether nothing is missing from a run. One with only a CronJob has no rows, and may still be complete."""
+    return run.coverage is not None and run.coverage.complete and run.summary.verdict is not Verdict.UNKNOWN

@@ -28,6 +28,7 @@ _EXAMPLES = ("example", "examples", "sample", "samples")
 _ALSO_APPLICATIONS = ("doc", "docs", "tutorial", "tutorials", "archive", "archives")
 _PRESENTATIONS = ("demos", "slides", "workshop", "workshops")
 _LINTERS = ("lint", "linter", "linting", "kubeconform", "kubeval", "unittest")
+_DEVELOPER_SETUPS = ("devel", "devenv", "dev-env", "localdev", "local-dev")
 _RETIRED = ("archived", "deprecated", "unused", "disabled")
 _TEMPLATES = ("template", "templates", "skeleton")
 
@@ -54,6 +55,12 @@ def declares_environment(label: str, segments: Sequence[str]) -> bool:
 def is_cluster_directory(segments: Sequence[str]) -> bool:
     """Return whether a path ends in `clusters/NAME`, and is not a base that clusters share."""
     return tuple(segments[-2:-1]) == ("clusters",) and names_environment(segments) and not template_directory(segments)
+
+
+def application_directory(segments: Sequence[str]) -> str:
+    """Return the path that an overlay belongs to: `apps/web` for `apps/web/prod` and `apps/web/overlays/prod`."""
+    parents = segments[:-1]
+    return "/".join(parents[:-1] if parents and parents[-1] in _PARENTS_OF_ENVIRONMENTS else parents)
 
 
 def canonical_label(label: str) -> str:
@@ -108,6 +115,8 @@ def _is_aside(parent: str, segment: str, workload_names: Collection[str]) -> boo
     if _TEST_SUITE.fullmatch(name) and not is_production(name) and not _END_TO_END.fullmatch(name):
         is_application = parent in _PARENTS_OF_APPLICATIONS or name in workload_names
         return not is_application and parent not in _PARENTS_OF_ENVIRONMENTS
+    if name in _DEVELOPER_SETUPS:  # further down, it may be a stage of an application
+        return not parent
     if name == "test":
         return parent not in _PARENTS_OF_ENVIRONMENTS
     return name in (*_TESTS, *_EXAMPLES, *_RETIRED)

@@ -26,6 +26,7 @@ from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.snapshot import field_lines, gc_pause, manifests
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.sources import alternatives, archives, description, discovery, naming, plain, stages
+from evenkeel.sources.commented_out import commented_out_paths
 from evenkeel.sources.directory_names import side_directory
 from evenkeel.sources.dumps import several
 from evenkeel.sources.dumps.reading import read_dump
@@ -35,6 +36,7 @@ from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.model import Environment
 from evenkeel.sources.parts import Part, assemble
 from evenkeel.sources.purposes import find_counted, find_purposes
+from evenkeel.sources.reconcile import is_installer
 from evenkeel.sources.rendering import follow_installers, mentions_installer, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
 from evenkeel.sources.root import open_repository
@@ -113,6 +115,9 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
         inventory.files = [file for file in inventory.files if file not in dump_files]
     results = [render_repository(repository, inventory, top) for repository, inventory in inventories.items()]
     parts = [each for result in results for part in result.parts for each in alternatives.split(part)]
+    named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]
+    disabled = commented_out_paths(parts) - {*named_paths, *directories}
+    parts = [part for part in parts if part.path not in disabled or _may_run_pods(part)]
     if stdin_text is not None:
         parts.append(_read_stdin(open_repository(top, options), top, stdin_text))
     installed = without_repeats([with_cluster_label(group) for result in results for group in result.groups])
@@ -123,8 +128,12 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     other_groups += group_parts(apart, top)
     others = [each for group in other_groups for each in follow_installers(group)]
     groups = [each for group in (*installed, *others) for each in stages.split(group)]
-    named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]
     return _with_dumps(_assemble_all(groups, named_paths), dumps)
+
+
+def _may_run_pods(part: Part) -> bool:
+    """Return whether a part has to be evaluated even if it is commented out, because it may be applied by hand."""
+    return any(map(is_installer, part.rendered.documents)) or _is_relevant(assemble("", [part]).snapshot)
 
 
 def _read_stdin(repository: Repository, top: Path, text: str) -> Part:

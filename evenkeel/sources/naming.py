@@ -7,7 +7,12 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from evenkeel.result.purpose import Purpose
-from evenkeel.sources.directory_names import canonical_label, declares_environment, environment_label
+from evenkeel.sources.directory_names import (
+    application_directory,
+    canonical_label,
+    declares_environment,
+    environment_label,
+)
 from evenkeel.sources.grouping import Group
 
 WHOLE_INPUT = "."
@@ -24,7 +29,12 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
     if len(groups) == 1:
         return [_with_label(groups[0].path, groups[0].label)]
     ranks = [(list(Purpose).index(purpose), not group.gitops) for group, purpose in zip(groups, purposes, strict=True)]
-    choices = [_choices(group) for group in groups]
+    deployed = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is Purpose.DEPLOYED]
+    choices = [_choices(group, deployed) for group in groups]
+    installed_directories = {parent for group in deployed for file in group.files for parent in Path(file).parents}
+    for index, group in enumerate(groups):
+        if purposes[index] is Purpose.NOT_INSTALLED and _shares_directory(group, installed_directories):
+            choices[index] = [f"other files in {name}" for name in choices[index]]
     names: dict[int, str] = {}
     for level in range(len(choices[0])):
         wanted = {index: each[level] for index, each in enumerate(choices) if index not in names}
@@ -63,12 +73,29 @@ def _declared_label(group: Group) -> str:
     return label if is_declared and not group.side_directory else ""
 
 
-def _choices(group: Group) -> list[str]:
+def _shares_directory(group: Group, directories: Collection[Path]) -> bool:
+    """Return whether a directory that the group could be named after is among `directories`."""
+    own = {group.top / group.directory, *group.sources}
+    return any(directory in directories for directory in own - {group.top})
+
+
+def _is_overlay_of_one_application(group: Group, deployed: Sequence[Group]) -> bool:
+    """Return whether the group is like `apps/web/prod`, and the applications beside `apps/web` are in other groups."""
+    application = Path(application_directory(Path(group.directory).parts))
+    if group.gitops or len(application.parts) < 2:
+        return False
+    own = group.top / application
+    sources = (source for other in deployed for source in other.sources)
+    return any(source.is_relative_to(own.parent) and not source.is_relative_to(own) for source in sources)
+
+
+def _choices(group: Group, deployed: Sequence[Group]) -> list[str]:
     """Return the names that a group could have, the shortest first."""
     short = _with_label(group.path, group.label) if group.label else _declared_label(group) or group.path
     if group.label and (group.is_remote_cluster or group.is_flux_cluster):
         short = group.label
-    if short == WHOLE_INPUT:
+    is_too_general = short == Path(group.directory).name and _is_overlay_of_one_application(group, deployed)
+    if short == WHOLE_INPUT or is_too_general:
         short = _unlabelled(group)
     located = _with_label(_unlabelled(group), group.label)
     files = (Path(file) for file in group.files)

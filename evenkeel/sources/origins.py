@@ -45,6 +45,13 @@ def is_this_repository(repository: Repository, url: str, path: str) -> bool:
     return _is_named_after(repository.root, name) or relative not in _CONVENTIONAL_PATHS
 
 
+def explain_other_repository(repository: Repository, url: str, path: str, source_name: str) -> str:
+    """Return why `path` at `url` is not read. A checkout without a remote that is named after the URL may be it."""
+    if is_this_repository(repository, url, ".") and not _exists(repository.root / path.lstrip("/")):
+        return f"its path does not exist here; correct it, or audit {source_name} if that is another repository"
+    return f"comes from {source_name}, which is not this repository; audit it there"
+
+
 def project_path(url: str) -> str:
     """Return the part of a URL after its host, such as `owner/name`, in lower case and without `.git`.
 

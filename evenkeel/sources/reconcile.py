@@ -30,11 +30,15 @@ def is_installer(document: Document) -> bool:
 
 
 def reconcile(
-    repository: Repository, documents: Sequence[Document], known_elsewhere: Callable[[], Sequence[Document]]
+    repository: Repository,
+    documents: Sequence[Document],
+    known_elsewhere: Callable[[], Sequence[Document]],
+    prerequisites: Callable[[Sequence[Document]], Sequence[Document]] = lambda _: (),
 ) -> dict[str, Rendered]:
     """Return `documents` and all that they install, by destination. A resource that can't be rendered is a gap.
 
     `known_elsewhere` returns objects of the repository that a resource may refer to if its cluster lacks them.
+    `prerequisites` returns what else a cluster with the given objects must hold, which is then installed too.
     """
     known_elsewhere = cache(known_elsewhere)
     clusters = _Clusters(repository)
@@ -57,6 +61,8 @@ def reconcile(
         if not pending and any(result is not None for result in results):
             pending = waiting  # what they lack may have been rendered meanwhile
             waiting = []
+        if not pending and not waiting:
+            pending = clusters.add(LOCAL, prerequisites(clusters.documents(LOCAL)))
     return clusters.results()
 
 
@@ -84,6 +90,15 @@ def _install(contexts: dict[str, Context], item: Pending) -> list[Rendered] | No
         if isinstance(error, MissingReferenceError) and not context.final:
             return None
         return [Rendered(gaps=[resource.gap(str(error))])]
+
+
+def _matches_template(template: object, value: object) -> bool:
+    """Return whether `value` differs from `template` only where that has a variable such as `${DOMAIN}`."""
+    if isinstance(template, dict) and isinstance(value, dict):
+        return template.keys() == value.keys() and all(_matches_template(template[key], value[key]) for key in value)
+    if isinstance(template, list) and isinstance(value, list):
+        return len(template) == len(value) and all(map(_matches_template, template, value))
+    return template == value or (isinstance(template, str) and "${" in template)
 
 
 class _Clusters:
@@ -117,8 +132,11 @@ class _Clusters:
     def _check_duplicate(self, destination: str, existing: Document, document: Document) -> None:
         # Two overlays or two releases make different objects from the same file.
         is_same_source = existing.location == document.location and (is_installer(document) or not existing.layers)
-        if is_same_source or existing.content.get("spec") == document.content.get("spec"):
+        spec, other_spec = existing.content.get("spec"), document.content.get("spec")
+        if is_same_source or spec == other_spec:
             return
+        if existing.location == document.location and _matches_template(spec, other_spec):
+            return  # one definition, which was rendered before and after its variables were substituted
         self._results[destination].gaps.append(document.gap(DEFINED_TWICE))
 
     def _may_follow(self, destination: str, resource: Document) -> bool:

@@ -19,6 +19,7 @@ from evenkeel.sources.install_targets import is_targeted, target_patterns
 from evenkeel.sources.kustomize import has_kustomization
 from evenkeel.sources.model import Document, Rendered, SourceError
 from evenkeel.sources.parts import Part, read_directories, render_sources
+from evenkeel.sources.prerequisites import Prerequisites
 from evenkeel.sources.reconcile import INSTALLERS, LOCAL, is_installer, reconcile
 from evenkeel.sources.repository import Repository
 
@@ -116,7 +117,12 @@ def follow_installers(group: Group, chart_sources: _ChartSources | None = None) 
     if not any(map(is_installer, documents)):
         return [group]
     first = group.parts[0]
-    by_destination = reconcile(first.repository, documents, chart_sources or partial(_chart_sources, first.repository))
+    chart_sources = chart_sources or partial(_chart_sources, first.repository)
+    if replace(group, gitops=True).is_flux_cluster:
+        prerequisites = Prerequisites(first.repository)
+        by_destination = reconcile(first.repository, documents, chart_sources, prerequisites.missing_from)
+    else:
+        by_destination = reconcile(first.repository, documents, chart_sources)
     local = Part(first.repository, first.path, by_destination.pop(LOCAL))
     for part in group.parts:
         local.rendered.extend(Rendered(gaps=part.rendered.gaps, inputs=part.rendered.inputs))

@@ -207,3 +207,16 @@ def test_variants_are_not_called_environments_or_added_up(tmp_path: Path) -> Non
     assert "aws, gcp (plain manifests): If a node dies, the only service goes down." in words
     assert "Nothing that was read shows whether or where this is deployed." in words
     assert "environment" not in words.lower()
+
+
+@pytest.mark.parametrize("gaps", [(), (GAP,)])
+def test_a_run_without_services_is_not_fully_evaluated_only_if_something_is_missing(
+    tmp_path: Path, gaps: tuple[CoverageGap, ...]
+) -> None:
+    job = "{spec: {template: {spec: {containers: [{name: main, image: 'backup:1'}]}}}}"
+    cron_job = "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: backup}\n"
+    write(tmp_path, {"backup.yaml": f"{cron_job}spec: {{schedule: '0 3 * * *', jobTemplate: {job}}}\n"})
+    web = declared(audit(environment(FRAGILE), "--controls=APP-01"), "prod")
+    backup = declared(audit(environment(tmp_path, gaps=gaps)), "backup")
+    remark = environment_headline.headline([web, backup])[-1]
+    assert remark == "Also counted: backup." + (" It is not fully evaluated." if gaps else "")

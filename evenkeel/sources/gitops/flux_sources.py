@@ -9,7 +9,7 @@ from pathlib import Path
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.sources.gitops.installer import Context, MissingReferenceError
 from evenkeel.sources.model import Document, Manifest, SourceError
-from evenkeel.sources.origins import is_this_repository, project_path, remote_urls
+from evenkeel.sources.origins import explain_other_repository, is_this_repository, project_path, remote_urls
 from evenkeel.sources.repository import Repository
 
 _BOOTSTRAP_NAME = "flux-system"
@@ -46,8 +46,9 @@ def source_directory(reference: Manifest, owner: Document, path: str, context: C
     if source is None:
         _require_implied_source(reference, path, context)
     elif not _is_local(source, path, context):
-        name = project_path(text(source.content, "spec.url")) or source.name
-        raise SourceError(f"comes from {source.kind} {name}, which is not this repository; audit it there")
+        url = text(source.content, "spec.url")
+        name = f"{source.kind} {project_path(url) or source.name}"
+        raise SourceError(explain_other_repository(context.repository, url, path, name))
     elif _overlaps_include(source, path):
         raise SourceError(f"{source.reference} includes files of another repository; audit the combined files")
     directory = context.repository.resolve(context.repository.root, path)

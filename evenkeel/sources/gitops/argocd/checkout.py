@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from evenkeel.sources.model import SourceError
-from evenkeel.sources.origins import checked_out_revisions, is_this_repository, project_path
+from evenkeel.sources.origins import checked_out_revisions, explain_other_repository, is_this_repository, project_path
 from evenkeel.sources.repository import Repository
 
 OTHER_REVISION = "it follows another Git revision, but this checkout was evaluated; audit a checkout of that revision"
@@ -22,7 +22,7 @@ def locate(repository: Repository, url: str, path: str) -> Path:
     """
     relative = path.lstrip("/") or "."
     if not is_this_repository(repository, url, relative):
-        raise SourceError(f"comes from {project_path(url) or 'a URL'}, which is not this repository; audit it there")
+        raise SourceError(explain_other_repository(repository, url, relative, project_path(url) or "a URL"))
     return repository.resolve(repository.root, relative)
 
 
