@@ -34,7 +34,8 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
     installed_directories = {parent for group in deployed for file in group.files for parent in Path(file).parents}
     for index, group in enumerate(groups):
         if purposes[index] is Purpose.NOT_INSTALLED and _shares_directory(group, installed_directories):
-            choices[index] = [f"other files in {name}" for name in choices[index]]
+            _, located, by_file = choices[index]
+            choices[index] = [f"other files in {located}"] * 2 + [by_file]
     names: dict[int, str] = {}
     for level in range(len(choices[0])):
         wanted = {index: each[level] for index, each in enumerate(choices) if index not in names}
