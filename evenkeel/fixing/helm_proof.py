@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
@@ -13,7 +13,7 @@ from evenkeel.fixing.helm_values import ChartValues
 from evenkeel.fixing.merging import FieldPath, value_at, with_value
 from evenkeel.fixing.model import EditError, Fix
 from evenkeel.sources import helm, subcharts
-from evenkeel.sources.model import HelmValues, Manifest, SourceError
+from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
 from evenkeel.sources.repository import Repository
 
 MAX_CANDIDATES = 4
@@ -33,7 +33,9 @@ _VALUE_NAMES = {
 }
 """The usual names of the value for a field. Any other field is looked for under its own name."""
 
-_Objects = dict[tuple[str, str, str], Manifest]  # by kind, namespace and name
+_Key = tuple[str, str, str]  # the kind, namespace and name
+_Objects = dict[_Key, Manifest]
+_Documents = dict[_Key, Document]
 
 
 @dataclass
@@ -81,8 +83,9 @@ class _Proof:
         self.release = release
         self.chart = chart
         self.fix = fix
-        self.before = self._render([])
-        self.again = self._render([{}])  # what differs between these two is random
+        self.original = self._render([])
+        self.before = _contents(self.original)
+        self.again = _contents(self._render([{}]))  # what differs between these two is random
         document = fix.document
         named = [key for key in self.before if key[0] == document.kind and key[2] in document.name]
         if not named:
@@ -92,6 +95,7 @@ class _Proof:
         template = document.location.file
         self.template = template.read_text(errors="replace") if template.is_file() else ""
         self.side_effect = ""
+        self.repeated_keys: Collection[FieldPath] = ()  # of the target, in the last attempt
 
     def find(self) -> Manifest:
         if self.fix.patch.new or self.key[0] == _BUDGET:
@@ -129,9 +133,10 @@ class _Proof:
             return _contains(actual, value) and self._changes_only(after, path)
 
         paths = self.chart.candidates(_VALUE_NAMES.get(name, (name,)), self.key[2], self.template)
-        attempts = (with_value({}, each, self._switched_on(each, value)) for each in paths[:MAX_CANDIDATES])
         try:
-            return self._first_proven(attempts, has_effect, f"sets its {name}")
+            return self._first_proven(
+                self._field_values(paths[:MAX_CANDIDATES], path, value), has_effect, f"sets its {name}"
+            )
         except EditError as error:
             if path != SPREAD_CONSTRAINTS or not (affinity := self._anti_affinity(value[-1])):
                 raise
@@ -139,6 +144,14 @@ class _Proof:
                 return self._find_field((*_POD_SPEC, "affinity"), affinity)
             except EditError:
                 raise error from None
+
+    def _field_values(self, candidates: Sequence[FieldPath], path: FieldPath, value: Any) -> Iterator[Manifest]:
+        """Yield `value` at each candidate. If its render repeated keys, yield it again without those keys."""
+        for candidate in candidates:
+            yield with_value({}, candidate, self._switched_on(candidate, value))
+            reduced = _without(value, path, self.repeated_keys)
+            if reduced != value:
+                yield with_value({}, candidate, self._switched_on(candidate, reduced))
 
     def _switched_on(self, path: FieldPath, value: Any) -> Any:
         has_switch = isinstance(value, dict) and value_at(self.chart.current, (*path, "enabled")) is False
@@ -190,15 +203,27 @@ class _Proof:
         return is_usable and self._changes_only(after, ("spec",) if keys[0] == self.key else ("no field",))
 
     def _first_proven(self, attempts: Iterator[Manifest], has_effect: Callable[[_Objects], bool], aim: str) -> Manifest:
+        renders_key_twice = False
         for values in attempts:
+            self.repeated_keys = ()
             try:
-                if has_effect(self._render([values])):
-                    return values
+                after = self._render([values])
             except SourceError:
                 continue  # the schema or a template rejects it
+            if duplicates := self._new_duplicate_keys(after):
+                self.repeated_keys = duplicates.get(self.key, ())
+                renders_key_twice = True
+            elif has_effect(_contents(after)):
+                return values
         if self.side_effect:
             raise EditError(f"the value of its chart that {aim} also changes {self.side_effect}")
-        raise EditError(f"no value of its chart was found that {aim}")
+        condition = " without rendering a key twice" if renders_key_twice else ""
+        raise EditError(f"no value of its chart was found that {aim}{condition}")
+
+    def _new_duplicate_keys(self, after: _Documents) -> dict[_Key, frozenset[FieldPath]]:
+        known = {key: document.duplicate_keys for key, document in self.original.items()}
+        added = {key: document.duplicate_keys - known.get(key, frozenset()) for key, document in after.items()}
+        return {key: paths for key, paths in added.items() if paths}
 
     def _changes_only(self, after: _Objects, path: FieldPath) -> bool:
         """Return whether only the field at `path` of the target differs. Many charts add a budget to two replicas."""
@@ -222,9 +247,22 @@ class _Proof:
             labels, value_at(manifest, ("spec", "selector", "matchLabels"))
         )
 
-    def _render(self, values: Sequence[Manifest]) -> _Objects:
+    def _render(self, values: Sequence[Manifest]) -> _Documents:
         release = replace(self.release, values=[*self.release.values, *values])
-        return {(d.kind, d.namespace, d.name): d.content for d in helm.render(self.repository, release).documents}
+        return {(d.kind, d.namespace, d.name): d for d in helm.render(self.repository, release).documents}
+
+
+def _contents(documents: _Documents) -> _Objects:
+    return {key: document.content for key, document in documents.items()}
+
+
+def _without(value: Any, path: FieldPath, removed: Collection[FieldPath]) -> Any:
+    """Return `value`, which is at `path` of an object, without the keys at the paths `removed` of that object."""
+    if isinstance(value, dict):
+        return {k: _without(v, (*path, k), removed) for k, v in value.items() if (*path, k) not in removed}
+    if isinstance(value, list):
+        return [_without(item, (*path, index), removed) for index, item in enumerate(value)]
+    return value
 
 
 def _whole_field(path: FieldPath) -> FieldPath:

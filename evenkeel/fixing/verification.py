@@ -69,7 +69,7 @@ def regressions(before: State, after: State) -> Iterator[Regression]:
         yield Regression("the repository would have other environments")
         return
     for name, old in before.items():
-        for check in (_new_gaps, _exceeded_quotas, _worse_cells, _new_findings):
+        for check in (_new_gaps, _new_duplicate_keys, _exceeded_quotas, _worse_cells, _new_findings):
             for message, references in check(old, after[name]):
                 is_new = bool(references) and references[0] not in old.documents and check is _new_findings
                 yield Regression(message, name, frozenset(Subject(name, each) for each in references), is_new)
@@ -81,6 +81,14 @@ def _new_gaps(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]
     yield from ((f"{gap.name} would not be rendered ({gap.reason})", []) for gap in new.gaps if gap.name not in known)
     if len(new.problems) > len(old.problems):
         yield "a manifest would be invalid", []
+
+
+def _new_duplicate_keys(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:
+    """The audit reads the last value of such a key, but stricter programs reject the whole object."""
+    for reference, document in after.environment.documents.items():
+        old = before.environment.documents.get(reference)
+        if keys := document.duplicate_keys - (old.duplicate_keys if old else frozenset()):
+            yield f"{reference} would have the key {min(str(path[-1]) for path in keys)} twice", [reference]
 
 
 def _exceeded_quotas(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:

@@ -8,8 +8,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from evenkeel.audit.application.shared_data import SharedData, data_shared_in_surge
 from evenkeel.impact import diagnosis
-from evenkeel.impact.causes import leaders
+from evenkeel.impact.causes import leaders, rollouts
 from evenkeel.impact.estimate import (
     INDEFINITE_S,
     NEGLIGIBLE_OUTAGE_S,
@@ -79,7 +80,14 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
     involved: dict[Backend, dict[Owner, None]] = {
         backend: dict.fromkeys(change.pod.owner for change in changes) for backend, changes in timeline.changes.items()
     }
-    for owner in (*timeline.blocked, *timeline.unknown_operators):
+    shared_data = {
+        owner: data
+        for owner in timeline.surged
+        if owner.workload is not None
+        and owner not in timeline.blocked
+        and (data := data_shared_in_surge(owner.workload))
+    }
+    for owner in (*timeline.blocked, *timeline.unknown_operators, *shared_data):
         for backend in dict.fromkeys(backend for pod in owner.pods for backend in pod.backends):
             involved.setdefault(backend, {})[owner] = None
     impacts = {}
@@ -90,6 +98,8 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
             overall = _outage(backend, timeline, cluster, scenario, target, from_outside=True)
         if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline):
             outage, overall = (_in_doubt(each, backend.doubt, target) for each in (outage, overall))
+        for owner in filter(shared_data.__contains__, owners):
+            overall = _with_shared_data(overall, owner, shared_data[owner], target)
         if timeline.blocked:
             overall = worst_estimate([overall, *_blockages(owners, timeline, cluster, scenario, target)])
         if scenario in _PLANNED_SCENARIOS and (inferred := next((owner for owner in owners if owner.inferred), None)):
@@ -117,6 +127,14 @@ def _in_doubt(estimate: Estimate, doubt: Doubt, target: str) -> Estimate:
     if estimate.effect in (Effect.OUT, Effect.STUCK) and not (estimate.system and doubt.outlasts_election):
         return estimate
     return Estimate(Effect.UNKNOWN, 0, 1.0, target, reason=doubt.reason)
+
+
+def _with_shared_data(estimate: Estimate, owner: Owner, data: SharedData, target: str) -> Estimate:
+    """Return the estimate for an update that Kubernetes allows, but in which two pods write to the same data."""
+    if not data.exclusive_because:
+        return _in_doubt(estimate, Doubt(0, rollouts.surge_doubt(owner, data)), target)
+    causes = [rollouts.surge_pod_opens_data(owner, data)]
+    return worst_estimate([estimate, Estimate(Effect.STUCK, INDEFINITE_S, 0.0, target, causes, True, blocked=True)])
 
 
 def _unless_certain(estimate: Estimate, owner: Owner, target: str) -> Estimate:

@@ -64,6 +64,10 @@ class Controller:
         """
         return None
 
+    def scaling_remedy(self, owner: Owner) -> str:
+        """Return how to give the owner more members safely, as sentences, or "" if this controller does not know."""
+        return ""
+
     def synchronous_standbys(self, owner: Owner) -> tuple[SimulatedPod | None, int]:
         """Return the primary among the owner's pods, and how many of the others must acknowledge each write."""
         return None, 0

@@ -74,8 +74,9 @@ class Timeline:
     """The outcome of one disruption.
 
     `obstacles` has the last thing that held up a pod of each owner. `blocked` has the owners because of which the drain
-    or rollout never ended. `awaited` has those whose outcome depended on a new pod being admitted and scheduled. If the
-    timeline is `contested`, another order of events or choice of nodes may end differently.
+    or rollout never ended. `awaited` has those whose outcome depended on a new pod being admitted and scheduled.
+    `surged` has those whose update starts new pods beside old ones. If the timeline is `contested`, another order of
+    events or choice of nodes may end differently.
     """
 
     changes: dict[Backend, list[EndpointChange]] = field(default_factory=dict)
@@ -83,6 +84,7 @@ class Timeline:
     obstacles: dict[Owner, Obstacle] = field(default_factory=dict)
     blocked: dict[Owner, Obstacle] = field(default_factory=dict)
     awaited: set[Owner] = field(default_factory=set)
+    surged: list[Owner] = field(default_factory=list)
     preemptors: dict[Owner, Owner] = field(default_factory=dict)  # by the owner of the victim
     unknown_operators: dict[Owner, str] = field(default_factory=dict)  # whose reaction is not modelled
     added_nodes: list[str] = field(default_factory=list)

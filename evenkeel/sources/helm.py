@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 from evenkeel.inputs import bounded_yaml
-from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
+from evenkeel.kube.kubernetes_yaml import duplicate_keys, load_documents, split_documents
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbox, subcharts
@@ -81,13 +81,15 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
         rendered.gaps.append(CoverageGap(name=repository.label(link), reason=reason, file=str(link)))
     layers = (replace(release.editable, release=release),) if release.editable else ()
     occurrences: Counter[tuple[str, str]] = Counter()
-    for source, manifest in _parse(_run(release, chart, include_crds=include_crds)):
+    for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds)):
         kind = manifest["kind"]
         if kind == subcharts.PLACEHOLDER_KIND:
             rendered.gaps += _missing_dependency_gaps(release, chart, manifest, fallback)
         else:
             location = _template_location(repository, chart, source, kind, occurrences[source, kind])
-            rendered.documents.append(Document(manifest, location or fallback, layers))
+            is_schema = kind == "CustomResourceDefinition"  # too large to parse twice, and no fix changes one
+            duplicates = frozenset() if is_schema else duplicate_keys(text)
+            rendered.documents.append(Document(manifest, location or fallback, layers, duplicates))
         occurrences[source, kind] += 1
     return rendered
 
@@ -158,8 +160,8 @@ def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> 
     return f"{FAILED}{place}: {cause}"
 
 
-def _parse(output: str) -> Iterator[tuple[str, Manifest]]:
-    """Yield each object with the name of its template."""
+def _parse(output: str) -> Iterator[tuple[str, Manifest, str]]:
+    """Yield each object with the name of its template, and the text of its document."""
     source = ""
     for piece, first_line in split_documents(output):
         if comment := _SOURCE_COMMENT.search(piece):
@@ -170,7 +172,7 @@ def _parse(output: str) -> Iterator[tuple[str, Manifest]]:
             problem = redaction.one_line(f"{source}: {bounded_yaml.describe_error(error)}")
             raise SourceError(f"helm printed broken YAML for {problem}") from None
         for value in values:
-            yield from ((source, manifest) for manifest in plain.manifests_in(value))
+            yield from ((source, manifest, piece) for manifest in plain.manifests_in(value))
 
 
 def _missing_dependency_gaps(

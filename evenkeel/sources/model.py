@@ -55,11 +55,13 @@ class Document:
 
     `location` is where a user would look for it: its manifest, its template, or the resource that installs a chart from
     elsewhere. `layers` are the places that can change it, innermost first. A plain manifest has none.
+    `duplicate_keys` are the paths of the keys that its chart printed twice.
     """
 
     content: Manifest
     location: Location
     layers: tuple[HelmValues | Overlay, ...] = ()
+    duplicate_keys: frozenset[tuple[str | int, ...]] = frozenset()
 
     @property
     def group(self) -> str:

@@ -13,7 +13,8 @@ from evenkeel.audit.lifecycle import queues
     for_services=True,
     reason="A queue with one member, or one copy of each message, loses messages that it has already acknowledged.",
     remedy="Join three members (an odd number for a quorum) into one cluster, with persistent volumes. Kafka: "
-    "replication factor 3, also for existing topics, and only then min.insync.replicas 2. RabbitMQ: pause_minority.",
+    "replication factor 3, also for existing topics, and only then min.insync.replicas 2. RabbitMQ: pause_minority. "
+    "Strimzi can't scale the KRaft controllers of a running cluster: move to a new one with three.",
     source="S0-36",
 )
 def test_queues_have_quorum_and_replication(workloads: Workloads, expect: Expect) -> None:

@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import cast
 
 import pytest
 import yaml
 
 from evenkeel.cli.fix_text import explain
+from evenkeel.fixing import verification
+from evenkeel.fixing.model import Audited
+from evenkeel.result.model import Run
+from evenkeel.sources.environments import read_environments
+from evenkeel.sources.repository import RenderOptions
 from tests.fixing.repositories import application, changed, effects, fix
 from tests.sources.files import write
 
@@ -124,3 +130,46 @@ def test_anti_affinity_is_set_only_if_it_leaves_a_node_for_each_pod(
     write(tmp_path, CHART | {"chart/values.yaml": values, "chart/templates/web.yaml": template})
     fix(tmp_path)
     assert ("podAntiAffinity" in (tmp_path / "chart/values.yaml").read_text()) is is_fixed
+
+
+def adding_a_selector(labels: str) -> dict[str, str]:
+    """Return a chart of two pods whose template appends a selector to each spread constraint."""
+    constraints = f"""
+      {{{{- range .Values.topologySpreadConstraints }}}}
+      - {{{{ toYaml . | nindent 8 | trim }}}}
+        labelSelector: {{matchLabels: {labels} }}
+        matchLabelKeys: [pod-template-hash]
+      {{{{- end }}}}"""
+    template = TEMPLATE.replace(" {{ toJson .Values.topologySpreadConstraints }}", constraints)
+    values = "server: {replicas: 2}\ntopologySpreadConstraints: []\n"
+    return CHART | {"chart/values.yaml": values, "chart/templates/web.yaml": template}
+
+
+def test_a_value_leaves_out_the_keys_that_the_chart_adds(tmp_path: Path) -> None:
+    files = adding_a_selector("{app: web, release: {{ $.Release.Name }} }")
+    files["chart/templates/old.yaml"] = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {b: c, b: c}\n"
+    write(tmp_path, files)
+    fix(tmp_path)
+    constraints = yaml.safe_load((tmp_path / "chart/values.yaml").read_text())["topologySpreadConstraints"]
+    assert constraints
+    assert all({"labelSelector", "matchLabelKeys"}.isdisjoint(each) for each in constraints)
+
+
+def test_no_value_is_set_if_the_chart_adds_another_selector(tmp_path: Path) -> None:
+    write(tmp_path, adding_a_selector("{app: other}"))
+    proposal = fix(tmp_path)
+    assert not proposal.changes
+    assert any("without rendering a key twice" in reason for reason in proposal.rejected.values())
+
+
+def test_verification_rejects_a_key_that_is_now_rendered_twice(tmp_path: Path) -> None:
+    repeated = "{{ if and .Values.extra (gt (int .Values.server.replicas) 1) }}, b: c{{ end }}"
+    extra = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {{b: c{repeated} }}\n"
+    write(tmp_path, CHART | {"chart/templates/extra.yaml": extra, "one.yaml": "extra: true\n"})
+    write(tmp_path, {"two.yaml": "extra: true\nserver: {replicas: 2}\n"})
+    before, after = (
+        {"a": Audited(environment, cast(Run, None))}
+        for name in ("one.yaml", "two.yaml")
+        for environment in read_environments([tmp_path / "chart"], RenderOptions(values=(tmp_path / name,)))
+    )
+    assert next(verification.regressions(before, after)).message.endswith("would have the key b twice")

@@ -191,3 +191,18 @@ def test_an_election_of_the_default_length_is_shown_but_exceeds_no_default_limit
     failed_node = cell_of(matrix_of(elasticsearch((3, ""))), "node", "logs-es-http")
     assert (state(failed_node), failed_node.seconds, failed_node.exceeds_limit) == ("out?", 30, False)
     assert cell_of(matrix_of(elasticsearch((2, ""))), "node", "logs-es-http").exceeds_limit
+
+
+@pytest.mark.parametrize(
+    ("objects", "row", "remedy"),
+    [
+        ([kafka({}), pool("all", 1)], "bus-kafka-bootstrap", "KRaft quorum is static"),
+        ([kafka({}), pool("b", 3, "broker"), pool("c", 2, "controller")], "bus-kafka-controllers", "is static"),
+        ([kafka({}), pool("b", 1, "broker"), pool("c", 3, "controller")], "bus-kafka-bootstrap", "three brokers"),
+        ([elasticsearch((1, ""))], "logs-es-http", "supports scaling a running cluster"),
+    ],
+)
+def test_the_remedy_for_too_few_members_is_one_that_the_operator_supports(
+    objects: list[Manifest], row: str, remedy: str
+) -> None:
+    assert remedy in cell_of(matrix_of(*objects), "pod", row).causes[0].remedy

@@ -9,7 +9,7 @@ from evenkeel.audit.access import registries
 from evenkeel.audit.application import controllers
 from evenkeel.audit.application.spread import uses_host_port
 from evenkeel.audit.lifecycle import argocd, caches, databases, queues
-from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES
+from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES, node_local_backing
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
@@ -62,7 +62,7 @@ def is_made_to_scale(workload: Workload) -> bool:
 
     Disruption budgets and spread rules are no evidence, because many charts add them to every workload.
     """
-    if workload.annotations.get(STATE_ANNOTATION) == "none" or _runs_stateless_images(workload):
+    if workload.annotations.get(STATE_ANNOTATION) == "none" or runs_stateless_images(workload):
         return True
     try:
         rules = controllers.permissions(workload).rules  # a wildcard also allows Leases, but shows no election
@@ -76,7 +76,8 @@ def is_limited_to_one_pod(workload: Workload) -> bool:
     return _uses_recreate(workload) or bool(_pod_limit_risk(workload))
 
 
-def _runs_stateless_images(workload: Workload) -> bool:
+def runs_stateless_images(workload: Workload) -> bool:
+    """Return whether every container runs a proxy or another program that is known to keep no data."""
     containers = workload.spec.containers or ()
     return bool(containers) and all(_STATELESS_IMAGES.fullmatch(image_name(each.image)) for each in containers)
 
@@ -86,7 +87,7 @@ def _by_permissions(predicate: Callable[[Workload], bool], workload: Workload) -
     try:
         return predicate(workload)
     except Unreadable:
-        may_have_roles = workload.spec.effective_service_account != "default" and not _runs_stateless_images(workload)
+        may_have_roles = workload.spec.effective_service_account != "default" and not runs_stateless_images(workload)
         if may_have_roles or controllers.has_controller_name(workload):
             raise
         return False
@@ -128,6 +129,8 @@ def _volume_risk(workload: Workload) -> str:
             claim = workload.snapshot.get_object(PersistentVolumeClaim, workload.namespace, name)
             if claim is not None and not MULTI_NODE_ACCESS_MODES.intersection(claim.spec.access_modes or ()):
                 return f"only one node can mount claim {name}; replicate its data, or {sharing}"
+            if claim is not None and (backing := node_local_backing(workload.snapshot, claim)):
+                return f"the data of claim {name} is on one node ({backing}); move it to shared storage first"
             if claim is None and _uses_recreate(workload):
                 return f"strategy Recreate lets no other pod use claim {name}; replicate its data, or {sharing}"
     return ""

@@ -7,9 +7,11 @@ from collections.abc import Callable
 from evenkeel.kube import ownership
 from evenkeel.result.matrix import Cause, Patch
 from evenkeel.simulation.model import Owner
+from evenkeel.simulation.registry import adapter_for
 from evenkeel.snapshot.views.workloads import Workload
 
 MEMBER_CONTROLS = ("APP-01", "LCM-12", "LCM-16", "LCM-17", "LCM-18")  # which one reports it depends on the product
+SCALING_CHECK = "first check that the operator supports scaling a running cluster"
 
 
 def cluster_cause(name: str, problem: str, remedy: str = "", *controls: str) -> Cause:
@@ -33,6 +35,14 @@ def workload_cause(
         owner=ownership.owner(owner.workload or owner.resource),
         patch=patch(owner.workload) if owner.workload is not None and owner.operator is None else None,
     )
+
+
+def scaling_remedy(owner: Owner, general_remedy: str) -> str:
+    """Return what the adapter of the owner's operator advises for too few members, or else `general_remedy`."""
+    if owner.operator is None:
+        return general_remedy
+    adapter = adapter_for(owner)
+    return (adapter.scaling_remedy(owner) if adapter else "") or f"{general_remedy}; {SCALING_CHECK}"
 
 
 def with_reason(problem: str, reason: str) -> str:

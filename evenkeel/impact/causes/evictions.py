@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.impact import patches
-from evenkeel.impact.causes.common import cluster_cause, workload_cause
+from evenkeel.impact.causes.common import SCALING_CHECK, cluster_cause, workload_cause
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Budget, Owner
 
@@ -20,7 +20,8 @@ def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
     problem = f"allows no eviction: {reason}"
     if operator := resource.controller:
         remedy = (
-            "Add an instance in the operator's resource, or restore its health, so that its budget allows an eviction"
+            "Add an instance in the operator's resource, or restore its health, so that its budget allows an eviction; "
+            f"{SCALING_CHECK}"
         )
         return cluster_cause(resource.reference, f"of {operator.kind} {operator.name} {problem}", remedy, "APP-13")
     if not budget.problem and not budget.problem_at_minimum:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.impact.causes.common import workload_cause
+from evenkeel.impact.causes.common import scaling_remedy, workload_cause
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
+from evenkeel.snapshot.views.replication import SMALLEST_QUORUM_GROUP
 
 PROMPT_FAILOVER_S = 90.0
 """The seconds that an operator needs at most to replace a primary, including the detection of its failed node."""
@@ -30,6 +31,8 @@ def quorum_lost(owner: Owner, election: LeaderElection | None) -> Cause:
         return workload_cause(owner, problem, remedy, "LCM-16")
     problem = "accepts no writes when half of its members are down: it loses quorum"
     remedy = "Run three members, each on a node and in a zone of its own"
+    if election is not None and election.members < SMALLEST_QUORUM_GROUP:
+        remedy = scaling_remedy(owner, remedy)
     return workload_cause(owner, problem, remedy, "ACC-11", "LCM-16", "LCM-17")
 
 

@@ -6,7 +6,7 @@ from functools import partial
 
 from evenkeel.audit.application import singletons
 from evenkeel.impact import patches
-from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, workload_cause
+from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, scaling_remedy, workload_cause
 from evenkeel.kube.node_matching import HOSTNAME_LABEL, ZONE_LABEL
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Owner
@@ -24,7 +24,7 @@ def single_replica(owner: Owner) -> Cause:
     if owner.workload is None and owner.operator is None:
         return unmanaged_pod(owner)
     if owner.operator is not None and owner.operator.kind not in replication.TEMPLATE_OWNERS:
-        remedy = "Add replicas in the operator's resource (three if they need a quorum)"
+        remedy = scaling_remedy(owner, "Add replicas in the operator's resource (three if they need a quorum)")
         return workload_cause(owner, "runs one pod", remedy, *MEMBER_CONTROLS)
     harm = singletons.second_replica_risk(owner.workload) if owner.workload is not None else ""
     if harm:

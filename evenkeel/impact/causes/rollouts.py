@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from evenkeel.audit.application import singletons
+from evenkeel.audit.application.shared_data import SharedData, data_shared_in_surge
 from evenkeel.impact import patches
 from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, with_reason, workload_cause
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Owner
+from evenkeel.snapshot.views.replication import STATE_ANNOTATION
 from evenkeel.snapshot.views.rollout import RolloutBounds
 
 
@@ -40,12 +42,36 @@ def volume_blocks_update(owner: Owner, volume: str) -> Cause:
         problem = f"can't be updated: the new pod waits for volume {volume}, which another workload holds on its node"
         return workload_cause(owner, problem, "Use a ReadWriteMany claim, or keep its users together with podAffinity")
     problem = f"can't be updated: the new pod waits for volume {volume}, which the old pod holds on another node"
-    return workload_cause(owner, problem, "Stop the old pod first: use strategy Recreate, or a StatefulSet")
+    return workload_cause(owner, problem, _stop_first_remedy(owner))
+
+
+def surge_pod_opens_data(owner: Owner, data: SharedData) -> Cause:
+    """Return the cause for a data store whose new pod waits for the lock of the old one, or corrupts its files."""
+    problem = (
+        f"can't be updated safely: {data.exclusive_because}, and the new pod opens {data.volume} while the old one "
+        "runs, so it fails on a lock or corrupts the data"
+    )
+    return workload_cause(owner, problem, _stop_first_remedy(owner))
+
+
+def surge_doubt(owner: Owner, data: SharedData) -> str:
+    """Return why the outcome of an update is unknown, if the program may or may not share its data."""
+    return (
+        f"the old and the new pod of {owner.reference} may both write to {data.volume}. {_stop_first_remedy(owner)} "
+        f"(if they can share it, annotate it with {STATE_ANNOTATION}: replicated)"
+    )
+
+
+def _stop_first_remedy(owner: Owner) -> str:
+    change = {"Deployment": "use strategy Recreate, or a StatefulSet", "DaemonSet": "set maxSurge to 0"}
+    return f"Stop the old pod first: {change.get(owner.kind, 'use a StatefulSet')}"
 
 
 def unschedulable_surge_pod(owner: Owner, reason: str) -> Cause:
     """Return the cause for a rolling update whose next new pod fits on no node while the old pods run."""
     problem = with_reason("can't be updated: a new pod fits on no node while the old ones run", reason)
+    if owner.workload is not None and data_shared_in_surge(owner.workload):
+        return workload_cause(owner, problem, _stop_first_remedy(owner))  # a terminating pod still has its files open
     return workload_cause(owner, problem, "Let an update stop a pod first: set maxUnavailable to 1")
 
 

@@ -48,6 +48,7 @@ class DaemonSetController(NodeBoundController):
 
 def _surge(simulation: Simulation, owner: Owner, pods: Sequence[SimulatedPod], at_once: int) -> Process:
     simulation.timeline.awaited.add(owner)
+    simulation.timeline.surged.append(owner)
     for start in range(0, len(pods), at_once):
         batch = pods[start : start + at_once]
         new_pods = [simulation.create(pod, next_revision(simulation, pod)) for pod in batch]

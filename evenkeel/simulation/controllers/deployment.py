@@ -74,6 +74,8 @@ def rolling_update(simulation: Simulation, owner: Owner, max_surge: int, max_una
     template = max(owner.pods, key=lambda pod: pod.start_order)
     if not max_unavailable:
         simulation.timeline.awaited.add(owner)
+    if max_surge:
+        simulation.timeline.surged.append(owner)
     if _is_routine(simulation, template, max_surge, max_unavailable):
         return
     revision = next_revision(simulation, template)
@@ -117,6 +119,7 @@ def _is_routine(simulation: Simulation, template: SimulatedPod, max_surge: int, 
 def blue_green_update(simulation: Simulation, owner: Owner) -> Process:
     """Start a complete second set of pods, and delete the old ones when all new ones are available."""
     simulation.timeline.awaited.add(owner)
+    simulation.timeline.surged.append(owner)
     new_pods = [simulation.create(pod, next_revision(simulation, pod)) for pod in owner.pods]
     if not (yield simulation.all_available(new_pods)):
         record_stuck_rollout(simulation, owner)

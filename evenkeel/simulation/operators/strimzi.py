@@ -38,6 +38,18 @@ class Strimzi(IdentityController):
             return None
         return LeaderElection(product, product.default_timeout_s, len(owner.pods))
 
+    def scaling_remedy(self, owner: Owner) -> str:
+        """Source: Strimzi documentation, "Limitations with static controller quorums"."""
+        labels = owner.pods[0].info.labels
+        if labels.get("strimzi.io/controller-role") == "true":
+            return (
+                "Create the cluster with three controllers. Don't scale those of a running one, because Strimzi's "
+                "KRaft quorum is static: move to a new cluster, for example with MirrorMaker 2"
+            )
+        if labels.get("strimzi.io/broker-role") == "true":
+            return "Run three brokers, and then raise the replication factor of the existing topics"
+        return ""
+
 
 class _Nodes(NamedTuple):
     """How many Kafka nodes a cluster has, and how many of them have each role."""

@@ -11,12 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from evenkeel.kube.objects.pod import Container
+from evenkeel.kube.objects.pod import Container, Volume
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.snapshot import Unreadable, cached_per_snapshot
 from evenkeel.snapshot.views.indexes import budget_selects
-from evenkeel.snapshot.views.mounts import host_data_path
+from evenkeel.snapshot.views.mounts import holds_needed_files, host_data_path, node_data_path, writable_mount_paths
 from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.shutdown import container_settings
 from evenkeel.snapshot.views.software import config_map_entries, image_name, program_name
@@ -128,6 +128,11 @@ def state_sign(workload: Workload) -> StateSign | None:
     return max(_state_signs(workload), key=lambda sign: sign.per_pod, default=None)
 
 
+def program_state_sign(workload: Workload) -> StateSign | None:
+    """Return the strongest sign of state in what the workload runs, whatever its volumes, or None if there is none."""
+    return max(_program_signs(workload), key=lambda sign: sign.per_pod, default=None)
+
+
 def unreplicated_state(workloads: Sequence[Workload]) -> str:
     """Return why the pods of these workloads, which serve one Service, may be unrelated copies of a data store.
 
@@ -183,12 +188,16 @@ def may_need_quorum(workload: Workload) -> bool:
 
 
 def data_on_node(workload: Workload) -> str:
-    """Return a hostPath in which each pod seems to keep data of its own, or an empty string."""
+    """Return a hostPath in which each pod seems to have data of its own, or an empty string."""
     sign = state_sign(workload)
     if sign is None or not sign.per_pod:
         return ""
-    written = (volume for _, volume in workload.volumes if _writable_mount_paths(workload, volume.name))
-    return next(filter(None, map(host_data_path, written)), "")
+    needed = (volume for _, volume in workload.volumes if _holds_data(workload, volume))
+    return next(filter(None, map(host_data_path, needed)), "")
+
+
+def _holds_data(workload: Workload, volume: Volume) -> bool:
+    return holds_needed_files(workload, volume) or any(map(_DATA_PATH.search, writable_mount_paths(workload, volume)))
 
 
 def _has_own_volumes(workload: Workload) -> bool:
@@ -199,7 +208,7 @@ def _are_independent_copies(workload: Workload) -> bool:
     return any(_INDEPENDENT_COPIES.fullmatch(image_name(c.image)) for c in (workload.spec.containers or ())[:1])
 
 
-def _state_signs(workload: Workload) -> Iterator[StateSign]:
+def _program_signs(workload: Workload) -> Iterator[StateSign]:
     containers = workload.spec.containers or []
     images = [program_name(container) for container in containers]
     for position, image in enumerate(images):
@@ -207,19 +216,24 @@ def _state_signs(workload: Workload) -> Iterator[StateSign]:
             yield StateSign(f"it runs {image}", position == 0 or _receives_requests(workload, containers[position]))
     if images and _LOCAL_SESSIONS.fullmatch(images[0]):
         yield StateSign(f"it runs {images[0]}", False)
-    shared = list(_shared_storage(workload))
     if containers and not _PROXY.search(images[0]) and not _PROXY.search(workload.name):
-        yield from _guessed_signs(workload, containers[0], has_shared_storage=bool(shared))
+        yield from _guessed_signs(workload, containers[0], has_shared_storage=any(_shared_storage(workload)))
+
+
+def _state_signs(workload: Workload) -> Iterator[StateSign]:
+    yield from _program_signs(workload)
     if isinstance(workload.object, StatefulSet):
         has_claims = workload.object.spec.volume_claim_templates
         per_pod = bool(has_claims) and not _is_set_up_as_peers(workload)
         yield StateSign("each pod has its own volume" if has_claims else "it is a StatefulSet", per_pod)
-    yield from (StateSign(f"it writes to {storage}", False) for storage in shared)
+    yield from (StateSign(f"it writes to {storage}", False) for storage in _shared_storage(workload))
     for _, volume in workload.volumes:
-        for path in _writable_mount_paths(workload, volume.name):
-            if directory := host_data_path(volume):
-                yield StateSign(f"it writes to {directory} on its node", bool(_DATA_PATH.search(path)))
-            elif volume.ephemeral is not None or (volume.empty_dir is not None and _DATA_PATH.search(path)):
+        written = writable_mount_paths(workload, volume)
+        if (directory := node_data_path(workload, volume)) and (written or _holds_data(workload, volume)):
+            verb = "writes to" if written else "reads"
+            yield StateSign(f"it {verb} {directory} on its node", _holds_data(workload, volume))
+        for path in written:
+            if volume.ephemeral is not None or (volume.empty_dir is not None and _DATA_PATH.search(path)):
                 yield StateSign(f"it writes to {path}", False)
 
 
@@ -272,17 +286,12 @@ def _receives_requests(workload: Workload, container: Container) -> bool:
     return any(port.container_port in targets or port.name in targets for port in container.ports or ())
 
 
-def _writable_mount_paths(workload: Workload, volume_name: str) -> list[str]:
-    mounts = (mount for container in workload.spec.running_containers for mount in container.volume_mounts or ())
-    return [mount.mount_path for mount in mounts if mount.name == volume_name and not mount.read_only]
-
-
 def _shared_storage(workload: Workload) -> Iterator[str]:
     """Yield the claims and NFS exports that all pods of the workload write to."""
     for _, volume in workload.volumes:
         claim = volume.persistent_volume_claim
-        if _writable_mount_paths(workload, volume.name):
-            if claim is not None and not claim.read_only:
+        if writable_mount_paths(workload, volume):
+            if claim is not None:
                 yield f"claim {claim.claim_name}"
             elif volume.nfs is not None:
                 yield f"the NFS volume {volume.name}"

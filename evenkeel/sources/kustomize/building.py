@@ -29,7 +29,7 @@ def build(repository: Repository, tree: Tree) -> Rendered:
     for manifest in (manifest for value in values for manifest in plain.manifests_in(value)):
         origin = _take_origin(tree, manifest) or _guess_origin(tree, manifest)
         is_from_chart = any(isinstance(layer, HelmValues) for layer in origin.layers)
-        document = Document(manifest, origin.location, origin.layers)
+        document = Document(manifest, origin.location, origin.layers, origin.duplicate_keys)
         # Hooks are built too, because patches may name them.
         documents += helm.installed([document]) if is_from_chart else [document]
     return Rendered(documents, tree.result.gaps, tree.result.inputs)

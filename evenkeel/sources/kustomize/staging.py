@@ -40,6 +40,7 @@ class Origin:
 
     location: Location
     layers: tuple[HelmValues | Overlay, ...] = ()
+    duplicate_keys: frozenset[tuple[str | int, ...]] = frozenset()
 
 
 @dataclass
@@ -162,7 +163,8 @@ class _Directory:
     def _add_document(self, document: Document) -> str:
         content = sandbox.encode(document.content)
         self.scope.quota.charge(len(content))
-        return self._add(content, self._origin(document.location, document.layers))
+        origin = self._origin(document.location, document.layers)
+        return self._add(content, replace(origin, duplicate_keys=document.duplicate_keys))
 
     def _locate(self, entry: str) -> tuple[Scope, Path]:
         """Return the path of an entry, and the scope for it, which is another one if it was downloaded."""
