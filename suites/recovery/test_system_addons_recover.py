@@ -20,7 +20,7 @@ from evenkeel.clusters.cluster import Cluster
 )
 def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
     """On the worker with the most pods of the monitored application kube-proxy is killed without a grace period, while
-    a pod on that worker resolves a name and calls a Service ten times a second. No target's outage may be longer than
+    a pod on that worker keeps resolving a name and calling a Service. No target's outage may be longer than
     the profile's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
     """
     evaluate(run("kube-proxy-kill"), expect)
@@ -37,7 +37,7 @@ def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
 )
 def test_dns_recovers_after_its_pods_are_killed(run: Run, expect: Expect) -> None:
     """One pod of CoreDNS is killed without a grace period, and in a second experiment all of them, while a pod of the
-    monitored application resolves a name ten times a second. Names must be resolved again, and as many DNS pods as
+    monitored application or a probe pod keeps resolving a name. Names must be resolved again, and as many DNS pods as
     before must be Ready, within the profile's recovery objectives for F-19.
     """
     evaluate(run("coredns-kill", target="one"), expect)
