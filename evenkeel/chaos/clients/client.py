@@ -37,6 +37,7 @@ from evenkeel.safety.run_namespace import NAMESPACE
 from evenkeel.timing.waiting import attempts
 
 RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
+LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them
 PERMISSIONS = (
     *allow("create list deletecollection", "pods", "", NAMESPACE),
     *allow("get", "pods/log", "", NAMESPACE),
@@ -96,7 +97,7 @@ class Client:
         program, pod = helper_pods.render_manifest(
             Path(__file__).with_suffix(".yaml"),
             name=self.pod,
-            labels={RUN_ID_LABEL: self._run, "app.kubernetes.io/managed-by": "evenkeel"},
+            labels={RUN_ID_LABEL: self._run, **LABELS},
             files=files if confidential else files | requests,
             requests_volume={"name": "requests", **source},
             node=self.node,

@@ -5,19 +5,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from evenkeel.chaos.clients import network_policy
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
 from evenkeel.prober.sample import FAILURE_MESSAGES, Recording, Sample
-from evenkeel.safety import run_namespace
 from evenkeel.timing.waiting import attempts
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
 POLL_S = 0.2
 MAX_SAMPLE_AGE_S = 1.0  # an older response does not show the current state
-NETWORK_POLICY_HINT = (
-    "If a NetworkPolicy keeps the probe pods in namespace {} out, let them in; what can't be reached from inside is "
-    "left out by `inside` in the profile"
-)
 
 
 class NotMeasuredError(Exception):
@@ -80,7 +76,7 @@ def _timeout_message(run: ExperimentRun) -> str:
     return (
         f"no baseline: timed out after {TIMEOUT_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
         f"probe; nothing was changed ({'; '.join(details) or 'no probe was sent'})"
-        + (f". {NETWORK_POLICY_HINT.format(run_namespace.namespace(run.context.cluster))}" if unreachable else "")
+        + (f". {network_policy.advice(run.context.cluster)}" if unreachable else "")
     )
 
 
