@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 
 from evenkeel.audit.system import balancers
 from evenkeel.impact.causes.common import cluster_cause
@@ -11,10 +12,11 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import Cause, Effect, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
-from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER, ControlPlane
+from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, SCHEDULER, ControlPlane
 
 ETCD_LEADER_ELECTION_S = 3.0
 """The assumed seconds until etcd has a new leader. Measurements ranged from 0.5 to 3.4 s."""
+MIN_FAULT_TOLERANT_MEMBERS = 3
 
 
 def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Estimate:
@@ -22,7 +24,7 @@ def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Es
 
     Raises:
         NotApplicable: A provider manages the control plane, or the scenario does not affect it.
-        Unreadable: The control plane is not visible.
+        Unreadable: The control plane is not visible, or the answer depends on an external etcd.
 
     Source: Kubernetes documentation, "Operating etcd clusters for Kubernetes".
     """
@@ -30,12 +32,11 @@ def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Es
         raise NotApplicable("control-plane nodes are not spot nodes")
     control_plane = ControlPlane(snapshot, profile)
     servers = [pod for pod in control_plane.pods(API_SERVER) if pod.ready]
-    members = [pod for pod in control_plane.pods(ETCD) if pod.ready] or servers
     zones = _zone_by_node(control_plane, scenario)
     match scenario:
         case Scenario.POD:
             return (
-                full_outage(ETCD_LEADER_ELECTION_S, f"Pod {servers[0].name}", _too_few_etcd_members(1))
+                full_outage(ETCD_LEADER_ELECTION_S, f"Pod {servers[0].name}", _single_api_server())
                 if len(servers) == 1
                 else NO_IMPACT
             )
@@ -45,20 +46,48 @@ def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Es
             return _estimate_load_balancer_failure(snapshot, profile)
         case Scenario.DRAIN:
             return NO_IMPACT  # a drain does not evict static pods
-        case Scenario.ZONE:
-            members_by_domain = Counter(f"Zone {zones.get(pod.spec.node_name, '')}" for pod in members)
-        case _:
-            members_by_domain = Counter(f"Node {pod.spec.node_name}" for pod in members)
-    return worst_estimate(
-        _estimate_etcd_failure(domain, failed_count, len(members)) for domain, failed_count in members_by_domain.items()
-    )
+
+    def domain_of(node: str) -> str:
+        return f"Zone {zones.get(node, '')}" if scenario is Scenario.ZONE else f"Node {node}"
+
+    members = control_plane.etcd_members
+    member_count = len(members.nodes) + len(members.external)
+    estimates = [
+        _estimate_etcd_failure(domain, failed_count, member_count)
+        for domain, failed_count in Counter(map(domain_of, members.nodes)).items()
+    ]
+    server_domains = {domain_of(pod.spec.node_name) for pod in servers}
+    if any(estimate.effect is Effect.STUCK for estimate in estimates):
+        return worst_estimate(estimates)
+    if len(server_domains) == 1:
+        return needs_intervention(server_domains.pop(), _single_api_server())
+    if members.external:
+        estimates.append(_estimate_external_etcd(scenario, members.external, member_count))
+    if not estimates:
+        raise Unreadable("no member of etcd is Ready")
+    return worst_estimate(estimates)
+
+
+def _estimate_external_etcd(scenario: Scenario, hosts: Sequence[str], member_count: int) -> Estimate:
+    """Estimate the failure of one of etcd's own machines. Raise `Unreadable` if it may cost the quorum."""
+    location = f"etcd runs outside the cluster, at {', '.join(hosts)}"
+    if scenario is Scenario.ZONE:
+        raise Unreadable(f"{location}: the zones of its members are not known")
+    if member_count < MIN_FAULT_TOLERANT_MEMBERS:  # one address may also be a load balancer for more members
+        raise Unreadable(f"{location}: it is not known whether it has three members")
+    return _estimate_etcd_failure(f"Machine {hosts[0]}", 1, member_count)
+
+
+def _single_api_server() -> Cause:
+    remedy = "Run three control-plane nodes in three zones"
+    return cluster_cause(API_SERVER, "has no other instance that could take over", remedy, "SYS-01")
 
 
 def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, str]:
-    """Return the zone of each control-plane node. A zone failure is not applicable if there is only one zone."""
-    zones = {node.name: node.zone for node in control_plane.nodes}
-    cluster_zones = {node.zone for node in control_plane.snapshot.list_objects(Node)} - {""}
-    if scenario is Scenario.ZONE and (len(cluster_zones) < 2 or not any(zones.values())):
+    """Return the zone of each node. A zone failure is not applicable if there is only one zone."""
+    has_zone = any(node.zone for node in control_plane.nodes)
+    zones = {node.name: node.zone for node in control_plane.snapshot.list_objects(Node)}
+    if scenario is Scenario.ZONE and (len(set(zones.values()) - {""}) < 2 or not has_zone):
         raise NotApplicable("the cluster has fewer than two zones, or its control plane is in none")
     return zones
 

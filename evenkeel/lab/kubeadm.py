@@ -27,6 +27,8 @@ _SHARED_PKI_FILES = (
     "sa.pub",
     "etcd/ca.crt",
     "etcd/ca.key",
+    "apiserver-etcd-client.crt",  # kubeadm does not issue it for an external etcd
+    "apiserver-etcd-client.key",
 )
 # The lab has no upstream DNS server. With `forward`, a lookup of an unknown name would wait for up to 6 s. `loop` only
 # detects forwarding loops.

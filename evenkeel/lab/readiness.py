@@ -10,7 +10,8 @@ from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.lab.layout import STATIC_PODS, Node
+from evenkeel.lab.layout import Node
+from evenkeel.lab.spec import LabSpec
 from evenkeel.timing.waiting import attempts
 
 _POLL_S = 0.1
@@ -96,11 +97,11 @@ def pods_missing(rest: Rest, namespace: str, selector: str, count: int, since: d
     return [] if ready >= count else [f"{namespace} {selector}: {ready} of {count} pods ready"]
 
 
-def static_pods_missing(rest: Rest, control_planes: Sequence[Node]) -> list[str]:
+def static_pods_missing(rest: Rest, spec: LabSpec) -> list[str]:
     """Return the control-plane static pods that the API does not show as Ready. Kubelets report them with a delay."""
     pods = rest.get(
         "/api/v1/namespaces/kube-system/pods?labelSelector=tier=control-plane&resourceVersion=0", ObjectList[Pod]
     )
     ready = {pod.name for pod in pods.items if pod.ready}
-    expected = [f"{component}-{control_plane.name}" for component in STATIC_PODS for control_plane in control_planes]
+    expected = [f"{component}-{node.name}" for component in spec.static_pods for node in spec.control_planes]
     return [f"pod {name} Ready" for name in expected if name not in ready]

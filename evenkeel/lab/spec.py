@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
-from evenkeel.lab.layout import LabHome, Machine, Node, Topology
+from evenkeel.lab.layout import STATIC_PODS, LabHome, Machine, Node, Topology
 from evenkeel.lab.timings import TIMINGS
 
 _MachineT = TypeVar("_MachineT", bound=Machine)
@@ -25,7 +25,11 @@ class LabSpec:
         self.control_planes = [node for node in self.nodes if node.is_control_plane]
         self.workers = [node for node in self.nodes if not node.is_control_plane]
         self.workload_nodes = self.workers or self.control_planes  # without workers, pods run on the control plane
-        self.etcd_initial_cluster = ",".join(f"{node.name}=https://{node.address}:2380" for node in self.control_planes)
+        external = (1, 2, 3) if topology.external_etcd else ()
+        self.external_etcd = [Machine(home.nodes / f"etcd-{n}", n, f"198.18.0.{n + 4}") for n in external]
+        self.etcd_hosts: Sequence[Machine] = self.external_etcd or self.control_planes
+        self.etcd_initial_cluster = ",".join(f"{host.name}=https://{host.address}:2380" for host in self.etcd_hosts)
+        self.static_pods = [pod for pod in STATIC_PODS if pod != "etcd" or not external]  # of each control-plane node
         # The first load balancer initially holds the virtual IP.
         self.balancers = [Machine(home.balancers / f"lb-{n}", n, f"198.18.0.{n + 1}") for n in (1, 2)]
 

@@ -12,7 +12,7 @@ from evenkeel.artifacts.tools import Progress
 from evenkeel.clusters import addons
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.lab import checkpoint, host, kubeadm, monitoring, readiness
+from evenkeel.lab import checkpoint, external_etcd, host, kubeadm, monitoring, readiness
 from evenkeel.lab import state as states
 from evenkeel.lab.artifacts import Artifacts, requirements
 from evenkeel.lab.layout import LabHome, Node, Topology
@@ -65,7 +65,7 @@ def up(lab: LabHome, topology: Topology, artifacts: Artifacts, progress: Progres
         else:
             _create_cluster(spec, progress)
         states.save(spec, complete=True)
-        if not checkpoint.is_usable(checkpoint_dir):
+        if not checkpoint.is_usable(checkpoint_dir) and not topology.external_etcd:  # it holds only the nodes' disks
             checkpoint.save(spec, checkpoint_dir)
 
 
@@ -112,6 +112,9 @@ def _create_cluster(spec: LabSpec, progress: Progress) -> None:
 
         boots = {node.name: boot for node, boot in run_concurrently(prepare_and_boot, spec.nodes).items()}
     issuer = boots[first.name]
+    if spec.external_etcd:
+        with _timed_step(progress, f"starting {len(spec.external_etcd)} external etcd members"):
+            external_etcd.create(spec)
     with _timed_step(progress, f"creating {len(spec.control_planes)} control-plane node(s)"):
         kubeadm.create_certificates(issuer)
         with _starting_balancers(spec):
@@ -197,7 +200,7 @@ def _workloads_missing(rest: Rest, spec: LabSpec) -> list[str]:
         f"{_WORKLOADS}/reference/deployments/web",
     )
     missing = [problem for path in workloads for problem in readiness.workload_missing(rest, path)]
-    return [*readiness.static_pods_missing(rest, spec.control_planes), *missing]
+    return [*readiness.static_pods_missing(rest, spec), *missing]
 
 
 def _wait_for(progress: Progress, description: str, missing: Callable[[], Sequence[str] | None]) -> None:

@@ -237,8 +237,9 @@ class Autoscaler:
 class Cluster:
     """Everything that a simulation starts from.
 
-    `control_plane` maps each visible component to the nodes of its Ready instances. `unknown_admission` says why it is
-    not known whether a new pod would be admitted and find capacity, and `unknown_nodes` why the nodes are made up.
+    `control_plane` maps each visible component to the nodes of its Ready instances, or to the hosts of an external
+    etcd. `unknown_admission` says why it is not known whether a new pod would be admitted and find capacity, and
+    `unknown_nodes` why the nodes are made up.
     """
 
     state: ClusterState

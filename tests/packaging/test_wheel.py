@@ -138,13 +138,12 @@ def test_wheel_includes_the_lab_data_files(program: Path, project: Path) -> None
 import sys
 from pathlib import Path
 from evenkeel.clusters import addons
-from evenkeel.lab.machines import node
-from evenkeel.lab.network import balancers
+from evenkeel.lab.machines import node, power
 from evenkeel.artifacts import products
 from evenkeel.lab.artifacts.extras import catalogue, envoy
 from evenkeel.load.manifests import manifest
 
-files = [node._BOOT_SCRIPT, balancers._BOOT_SCRIPT, envoy.REQUIREMENTS_LOCK_FILE]
+files = [node._BOOT_SCRIPT, power.APPLIANCE_SCRIPT, envoy.REQUIREMENTS_LOCK_FILE]
 for pattern in ("artifacts/**/go.sum", "artifacts/**/*.go", "lab/**/*.j2", "rehearsal/*.yaml"):
     files += products.GO_MODULES_DIR.parents[1].glob(pattern)
 assert len(files) == 3 + int(sys.argv[1]) and all(Path(file).stat().st_size for file in files), files

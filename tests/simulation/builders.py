@@ -125,13 +125,20 @@ def volume(zone: str = "", mode: str = "ReadWriteOnce") -> list[Manifest]:
 MOUNT = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
 
 
-def control_plane(on: str) -> list[Manifest]:
-    """Return control-plane nodes that also run workloads, each with the static pods of kubeadm."""
+def control_plane(on: str, etcd_hosts: str = "") -> list[Manifest]:
+    """Return control-plane nodes that also run workloads, each with the static pods of kubeadm.
+
+    With `etcd_hosts`, etcd has no pods, and the API servers connect to these hosts.
+    """
+    servers = ",".join(f"https://{host}:2379" for host in etcd_hosts.split())
+    arguments = {"kube-apiserver": [f"--etcd-servers={servers}"]} if servers else {}
+    components = (*(() if servers else ("etcd",)), "kube-apiserver", "kube-controller-manager", "kube-scheduler")
     objects = nodes(on, labels={"node-role.kubernetes.io/control-plane": ""})
     for host in list(objects):
         host_name = host["metadata"]["name"]
-        for component in ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"):
-            containers = [{"name": component, "image": f"registry.example/{component}:1", "command": [component]}]
+        for component in components:
+            command = [component, *arguments.get(component, ())]
+            containers = [{"name": component, "image": f"registry.example/{component}:1", "command": command}]
             [pod] = owned_pods(component, host_name, host, {"containers": containers})
             pod["metadata"] |= {
                 "name": f"{component}-{host_name}",

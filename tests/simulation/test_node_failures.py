@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel.result.matrix import Scenario
 from tests.impact.clusters import Manifest, estimate_matrix, shop_object
 from tests.simulation.builders import (
     AUTOSCALER,
@@ -100,6 +101,31 @@ def test_nothing_is_replaced_without_a_quorum_of_etcd(members: str, expected: st
     assert state(cell_of(matrix, "zone")) == expected
     for name in ("API", "Controllers"):
         assert (state(cell_of(matrix, "zone", name)) == "stuck") is (expected == "stuck")
+
+
+@pytest.mark.parametrize(
+    ("servers", "etcd_hosts", "node", "zone"),
+    [
+        ("a1 b1 c1", "10.9.0.1 10.9.0.2 10.9.0.3", "out", "unknown"),
+        ("a1 b1", "10.9.0.1 10.9.0.2 10.9.0.3", "out", "unknown"),  # two API servers need no majority
+        ("a1 b1 c1", "etcd.example", "unknown", "unknown"),
+        ("a1", "10.9.0.1 10.9.0.2 10.9.0.3", "stuck", "stuck"),
+        ("a1 b1 c1", "127.0.0.1", "out", "out"),
+        ("a1 b1 c1", "a1", "stuck", "stuck"),
+        ("a1 b1 c1", "a1 a9 b9", "out", "stuck"),
+    ],
+)
+def test_etcd_without_pods_is_where_the_api_servers_connect_to_it(
+    servers: str, etcd_hosts: str, node: str, zone: str
+) -> None:
+    matrix = estimate_matrix(*control_plane(servers, etcd_hosts), *nodes("a9 b9"), *app("web", "a9", DEFAULT))
+    assert state(cell_of(matrix, Scenario.CONTROL_PLANE, "API")) == node
+    assert state(cell_of(matrix, "zone", "API")) == zone
+
+
+def test_nothing_is_replaced_when_a_zone_takes_the_quorum_of_an_etcd_without_pods() -> None:
+    objects = [*control_plane("a1 b1 c1", "a1 a9 b9"), *nodes("a9 b9"), *app("web", "a9", DEFAULT)]
+    assert outcome("zone", *objects) == "stuck"
 
 
 def test_without_a_control_plane_the_pods_of_a_failed_node_keep_getting_requests() -> None:

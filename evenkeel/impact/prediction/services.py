@@ -77,7 +77,7 @@ def control_plane_impacts(
         if component in (ETCD, API_SERVER):
             yield _impact("API", cells.worst_of(scenario, "api-write", NAMESPACE, [lost]), shared=True)
         yield _impact("Controllers", cells.worst_of(scenario, "takeover", NAMESPACE, [lost]), shared=True)
-    members = cluster.control_plane.get(ETCD) or cluster.control_plane.get(API_SERVER, ())
+    members = cluster.control_plane.get(ETCD, ())
     if component not in (ETCD, API_SERVER) and any(node in failed_nodes for node in members):
         cause = common.cluster_cause(ETCD, "accepts no writes while it elects a leader, if the leader is lost")
         election = replace(full_outage(ETCD_LEADER_ELECTION_S, "", cause), possible=True)

@@ -11,6 +11,7 @@ from evenkeel.simulation.model import Cluster, SimulatedPod
 from evenkeel.simulation.registry import controller_for
 from evenkeel.simulation.timeline import Timeline
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.snapshot.views.control_plane import ETCD
 
 
 def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
@@ -33,6 +34,9 @@ def hidden_control_plane(scenario: Scenario, nodes: Sequence[NodeInfo], cluster:
     may_be_hit = scenario is Scenario.ZONE or any(node.node.control_plane for node in nodes)
     if may_be_hit and scenario is not Scenario.DRAIN and not cluster.control_plane:
         yield "the control plane is not visible and may fail too; if a provider runs it, use --profile managed"
+    external = [host for host in cluster.control_plane.get(ETCD, ()) if host not in cluster.state.nodes]
+    if scenario is Scenario.ZONE and external:
+        yield f"etcd runs outside the cluster, at {', '.join(external)}, and may lose its quorum with this zone"
 
 
 def unmodelled_workloads(timeline: Timeline, pods: Iterable[SimulatedPod]) -> Iterator[str]:

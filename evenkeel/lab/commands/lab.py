@@ -45,6 +45,9 @@ def up(
         str,
         typer.Option(help="fast: outages under 5 s; default: Kubernetes' defaults.", callback=one_of(*TIMINGS)),
     ] = "fast",
+    external_etcd: Annotated[
+        bool, typer.Option("--external-etcd", help="Run etcd on three machines that are not nodes.")
+    ] = False,
     cold: Annotated[bool, typer.Option("--cold", help="Build a new cluster, don't restore a checkpoint.")] = False,
 ) -> None:
     """Start the lab: Ready nodes, CoreDNS, metrics-server, Prometheus and the reference application.
@@ -57,7 +60,9 @@ def up(
     home = state.home()
     with exit_on_error(ClusterError, code=EXIT_FAILED), exit_on_error(ArtifactError):
         artifacts = prepare(print_stderr)
-        topology = Topology(control_planes=control_planes, workers=workers, timings=timings)
+        topology = Topology(
+            control_planes=control_planes, workers=workers, timings=timings, external_etcd=external_etcd
+        )
         start.up(home, topology, artifacts, print_stderr, cold=cold)
     print_stderr(
         f"the lab is up after {time.monotonic() - started_at:.1f} s: "

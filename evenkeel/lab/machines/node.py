@@ -13,7 +13,7 @@ from evenkeel.clusters.cluster import ClusterError, CommandResult
 from evenkeel.clusters.nodes import program
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import templates
-from evenkeel.lab.layout import SERVICE_SUBNET, STATIC_PODS, Node
+from evenkeel.lab.layout import SERVICE_SUBNET, Node
 from evenkeel.lab.machines import power
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.machines.processes import require_success, run_on_host
@@ -41,7 +41,7 @@ def prepare(spec: LabSpec, node: Node, *, joins_etcd: bool = False) -> None:
     templates.write("node", node.root, spec=spec, node=node, joins_etcd=joins_etcd)
     if spec.timings.startup_period_s:
         (node.kubernetes / "patches").mkdir()
-        for pod in STATIC_PODS:
+        for pod in spec.static_pods:
             patch = templates.text("static-pod.yaml", pod=pod, period=spec.timings.startup_period_s)
             (node.kubernetes / "patches" / f"{pod}.yaml").write_text(patch)
 

@@ -19,6 +19,7 @@ from evenkeel.lab.layout import FABRIC_PREFIX, Machine
 from evenkeel.lab.machines import cgroups, fabric
 from evenkeel.lab.machines.processes import Process, run_on_host, spawn, wait_for_exit, wait_for_file
 
+APPLIANCE_SCRIPT = Path(__file__).with_name("appliance.sh")  # boots a machine that is not a Kubernetes node
 _BOOT_TIMEOUT_S = 20.0
 _POWER_CUT_FILE = "cut"  # a file with the id of the boot whose power has been cut
 

@@ -17,8 +17,6 @@ from evenkeel.lab.layout import VIRTUAL_IP, Machine
 from evenkeel.lab.machines import power
 from evenkeel.lab.spec import LabSpec
 
-_BOOT_SCRIPT = Path(__file__).with_name("balancer.sh")
-
 
 def write_config(spec: LabSpec, balancer: Machine) -> None:
     """Write a load balancer's configuration, and copy the API servers' CA certificate, which must already exist.
@@ -38,7 +36,7 @@ def start(spec: LabSpec, balancer: Machine) -> None:
         "SERVICES": str(balancer.root / "services"),
     }
     services = [_service_path(balancer, name) for name in ("haproxy", "keepalived")]
-    boot = power.switch_on(balancer, _BOOT_SCRIPT, environment, services)
+    boot = power.switch_on(balancer, power.APPLIANCE_SCRIPT, environment, services)
     for service in services:
         power.control_service(spec.artifacts, boot, "start", service)
 

@@ -221,14 +221,11 @@ def _intercepts(webhook: Webhook, operation: str, group: str, resource: str) -> 
 def _control_plane(snapshot: Snapshot, profile: Profile) -> dict[str, list[str]]:
     """Return the nodes of the Ready instances of each component that the replacement of pods depends on."""
     view = control_plane.ControlPlane(snapshot, profile)
-    components = (
-        control_plane.ETCD,
-        control_plane.API_SERVER,
-        control_plane.CONTROLLER_MANAGER,
-        control_plane.SCHEDULER,
-    )
+    components = (control_plane.API_SERVER, control_plane.CONTROLLER_MANAGER, control_plane.SCHEDULER)
     with suppress(Unreadable, NotApplicable):
-        return {name: [pod.spec.node_name for pod in view.pods(name) if pod.ready] for name in components}
+        nodes = {name: [pod.spec.node_name for pod in view.pods(name) if pod.ready] for name in components}
+        etcd = view.etcd_members
+        return {control_plane.ETCD: [*etcd.nodes, *etcd.external], **nodes}
     with suppress(Unreadable, NotApplicable):  # such as k3s, whose components are not pods and whose etcd is stacked
         return {control_plane.ETCD: [node.name for node in view.nodes if node.ready]}
     return {}

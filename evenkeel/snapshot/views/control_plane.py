@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -80,6 +81,13 @@ def _pods_by_component(snapshot: Snapshot) -> dict[str, list[Pod]]:
     return dict(pods)
 
 
+class EtcdMembers(NamedTuple):
+    """The names of the nodes that run a member of etcd, and the hosts of the endpoints that are not nodes."""
+
+    nodes: list[str]
+    external: list[str]
+
+
 class ControlPlane(View):
     """A view of the control plane's nodes and pods.
 
@@ -126,6 +134,31 @@ class ControlPlane(View):
                 "if a provider runs them, use --profile managed"
             )
         return by_component.get(component, ())
+
+    @property
+    def etcd_members(self) -> EtcdMembers:
+        """Where etcd runs: on the nodes of its Ready pods or, without pods, wherever the API servers connect to it.
+
+        An API server without `--etcd-servers` is assumed to have a member on its own node.
+
+        Source: Kubernetes documentation, "Options for Highly Available Topology".
+        """
+        if self.pods(ETCD):
+            return EtcdMembers([pod.spec.node_name for pod in self.pods(ETCD) if pod.ready], [])
+        nodes = self.snapshot.list_objects(Node)
+        node_by_host = {host: node.name for node in nodes for host in (node.name, *node.addresses)}
+        on_nodes = set()
+        external = set()
+        for pod in self.pods(API_SERVER):
+            for host in [host_of(url) for url in flag_values(pod, "etcd-servers")] or LOOPBACK_HOSTS:
+                if host in LOOPBACK_HOSTS:
+                    on_nodes.add(pod.spec.node_name)
+                elif host in node_by_host:
+                    on_nodes.add(node_by_host[host])
+                else:
+                    external.add(host)
+        not_ready = {node.name for node in nodes if not node.ready}
+        return EtcdMembers(sorted(on_nodes - not_ready), sorted(external))
 
     @property
     def has_stacked_etcd(self) -> bool:
