@@ -12,7 +12,7 @@ import msgspec
 
 from evenkeel.kube import decode, kinds
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.replication import STATE_ANNOTATION
@@ -64,8 +64,9 @@ class Recording(msgspec.Struct, kw_only=True):
         for manifest in self.objects:
             if kind := kinds.by_api(manifest["apiVersion"], manifest["kind"]):
                 objects[kind.model].append(decode.from_dict(kind, manifest))
-        for stateful_set in objects.get(StatefulSet, ()):  # fake pods hold no data: any Ready one counts as serving
-            stateful_set.metadata.annotations = stateful_set.annotations | {STATE_ANNOTATION: "none"}
+        # Fake pods hold no data: any Ready one counts as serving, and two of them can share a volume.
+        for workload in (*objects.get(StatefulSet, ()), *objects.get(Deployment, ())):
+            workload.metadata.annotations = workload.annotations | {STATE_ANNOTATION: "none"}
         return Snapshot(dict(objects), source="saved", taken=self.taken, cluster={"version": self.kubernetes_version})
 
     def cells(self) -> list[tuple[str, Scenario]]:

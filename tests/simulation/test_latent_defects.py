@@ -222,7 +222,8 @@ def test_cloudnative_pg_fails_over_only_once_its_operator_is_back() -> None:
     objects = [*NODES, database, primary, replica, service("db", {"app": "db", "role": "primary"})]
     manager = {"containers": [container() | {"image": "registry.example/cloudnative-pg:1"}]}
     beside_it, elsewhere = (estimate("node", *objects, *app("operator", on, manager), name="db") for on in ("a1", "c1"))
-    assert (elsewhere.seconds, beside_it.seconds) == (60, 60 + STARTUP_S + 1)
+    failover_s = 50 + 15 + 10  # the node's grace period, the primary's Lease, and the promotion
+    assert (elsewhere.seconds, beside_it.seconds) == (failover_s, failover_s + STARTUP_S + 1)
     assert not elsewhere.exceeds_limit, "nothing makes this failover faster"
 
 

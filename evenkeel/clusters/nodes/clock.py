@@ -38,7 +38,8 @@ write() {
       fi
     done 2> /dev/null
     [ -n "$inside" ] || break
-    sleep 0.001
+    # On a busy node, a process that is stopped again after a millisecond may not have run at all.
+    if [ $tries -lt 100 ]; then sleep 0.001; else sleep 0.02; fi
     tries=$((tries + 1))
     if [ $tries = 300 ]; then echo "process $pid was reading its clock at every attempt to change it" >&2; exit 1; fi
   done
