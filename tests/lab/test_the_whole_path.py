@@ -87,12 +87,13 @@ def test_lab_passes_the_basic_controls(run: dict[str, Any], control: str) -> Non
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_the_fault_is_proven_healed_and_measured(run: dict[str, Any], fault: str) -> None:
+def test_the_fault_is_proven_healed_and_measured(lab: Lab, run: dict[str, Any], fault: str) -> None:
     experiment = next(e for e in run["experiments"] if e["fault"] == fault)
     assert experiment["proof"]["proven"], experiment["reason"]
     assert experiment["verdict"] in ("pass", "fail") or is_only_late_on_a_starved_host(experiment), experiment["reason"]
     assert experiment["injected"] < experiment["healed"] <= experiment["healthy"]
-    assert all(t["requests"] > 100 for t in experiment["targets"])
+    writes_in_ten_seconds = 10 / (2 * lab.api_probe_interval_s)  # writes are the least frequent probe
+    assert all(t["requests"] > writes_in_ten_seconds for t in experiment["targets"])
 
 
 @pytest.mark.parametrize("fault", FAULTS)
