@@ -8,6 +8,7 @@ SHELL := /bin/bash
 # lab (the default), or kubeconfig: the read-only part on the cluster of CONTEXT in KUBECONFIG.
 CLUSTER ?=
 CONTEXT ?=
+PART ?=
 ARGS ?=
 
 VENV := .venv
@@ -38,7 +39,8 @@ help:
 	'              tests that break a kind cluster: the one of your current context, or one made for them' \
 	'make test-pythons' \
 	'              experiments and the safety tests on Python 3.12 to 3.14 of conda-forge (needs micromamba)' \
-	'make nightly  the long tests on the lab that make test leaves out: load, and recoveries that must fail' \
+	'make nightly [PART=NAME]' \
+	'              the long tests that make test leaves out (hours); CONTRIBUTING.md lists the parts' \
 	'make setup    prepare everything, run nothing; the program is then .venv/bin/evenkeel' \
 	'make lint     ruff, mypy, and the layers of the architecture' \
 	'make clean    remove .venv and what tools left here; with CACHE=1 also the lab, if one is up, and what was built' \
@@ -149,7 +151,7 @@ test-pythons: $(READY) prober
 
 # What takes long on the lab, or needs a machine that does nothing else: load tests, and recoveries that must fail.
 nightly: setup
-	$(PYTHON_HERE) -m pytest tests -m nightly $(ARGS)
+	$(PYTHON_HERE) -m pytest tests -m "nightly$(if $(PART),(part='$(PART)'))" $(ARGS)
 
 # The lab belongs to the machine and may be in use from another checkout: it is taken down only with the cache it
 # stands on, and only when it stands on this one (`lab down` ends any lab of the machine).

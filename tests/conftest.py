@@ -25,6 +25,9 @@ settings.load_profile("shared-machine")
 NEVER_RERUN = re.compile(r"^safety/|rollback|roll(ed|s)?_back|watchdog|(?<![a-z])heal(s|ed|ing)?(?![a-z])")
 """The ids of rollback and watchdog tests. CPU contention exposes real races in them, so a failure always counts."""
 
+NIGHTLY_PARTS = ("standalone", "faults", "dependencies", "prove", "load", "stateful", "platform", "controls")
+"""What `make nightly PART=NAME` selects. CONTRIBUTING.md describes each."""
+
 meter = cpu_contention.Meter()
 
 
@@ -50,6 +53,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             raise pytest.UsageError(f"{item.nodeid}: use `rerun_if_cpu_starved(reason=...)` instead of `flaky`")
         if item.get_closest_marker("rerun_if_cpu_starved"):
             _allow_rerun(item)
+        if (nightly := item.get_closest_marker("nightly")) and nightly.kwargs.get("part") not in NIGHTLY_PARTS:
+            raise pytest.UsageError(f"{item.nodeid}: give `nightly` a part, one of {', '.join(NIGHTLY_PARTS)}")
 
 
 def _allow_rerun(item: pytest.Item) -> None:

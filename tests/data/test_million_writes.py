@@ -16,7 +16,7 @@ from tests.data.servers import TIMEOUT_S, Server
 
 client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.nightly(part="standalone")
 
 WRITES = 1_000_000
 FAILOVERS = 3

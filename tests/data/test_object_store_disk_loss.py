@@ -14,7 +14,7 @@ from tests.data import object_store
 from tests.data.checking import check, wait_for_writes
 from tests.data.object_store import ONE_COPY, TWO_COPIES
 
-pytestmark = pytest.mark.nightly  # a minute, most of which the store needs to learn of the loss
+pytestmark = pytest.mark.nightly(part="standalone")  # the store needs most of a minute to notice the loss
 
 
 def check_across_disk_loss(

@@ -16,7 +16,7 @@ from tests.data.checking import check, wait_for_writes
 from tests.data.servers import RabbitMQ
 
 pytest.importorskip("amqp", reason="amqp is not installed: the extra `rabbitmq`")
-pytestmark = pytest.mark.nightly  # Erlang starts slowly
+pytestmark = pytest.mark.nightly(part="standalone")  # Erlang starts slowly
 
 WRITES_BEFORE_KILL = 300
 """Writes that take 3 s. Erlang buffers its log for 2 s, so a broker that is killed sooner loses its new queue."""

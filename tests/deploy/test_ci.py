@@ -80,7 +80,7 @@ def pod_specs(part: Any) -> list[dict[str, Any]]:
     return []
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(part="standalone")
 def test_github_action_audits_annotates_and_reports(tmp_path: Path) -> None:
     """Run the action's script with GitHub's options for `shell: bash`, without a runner. It installs from PyPI."""
     checkout = tmp_path / "checkout"

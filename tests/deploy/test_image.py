@@ -25,7 +25,7 @@ from evenkeel.lab.artifacts.extras.extra import archive
 
 ROOT = Path(__file__).parents[2]
 pytestmark = [
-    pytest.mark.nightly,  # the image is rebuilt whenever a file of Evenkeel has changed
+    pytest.mark.nightly(part="standalone"),  # the image is rebuilt whenever a file of Evenkeel has changed
     pytest.mark.skipif(sys.platform != "linux" or os.geteuid() != 0, reason="runc makes namespaces, as root on Linux"),
 ]
 ID_MAPPING = {"containerID": 0, "hostID": 100_000, "size": 65_536}

@@ -15,7 +15,7 @@ from evenkeel.lab.systems.alertmanager import leader
 from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 
 PEER_TIMEOUT_S = 5.0  # `--cluster.peer-timeout` in alertmanager.yaml
 NOTIFIED_S = 60.0

@@ -22,7 +22,7 @@ from evenkeel.lab.systems.second_cluster import NAME as SECOND
 from tests.lab.example import continuous_requests, kubectl, running, status
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "delivery" / "orders.yaml"
 SETTINGS = EXAMPLE.with_name("settings.yaml")

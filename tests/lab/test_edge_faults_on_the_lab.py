@@ -22,7 +22,7 @@ from evenkeel.lab.systems import deploy, store, store_fixed
 from evenkeel.safety.journal import Journal
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 WEAK_EDGES = ("store/checkout=tax", "store/frontend=recommendations", "store/cart=sessions")
 CURL_TIMEOUT_S = 8

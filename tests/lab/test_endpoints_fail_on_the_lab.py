@@ -14,7 +14,7 @@ from tests.lab.fragile_apps import FragileApp, deployed
 from tests.lab.recovery_controls import evaluate_recovery
 from tests.recovery.seen_failing import reasons, seen_failing
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 
 
 def failing(lab: Lab, folder: Path, **app: str) -> tuple[Outcome, list[Result]]:

@@ -17,7 +17,7 @@ from evenkeel.result import model
 from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.timing.waiting import attempts
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 TOPOLOGY = Topology(control_planes=2, workers=2, external_etcd=True)
 RECOVERY_TIMEOUT_S = 60.0

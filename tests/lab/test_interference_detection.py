@@ -26,7 +26,7 @@ from evenkeel.safety.run_namespace import NAMESPACE
 from tests.recovery import seen_failing as seen
 from tests.recovery.seen_failing import reasons, seen_failing
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 LEASE = f"{LEASES}/kube-controller-manager"

@@ -13,7 +13,7 @@ from evenkeel.load import runner
 from evenkeel.result.loads import Load as Result
 from evenkeel.result.loads import LoadMetric
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 
 
 def run_load_scenario(lab: Lab, folder: Path, name: str, variant: str = "") -> Result:

@@ -18,7 +18,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy" / "locust"
 NAMESPACE = "loadtest"

@@ -15,7 +15,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 
 LINES = 600
 LOGGED_S = 60

@@ -21,7 +21,7 @@ from evenkeel.timing.waiting import attempts
 from tests.lab.example import continuous_requests, running, status
 from tests.lab.situations.mutations import rewritten
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "mesh" / "shop.yaml"
 NODE_PORT = 30111

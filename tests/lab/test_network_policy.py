@@ -18,7 +18,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import FABRIC_ADDRESS
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 POLICY = "/apis/networking.k8s.io/v1/namespaces/reference/networkpolicies/web"
 MERGE_PATCH = "application/merge-patch+json"

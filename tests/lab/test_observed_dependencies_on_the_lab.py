@@ -12,7 +12,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 CALLS = {
     "frontend": ("catalog", "recommendations"),

@@ -58,7 +58,7 @@ def contents(lab: Lab) -> list[str]:
     [
         "pod-kill",
         *(
-            pytest.param(name, marks=pytest.mark.nightly)
+            pytest.param(name, marks=pytest.mark.nightly(part="faults"))
             for name in ("rolling-update", "node-pods-kill", "surplus-pod")
         ),
     ],

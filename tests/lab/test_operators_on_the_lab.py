@@ -16,7 +16,7 @@ from evenkeel.lab.systems.catalogue import find
 from evenkeel.result import model
 from tests.lab.example import kubectl
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
 PROFILE = """
 extends: lab

@@ -17,7 +17,7 @@ from evenkeel.result import model
 from evenkeel.result.plan import WeaknessKind
 from tests.lab.example import kubectl
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
 
 TIME_S = 1800
 PLANTED = {

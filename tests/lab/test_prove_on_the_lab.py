@@ -15,7 +15,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]  # an estimate for a cluster that has the processors it needs
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 
 def test_measured_pod_failure_matches_the_estimate(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

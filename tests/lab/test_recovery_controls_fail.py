@@ -17,7 +17,7 @@ from tests.recovery import seen_failing as seen
 from tests.recovery.broken import applications
 from tests.recovery.seen_failing import reasons, seen_failing
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 BEYOND = str(Path(seen.__file__).with_name("beyond.yaml"))
 

@@ -18,7 +18,7 @@ from evenkeel.result.matrix import Effect, Matrix, Scenario
 from tests.lab.reference_systems import installed_system
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 CHANNELS = ("/default", "/keepalive")
 STOP_AFTER_S = 20.0  # a channel without keepalive would fail for minutes

@@ -30,7 +30,7 @@ from tests.lab.example import continuous_requests, status
 from tests.lab.killing import steady
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
 GATEWAY = 30118  # node port
 READY_S = 60.0

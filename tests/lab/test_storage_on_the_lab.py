@@ -13,7 +13,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab.example import kubectl
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
 PROVISIONER = ("--namespace=local-path-storage", "deployment/local-path-provisioner")
 PROVISIONING_TIMEOUT_S = 60.0

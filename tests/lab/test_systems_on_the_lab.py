@@ -26,7 +26,7 @@ from tests.lab.recovery_controls import evaluate_recovery
 from tests.lab.reference_systems import installed_system
 from tests.recovery.seen_failing import reasons, seen_failing
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
 
 def broken(lab: Lab, name: str, folder: Path, control: str = "REC-27") -> tuple[Outcome, list[Result]]:

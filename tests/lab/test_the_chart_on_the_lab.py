@@ -18,7 +18,7 @@ from tests.deploy import helm
 from tests.lab import condition
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 NAMESPACE = "nightly-audit"
 

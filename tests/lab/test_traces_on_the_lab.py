@@ -16,7 +16,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 
 INGESTION_TIMEOUT_S = 60.0
 EVERY_S = 0.1

@@ -25,7 +25,7 @@ def run_checked(*command: str | Path) -> None:
     assert process.returncode == 0, process.stdout + process.stderr
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(part="standalone")
 @pytest.mark.parametrize("version", ["3.12", "3.13", "3.14"])
 def test_faults_run_on_conda_forges_python(version: str, tmp_path: Path) -> None:
     if not shutil.which("micromamba"):

@@ -101,7 +101,7 @@ def test_load_process_group_is_terminated() -> None:
     assert process.returncode == 0, process.stderr
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(part="standalone")
 @pytest.mark.parametrize(
     "tests", ["safety", "prober/test_prober.py", "load/test_traffic.py", "chaos/test_data_during_a_fault.py"]
 )

@@ -118,7 +118,7 @@ def test_random_process_failures_cause_no_false_pass_or_leftover(
     assert_invariants(quick, experiment, outage_s, disruptions)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(part="standalone")
 @with_examples(60, randomize=True)
 def test_many_random_process_failures_cause_no_false_pass_or_leftover(
     quick: Path, experiment: str, outage_s: float, disruptions: list[Disruption]

@@ -15,7 +15,7 @@ from tests.data import servers
 from tests.data.checking import check, wait_for_writes
 from tests.data.kafka.servers import Brokers
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.nightly(part="standalone")
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed: the extra `kafka`")
 
 

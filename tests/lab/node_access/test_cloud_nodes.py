@@ -32,7 +32,7 @@ from tests.lab import killing
 from tests.lab.node_access.power_commands import examples
 from tests.lab.node_access.test_nodes_by_ssh import context
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 # These tests are about nodes, not about seconds: the AWS CLI shares the lab's processors, and the pods of a deleted
 # Node wait for the pod garbage collector.

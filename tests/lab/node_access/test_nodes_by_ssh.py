@@ -18,7 +18,7 @@ from evenkeel.profile import load
 from tests.lab import condition, killing
 from tests.lab.node_access import power_commands, ssh
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 FAULTS = (
     *("kubelet-stop:kubelet", "kubelet-stop:runtime", "partition:worker", "partition:leader", "bad-link:loss"),

@@ -15,7 +15,7 @@ from evenkeel.lab.lab import Lab
 from tests import programs
 from tests.lab.node_access import power_commands
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ from tests.lab.reference_systems import installed_system
 from tests.lab.situations.auditor import PAUSE_S, Auditor
 from tests.lab.situations.systems import MISCONFIGURATIONS, Misconfiguration
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="controls")]
 
 DETECTION_TIMEOUT_S = 90.0
 EXAMPLES = {"istio": (mesh.EXAMPLE, mesh.missing), "argocd": (delivery.EXAMPLE, delivery.delivery_problems)}
