@@ -118,9 +118,14 @@ class Cluster(ABC):
     identity: str = ""  # distinguishes it from a later cluster of the same name; empty if unknown
     disposable: bool = False  # created for testing, so it may be disrupted without naming its context
     tls_curve: str = ""  # the elliptic curve for TLS handshakes of API probes; empty for the default
-    api_probe_interval_s: float = 0.05  # between reads of the API; writes and proxied requests are half as frequent
+    api_probe_interval_s: float = 0.05  # between reads of the API
     confined_to: str = ""  # the only namespace that this run reads and changes; empty: the whole cluster
     dry_run: bool = False  # if set, operations that must change something in order to read are refused
+
+    @property
+    def costly_probe_interval_s(self) -> float:
+        """The seconds between probes that cost the control plane more than a read: writes and proxied requests."""
+        return 2 * self.api_probe_interval_s
 
     @property
     def capabilities(self) -> frozenset[Capability]:

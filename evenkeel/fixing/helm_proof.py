@@ -257,7 +257,7 @@ def _contents(documents: _Documents) -> _Objects:
 
 
 def _without(value: Any, path: FieldPath, removed: Collection[FieldPath]) -> Any:
-    """Return `value`, which is at `path` of an object, without the keys at the paths `removed` of that object."""
+    """Return a copy of `value` without the `removed` fields. Paths start at the object, which has `value` at `path`."""
     if isinstance(value, dict):
         return {k: _without(v, (*path, k), removed) for k, v in value.items() if (*path, k) not in removed}
     if isinstance(value, list):

@@ -231,7 +231,7 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
     for owner in owners:
         reason = ""
         if owner in timeline.unknown_operators:
-            reason = f"{timeline.unknown_operators[owner]} manages its pods, and its operator is not modelled"
+            reason = timeline.unknown_operators[owner]
         elif owner.unmodelled and (estimate is NO_IMPACT or _is_unschedulable(owner, timeline)):
             reason = f"{owner.reference}: {owner.unmodelled}"
         elif estimate is NO_IMPACT and owner in timeline.awaited:

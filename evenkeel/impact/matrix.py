@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
 
+from evenkeel.dependencies.detections import Gap, gap_sentences
 from evenkeel.dependencies.graph import build_graph
 from evenkeel.impact import adjustments, control_plane, dns, open_connections
 from evenkeel.impact.cells import CellBuilder
@@ -26,6 +27,7 @@ from evenkeel.simulation.build.custom_resources import is_placeholder, stands_fo
 from evenkeel.simulation.build.inferred_workloads import NO_SERVICES, with_inferred_workloads
 from evenkeel.simulation.build.synthetic import desired_replicas
 from evenkeel.simulation.model import Backend, Cluster
+from evenkeel.simulation.registry import controller_for
 from evenkeel.simulation.timings import NODE_DELETION_S, NODE_PROVISIONING_S
 from evenkeel.snapshot import gc_pause
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
@@ -107,6 +109,8 @@ def assumptions(cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
         yield f"{cluster.autoscaler.name} can get a new node in {NODE_PROVISIONING_S:g} s"
     if any(map(cloud.is_cloud_instance, cluster.state.nodes.values())):
         yield f"the cloud deletes a failed node after {NODE_DELETION_S:g} s"
+    by_owner = {each.reference: controller_for(each).assumption(each) for each in cluster.owners if each.operator}
+    yield from gap_sentences(Gap(assumption, name) for name, assumption in by_owner.items() if assumption)
 
 
 class _RowBuilder:

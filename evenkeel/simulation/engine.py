@@ -68,6 +68,10 @@ class Controller:
         """Return how to give the owner more members safely, as sentences, or "" if this controller does not know."""
         return ""
 
+    def assumption(self, owner: Owner) -> str:
+        """Return what the estimates for the owner take for granted and no object shows, or "" if there is nothing."""
+        return ""
+
     def synchronous_standbys(self, owner: Owner) -> tuple[SimulatedPod | None, int]:
         """Return the primary among the owner's pods, and how many of the others must acknowledge each write."""
         return None, 0
@@ -127,7 +131,8 @@ class Simulation(PodTracker):
     def note(self, obstacle: Obstacle) -> None:
         """Record what holds up a pod."""
         if obstacle.kind is ObstacleKind.UNKNOWN_OPERATOR:
-            self.timeline.unknown_operators[obstacle.pod.owner] = obstacle.subject
+            reason = obstacle.detail or f"{obstacle.subject} manages its pods, and its operator is not modelled"
+            self.timeline.unknown_operators[obstacle.pod.owner] = reason
         else:
             self.timeline.obstacles[obstacle.pod.owner] = obstacle
 

@@ -86,6 +86,6 @@ class Timeline:
     awaited: set[Owner] = field(default_factory=set)
     surged: list[Owner] = field(default_factory=list)
     preemptors: dict[Owner, Owner] = field(default_factory=dict)  # by the owner of the victim
-    unknown_operators: dict[Owner, str] = field(default_factory=dict)  # whose reaction is not modelled
+    unknown_operators: dict[Owner, str] = field(default_factory=dict)  # why their reaction is not known
     added_nodes: list[str] = field(default_factory=list)
     contested: bool = False

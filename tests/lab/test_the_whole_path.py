@@ -92,7 +92,7 @@ def test_the_fault_is_proven_healed_and_measured(lab: Lab, run: dict[str, Any], 
     assert experiment["proof"]["proven"], experiment["reason"]
     assert experiment["verdict"] in ("pass", "fail") or is_only_late_on_a_starved_host(experiment), experiment["reason"]
     assert experiment["injected"] < experiment["healed"] <= experiment["healthy"]
-    writes_in_ten_seconds = 10 / (2 * lab.api_probe_interval_s)  # writes are the least frequent probe
+    writes_in_ten_seconds = 10 / lab.costly_probe_interval_s  # writes are the least frequent probe
     assert all(t["requests"] > writes_in_ten_seconds for t in experiment["targets"])
 
 

@@ -257,3 +257,15 @@ def test_other_custom_resources_in_manifests_are_unknown_and_so_are_their_caller
 
 def test_a_delivery_resource_has_no_row() -> None:
     assert not estimate_matrix(shop_object("Application", "web", "argoproj.io/v1alpha1"), live=False).rows
+
+
+@pytest.mark.parametrize(("spec", "is_named"), [({}, True), ({"smartShutdownTimeout": 5}, False)])
+def test_the_matrix_says_that_open_connections_delay_the_shutdown_of_a_primary(spec: Manifest, is_named: bool) -> None:
+    matrix = estimate_matrix(*running_postgres("a1 b1", **spec))
+    assert ("180 s more (smartShutdownTimeout): Cluster shop/db" in str(matrix.assumed_defaults)) == is_named
+
+
+@pytest.mark.parametrize(("routing", "expected"), [({}, "unknown"), ({"trafficRouting": {"istio": {}}}, "ok")])
+def test_the_stable_service_of_a_canary_without_traffic_routing_is_not_ok(routing: Manifest, expected: str) -> None:
+    strategy = {"canary": {"stableService": "web", **routing}}
+    assert outcome("rollout", *running_rollout("a1 b1", strategy=strategy)) == expected

@@ -72,7 +72,7 @@ def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
     except RestError:
         return []
     path = f"{path}?{urlencode(DIAL_QUERY)}"
-    interval_s = 2 * context.cluster.api_probe_interval_s
+    interval_s = context.cluster.costly_probe_interval_s
     return [context.api_target(path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
 
 

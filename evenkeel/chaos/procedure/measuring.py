@@ -101,7 +101,7 @@ def targets(run: ExperimentRun) -> list[Target]:
             headers={"Content-Type": "application/json"},
             body=_write_body(run.id),
             reuse=True,
-            interval_s=2 * context.cluster.api_probe_interval_s,  # each write costs every member of etcd a sync
+            interval_s=context.cluster.costly_probe_interval_s,  # each write costs every member of etcd a sync
         ),
     ]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd

@@ -47,7 +47,7 @@ def unmodelled_workloads(timeline: Timeline, pods: Iterable[SimulatedPod]) -> It
     displaced = [pod for pod in pods if controller_for(pod.owner).evictable]
     displaced += [move.pod for move in timeline.moves]
     for owner in dict.fromkeys(pod.owner for pod in displaced):
-        if operator := timeline.unknown_operators.get(owner):
-            yield f"{owner.reference}: {operator} manages its pods, and its operator is not modelled"
+        if reason := timeline.unknown_operators.get(owner):
+            yield f"{owner.reference}: {reason}"
         elif owner.unmodelled:
             yield f"{owner.reference}: {owner.unmodelled}"

@@ -12,11 +12,11 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.artifacts import binaries, gotools
+from evenkeel.artifacts import gotools
 from evenkeel.artifacts.products import Binary, Product
 from evenkeel.artifacts.tools import Progress
 from evenkeel.lab.artifacts.artifacts import Artifacts
-from evenkeel.lab.artifacts.dockersave import File, Recipe
+from evenkeel.lab.artifacts.dockersave import Recipe
 from evenkeel.lab.artifacts.extras import haproxy, packages
 from evenkeel.lab.systems import redis
 from evenkeel.lab.systems.system import Component, parse_documents
@@ -41,21 +41,21 @@ _COMPONENTS = (
 PRODUCT = Product("argocd", (Binary("argocd", f"{_MODULE}/cmd", ldflags=f"-X {_MODULE}/common.version={VERSION}"),))
 
 
-def _with_program(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
-    """Add the Argo CD binary to the recipe, and copy the upstream manifest next to it in the cache."""
-    binaries_dir = binaries.ensure_built(PRODUCT, progress)
+def _as_upstream(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+    """Link the binary under each component's name, and copy the upstream manifest next to it in the cache."""
     shutil.copyfile(gotools.toolchain(progress).source(PRODUCT, _MODULE) / UPSTREAM_MANIFEST, _manifest_path())
     return msgspec.structs.replace(
         base,
-        files={**base.files, _BINARY_PATH: File(source=binaries_dir / "argocd")},
         links={**base.links, **{f"{_BINARY_PATH}-{name}": _BINARY_PATH for name in _COMPONENTS}},
         env={**base.env, "ARGOCD_GPG_ENABLED": "false"},
         entrypoint=("/usr/bin/tini", "--"),
     )
 
 
-IMAGE = packages.image(f"quay.io/argoproj/argocd:v{VERSION}", ["git", "tini"], user=("argocd", 999)).modified(
-    lambda: (PRODUCT.key(),), _with_program
+IMAGE = (
+    packages.image(f"quay.io/argoproj/argocd:v{VERSION}", ["git", "tini"], user=("argocd", 999))
+    .with_go_binary(PRODUCT, "argocd")
+    .modified(lambda: (), _as_upstream)
 )
 
 

@@ -6,13 +6,7 @@ Vulnerabilities are reported for this version of kube-router. It is only meant f
 
 from __future__ import annotations
 
-import msgspec
-
-from evenkeel.artifacts import binaries
 from evenkeel.artifacts.products import Binary, Product
-from evenkeel.artifacts.tools import Progress
-from evenkeel.lab.artifacts.artifacts import Artifacts
-from evenkeel.lab.artifacts.dockersave import File, Recipe
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
@@ -24,14 +18,7 @@ _IPTABLES_LINKS = {
     for family in ("iptables", "ip6tables")
     for suffix in ("", "-save", "-restore")
 }
-
-
-def _with_program(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
-    program = File(source=binaries.ensure_built(PRODUCT, progress) / PROGRAM)
-    return msgspec.structs.replace(base, files={**base.files, f"/usr/local/bin/{PROGRAM}": program})
-
-
 IMAGE = packages.image(
     f"localhost/{PROGRAM}:v2.1.0", ["iptables", "ipset", "netbase"], user=("root", 0), links=_IPTABLES_LINKS
-).modified(lambda: (PRODUCT.key(),), _with_program)
+).with_go_binary(PRODUCT, PROGRAM)
 SYSTEM = Component(name="network-policy", title="NetworkPolicy enforcement", purpose="network", images=(IMAGE,))

@@ -47,6 +47,10 @@ class ArgoRollouts(ReplicaSetController):
         if _starts_second_set(strategy):
             yield from blue_green_update(simulation, owner)
             return
+        if "stableService" in canary:
+            # The Service keeps selecting the old pods while they are scaled to zero, until the new ones are promoted.
+            reason = "without trafficRouting, its stableService may have no pods just before the promotion"
+            simulation.note(Obstacle(ObstacleKind.UNKNOWN_OPERATOR, owner.pods[0], detail=reason))
         surge = _bound(canary.get("maxSurge"), owner.replicas, up=True)
         unavailable = _bound(canary.get("maxUnavailable"), owner.replicas, up=False)
         yield from rolling_update(simulation, owner, surge, unavailable if surge or unavailable else 1)

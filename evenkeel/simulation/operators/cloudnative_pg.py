@@ -25,6 +25,8 @@ PROMOTION_S = 10.0
 """The assumed seconds without a primary during a failover or switchover."""
 PRIMARY_LEASE_S = 15
 """The default duration of the primary's Lease in version 1.30. It is assumed for every version."""
+SMART_SHUTDOWN_S = 180
+"""The default seconds for which a terminating instance refuses new connections and waits for the open ones."""
 ROLE_LABELS = ("cnpg.io/instanceRole", "role")
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
@@ -51,6 +53,14 @@ class CloudNativePG(IdentityController):
         if unstructured.text(owner.resource_spec, "primaryUpdateMethod") == "switchover":
             _demote(simulation, primary, PROMOTION_S)
         yield from replace_in_turn(simulation, owner, [primary])
+
+    def assumption(self, owner: Owner) -> str:
+        """An eviction that overtook the switchover was measured to cost the whole smart shutdown."""
+        shutdown_s = unstructured.integer(owner.resource_spec, "smartShutdownTimeout", SMART_SHUTDOWN_S)
+        if shutdown_s <= PROMOTION_S:
+            return ""
+        cost = f"or else a drain or an update can cost {shutdown_s} s more (smartShutdownTimeout)"
+        return f"clients of these CloudNativePG Clusters close their idle connections, {cost}"
 
     def synchronous_standbys(self, owner: Owner) -> tuple[SimulatedPod | None, int]:
         """The older `minSyncReplicas` does not count: the operator lowers it to the number of Ready replicas."""

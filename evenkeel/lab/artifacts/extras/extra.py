@@ -8,7 +8,9 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.artifacts import binaries
 from evenkeel.artifacts.cache import cache_root, ensure_entry_with_lock, key
+from evenkeel.artifacts.products import Product
 from evenkeel.artifacts.tools import Progress, architecture
 from evenkeel.lab.artifacts import dockersave
 from evenkeel.lab.artifacts.artifacts import Artifacts
@@ -37,6 +39,15 @@ class ExtraImage(msgspec.Struct, frozen=True, kw_only=True):
                 self.recipe(artifacts, scratch, progress), artifacts, progress
             ),
         )
+
+    def with_go_binary(self, product: Product, name: str) -> ExtraImage:
+        """Return this image with the binary `name` of `product` in /usr/local/bin. It is built on first use."""
+
+        def add(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+            binary = File(source=binaries.ensure_built(product, progress) / name)
+            return msgspec.structs.replace(recipe, files={**recipe.files, f"/usr/local/bin/{name}": binary})
+
+        return self.modified(lambda: (product.key(),), add)
 
     def with_programs(self, programs: Sequence[Path]) -> ExtraImage:
         """Return this image with these source files in /app."""
