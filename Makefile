@@ -151,7 +151,9 @@ test-pythons: $(READY) prober
 
 # What takes long on the lab, or needs a machine that does nothing else: load tests, and recoveries that must fail.
 nightly: setup
-	$(PYTHON_HERE) -m pytest tests -m "nightly$(if $(PART),(part='$(PART)'))" $(ARGS)
+	@failed=; for part in $(or $(PART),$$($(PYTHON_HERE) -m tests.nightly_parts)); do echo "nightly: $$part"; \
+	$(PYTHON_HERE) -m pytest tests -m "nightly(part='$$part')" $(ARGS) || failed="$$failed $$part"; done; \
+	[ -z "$$failed" ] || { echo "nightly: these parts failed:$$failed" >&2; exit 1; }
 
 # The lab belongs to the machine and may be in use from another checkout: it is taken down only with the cache it
 # stands on, and only when it stands on this one (`lab down` ends any lab of the machine).

@@ -14,6 +14,7 @@ from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
 from evenkeel.safety.rollback import EXTRA_PACKAGES_VARIABLE
 from tests import cpu_contention
+from tests.nightly_parts import PARTS
 
 # Watchdogs that tests start must find the rollback actions that tests define.
 os.environ[EXTRA_PACKAGES_VARIABLE] = "tests"
@@ -24,9 +25,6 @@ settings.load_profile("shared-machine")
 
 NEVER_RERUN = re.compile(r"^safety/|rollback|roll(ed|s)?_back|watchdog|(?<![a-z])heal(s|ed|ing)?(?![a-z])")
 """The ids of rollback and watchdog tests. CPU contention exposes real races in them, so a failure always counts."""
-
-NIGHTLY_PARTS = ("standalone", "faults", "dependencies", "prove", "load", "stateful", "platform", "controls")
-"""What `make nightly PART=NAME` selects. CONTRIBUTING.md describes each."""
 
 meter = cpu_contention.Meter()
 
@@ -53,8 +51,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             raise pytest.UsageError(f"{item.nodeid}: use `rerun_if_cpu_starved(reason=...)` instead of `flaky`")
         if item.get_closest_marker("rerun_if_cpu_starved"):
             _allow_rerun(item)
-        if (nightly := item.get_closest_marker("nightly")) and nightly.kwargs.get("part") not in NIGHTLY_PARTS:
-            raise pytest.UsageError(f"{item.nodeid}: give `nightly` a part, one of {', '.join(NIGHTLY_PARTS)}")
+        if (nightly := item.get_closest_marker("nightly")) and nightly.kwargs.get("part") not in PARTS:
+            raise pytest.UsageError(f"{item.nodeid}: give `nightly` a part, one of {', '.join(PARTS)}")
 
 
 def _allow_rerun(item: pytest.Item) -> None:

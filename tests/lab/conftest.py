@@ -12,11 +12,12 @@ from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import Topology
+from tests.nightly_parts import control_planes_for
 
 
 @pytest.fixture(scope="session")
 def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """A lab of three control planes and three workers with fast timings, all nodes on."""
+    """A lab with fast timings, three workers and, except in some nightly parts, three control planes."""
     try:
         yield Lab.open()
         return
@@ -28,7 +29,9 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
         with capture.global_and_fixture_disabled():
             print(f"\n[lab] {text}", end="", flush=True)  # noqa: T201  # minutes without a word look like a hang
 
-    start.up(state.home(), Topology(), prepare(say), say)
+    markers = [item.get_closest_marker("nightly") for item in request.session.items]
+    control_planes = control_planes_for({marker.kwargs["part"] if marker else None for marker in markers})
+    start.up(state.home(), Topology(control_planes=control_planes), prepare(say), say)
     start.prepare_for_audit(state.home(), say)
     yield Lab.open()
     stop.down(state.home())

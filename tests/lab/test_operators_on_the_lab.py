@@ -1,7 +1,8 @@
-"""Faults find, hit and measure the pods of a real operator, as they would in a user's cluster."""
+"""Faults find, hit and measure the pods of real operators, as they would in a user's cluster."""
 
 from __future__ import annotations
 
+import base64
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -25,7 +26,9 @@ recovery_budget_s: 120
 budgets:
   F-01: {app: 0, replacement-ready: 60}
   F-26: {app: 0, api-read: 30, api-write: 30}
+  F-27: {app: 90, api-read: 30, api-write: 30, takeover: 90, replacement-ready: 120}
 """
+DATABASE_NODE_PORT = 30083
 
 
 @contextmanager
@@ -46,6 +49,16 @@ def disrupt(folder: Path, *arguments: str) -> model.Run:
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
     assert result.returncode == 0, result.stdout + result.stderr
     return model.decode((folder / "run" / "run.json").read_bytes())
+
+
+def test_cloudnative_pg_keeps_every_acknowledged_write_when_its_primary_is_killed(lab: Lab, tmp_path: Path) -> None:
+    with installed(lab, "cloudnative-pg"):
+        password = base64.b64decode(kubectl(lab, "get", "secret/db-app", "-nledger", "-ojsonpath={.data.password}"))
+        url = f"postgresql://app:{password.decode()}@{deploy.system_access(lab).address(DATABASE_NODE_PORT)}/app"
+        options = ("--target=labelled", "--app=service/ledger/db-rw", f"--data={url}", "--accept-outage")
+        [experiment] = disrupt(tmp_path, "chaos", "run", "leader-kill", "--data-rate=20", *options).experiments
+    assert experiment.application == "Cluster ledger/db"
+    assert {("data", "pass"), ("one-leader", "pass")} <= {(check.name, check.verdict) for check in experiment.checks}
 
 
 def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates(lab: Lab, tmp_path: Path) -> None:

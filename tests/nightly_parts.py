@@ -1,0 +1,25 @@
+"""The parts of `make nightly`. Each runs by itself, on a new lab. As a program, this prints their names."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Collection
+
+PARTS = ("standalone", "faults", "load", "dependencies", "prove", "stateful", "platform", "controls")
+"""CONTRIBUTING.md says what each one tests."""
+WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "stateful", "platform", "controls"})
+MIN_CPUS_FOR_THREE_CONTROL_PLANES = 4
+
+
+def control_planes_for(parts: Collection[str | None]) -> int:
+    """Return how many control-plane nodes the tests of these parts get. None stands for tests outside `make nightly`.
+
+    Three of them keep half of two CPUs busy. The pods of a large application then fail their liveness probes.
+    """
+    is_small_host = len(os.sched_getaffinity(0)) < MIN_CPUS_FOR_THREE_CONTROL_PLANES
+    return 1 if is_small_host and WITHOUT_CONTROL_PLANE_FAULTS.issuperset(parts) else 3
+
+
+if __name__ == "__main__":
+    sys.stdout.write(" ".join(PARTS) + "\n")
