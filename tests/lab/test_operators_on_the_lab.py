@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from evenkeel.lab.lab import Lab
@@ -27,6 +28,7 @@ budgets:
   F-01: {app: 0, replacement-ready: 60}
   F-26: {app: 0, api-read: 30, api-write: 30}
   F-27: {app: 90, api-read: 30, api-write: 30, takeover: 90, replacement-ready: 120}
+  F-47: {app: 90, api-read: 30, api-write: 30, takeover: 90, return: 120}
 """
 DATABASE_NODE_PORT = 30083
 
@@ -40,31 +42,36 @@ def installed(lab: Lab, name: str) -> Iterator[None]:
         deploy.remove(lab, find(name))
 
 
-def disrupt(folder: Path, *arguments: str) -> model.Run:
-    """Run a command that must succeed, and return its report."""
+def disrupt(folder: Path, *arguments: str) -> str:
+    """Run a command that must succeed, and return its output. Its files are in `folder`/run."""
     profile = folder / "profile.yaml"
     profile.write_text(PROFILE)
     options = ("--cluster=lab", f"--profile={profile}", f"--run-dir={folder / 'run'}", "--allow-disruption")
     command = [sys.executable, "-m", "evenkeel", *arguments, *options]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
     assert result.returncode == 0, result.stdout + result.stderr
-    return model.decode((folder / "run" / "run.json").read_bytes())
+    return result.stdout
 
 
-def test_cloudnative_pg_keeps_every_acknowledged_write_when_its_primary_is_killed(lab: Lab, tmp_path: Path) -> None:
+@pytest.mark.parametrize("fault", ["leader-kill", "leader-cut-off"])
+def test_cloudnative_pg_keeps_every_acknowledged_write_when_it_loses_its_primary(
+    lab: Lab, tmp_path: Path, fault: str
+) -> None:
     with installed(lab, "cloudnative-pg"):
         password = base64.b64decode(kubectl(lab, "get", "secret/db-app", "-nledger", "-ojsonpath={.data.password}"))
         url = f"postgresql://app:{password.decode()}@{deploy.system_access(lab).address(DATABASE_NODE_PORT)}/app"
         options = ("--target=labelled", "--app=service/ledger/db-rw", f"--data={url}", "--accept-outage")
-        [experiment] = disrupt(tmp_path, "chaos", "run", "leader-kill", "--data-rate=20", *options).experiments
+        output = disrupt(tmp_path, "chaos", "run", fault, "--data-rate=20", "--output=json", *options)
+    [experiment] = msgspec.json.decode(output, type=list[model.Experiment])
     assert experiment.application == "Cluster ledger/db"
     assert {("data", "pass"), ("one-leader", "pass")} <= {(check.name, check.verdict) for check in experiment.checks}
 
 
 def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates(lab: Lab, tmp_path: Path) -> None:
     with installed(lab, "argo-rollouts"):
-        run = disrupt(tmp_path, "prove", "canary/web", "--scenario=pod,rollout")
+        disrupt(tmp_path, "prove", "canary/web", "--scenario=pod,rollout")
         replica_sets = kubectl(lab, "get", "replicasets", "-ncanary", "-oname").split()
+    run = model.decode((tmp_path / "run" / "run.json").read_bytes())
     assert run.plan is not None
     assert {(each.subject.column, each.verdict) for each in run.plan.tested} == {("pod", "pass"), ("rollout", "pass")}
     assert len(replica_sets) == 1, "the test revision is left"
