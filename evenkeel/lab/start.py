@@ -29,6 +29,8 @@ _STEP_TIMEOUT_S = 180.0
 _WORKLOADS = "/apis/apps/v1/namespaces"
 _KUBE_PROXY = f"{_WORKLOADS}/kube-system/daemonsets/kube-proxy"
 _BACKUP = "etcd-backup"
+# As a BestEffort pod, it gets no CPU while pods start, and keeps sending requests to those that have ended.
+_REQUEST_CPU_FOR_KUBE_PROXY = ["set", "resources", "daemonset/kube-proxy", "-nkube-system", "--requests=cpu=100m"]
 _APPLY = ["apply", "--server-side", "-f", "-"]
 
 
@@ -132,6 +134,7 @@ def _create_cluster(spec: LabSpec, progress: Progress) -> None:
         run_concurrently(lambda worker: kubeadm.init_worker(boots[worker.name], issuer, worker), spec.workers)
     with _timed_step(progress, "installing RBAC and kube-proxy"):
         kubeadm.finish_init(issuer)
+        machine.kubectl(spec, _REQUEST_CPU_FOR_KUBE_PROXY)
     _wait_for(progress, "the nodes", lambda: readiness.nodes_missing(rest, spec.nodes, since))
     with _timed_step(progress, "labelling the other control planes"):
         run_concurrently(lambda control_plane: kubeadm.mark_control_plane(boots[control_plane.name]), others)

@@ -1,7 +1,8 @@
 """Manages the lab's cgroups: one for the lab, and one below it for each node.
 
-Both cgroup v1 (one hierarchy for each controller) and v2 (a single hierarchy) are supported. In v2 only leaves can
-contain processes, so a node's own processes are in `init`, next to the kubelet's `kubepods`.
+Both cgroup v1 (one hierarchy for each controller) and v2 (a single hierarchy) are supported. A node's own processes
+are in `init`, next to the kubelet's `kubepods`. In v2 only leaves can contain processes. In v1 each of their threads
+would otherwise compete with all pods together, which then get almost no CPU while containers start.
 """
 
 from __future__ import annotations
@@ -44,16 +45,15 @@ def create(node: str, weight: int = 1) -> list[Path]:
     """
     procs = []
     for tree in hierarchies():
-        group = tree / NAME / node
+        group = tree / NAME / node / "init"
         if is_v2():
             for parent in (tree, tree / NAME):
                 parent.mkdir(exist_ok=True)
                 _enable_controllers(parent)
-            group = group / "init"
         group.mkdir(parents=True, exist_ok=True)
         if not is_v2():
-            _inherit_cpuset(tree / NAME)
-            _inherit_cpuset(group)
+            for each in (tree / NAME, group.parent, group):
+                _inherit_cpuset(each)
         _set_cpu_weight(tree / NAME, node, weight)
         procs.append(group / "cgroup.procs")
     return procs
