@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from functools import cache
-from statistics import median
+from statistics import median_low
 
 from evenkeel.kube.objects.pod import Container, Pod, PodSpec
 from evenkeel.kube.unstructured import parse_time
@@ -29,6 +29,8 @@ Source: Kubernetes documentation, "Virtual IPs and Service Proxies".
 """
 ASSUMED_STARTUP_S = 5.0
 """The assumed startup time in seconds, before probe delays, of a pod whose start has not been observed."""
+MAX_OBSERVED_STARTUP_S = 3600.0
+"""A pod that became Ready later than this after its creation is taken to have been unready in between."""
 ASSUMED_LISTEN_DELAY_S = 2.0
 """The assumed seconds from the start of a container without probes until it can serve requests."""
 _PROXY_IMAGE = re.compile(
@@ -47,14 +49,14 @@ def build_lifecycle(spec: PodSpec, observed: Iterable[Pod], registration: Regist
     """Return the lifecycle of pods with this spec.
 
     The startup time is the median of the `observed` Ready pods where possible, and otherwise follows from the initial
-    delays of the probes.
+    delays of the probes. Of two medians the lower counts, because a failed readiness probe makes a start look longer.
     """
     serving = [*(spec.containers or ())[:1], *filter(_accepts_requests, spec.running_containers)]
     probed = any(container.readiness_probe or container.startup_probe for container in serving)
     listen_delay_s = 0 if probed else ASSUMED_LISTEN_DELAY_S
     durations = [seconds for pod in observed if (seconds := _observed_startup_s(pod)) is not None]
     if durations:
-        ready_after_s = max(median(durations), TIMESTAMP_RESOLUTION_S) + ENDPOINT_PROPAGATION_S
+        ready_after_s = max(median_low(durations), TIMESTAMP_RESOLUTION_S) + ENDPOINT_PROPAGATION_S
     else:
         ready_after_s = ASSUMED_STARTUP_S + max(map(_probe_delay_s, spec.containers or ()), default=0) - listen_delay_s
         ready_after_s += REGISTRATION_S if registration is Registration.GATED else 0
@@ -149,4 +151,7 @@ def _observed_startup_s(pod: Pod) -> float | None:
     created_at = parse_time(pod.metadata.creation_timestamp) or parse_time(pod.status.start_time)
     ready = pod.status.condition("Ready")
     ready_at = parse_time(ready.last_transition_time) if ready is not None else None
-    return None if created_at is None or ready_at is None else max(0.0, (ready_at - created_at).total_seconds())
+    if created_at is None or ready_at is None:
+        return None
+    seconds = max(0.0, (ready_at - created_at).total_seconds())
+    return seconds if seconds <= MAX_OBSERVED_STARTUP_S else None
