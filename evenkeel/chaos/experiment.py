@@ -76,6 +76,7 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     observe_s: tuple[float, float] = (5.0, 60.0)  # minimum, and maximum if something has not recovered
     healthy_within_s: float = 180.0  # time limit for the cluster to be healthy after the rollback
     respond_within_s: float | None = None  # a shorter limit for probes that still fail in a healthy cluster
+    watch_outage_s: float = 0.0  # the observation lasts this long before `respond_within_s` can end it
     settle_s: float = 2.0  # how long the cluster must stay healthy to count as recovered
     reports_s: float = 11.0
     """How long to wait for up-to-date pod statuses after the last failed API request. A kubelet that can't report a

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from math import inf
 
 from evenkeel.planning.model import Application, PlannedFault
 from evenkeel.result.matrix import Effect, Scenario
@@ -26,7 +27,14 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     recovery_s, rollback_s = _recovery_and_rollback_s(application, fault)
     recovery_s = max(MIN_OBSERVATION_S, recovery_s)
     seconds = (OVERHEAD_S + recovery_s + rollback_s) * slowdown + _broken_clients_s(application, fault, recovery_s)
-    return replace(fault, recovery_s=recovery_s, seconds=seconds)
+    outage_s = max((inf if each is None else each for each in _outages_s(application, fault)), default=0.0)
+    return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
+
+
+def _outages_s(application: Application, fault: PlannedFault) -> list[float | None]:
+    """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself."""
+    cells = [application.cell(subject) for subject in fault.subjects if subject.scenario is not None]
+    return [cell.seconds for cell in cells if cell.effect in (Effect.PART, Effect.OUT, Effect.STUCK)]
 
 
 def _broken_clients_s(application: Application, fault: PlannedFault, recovery_s: float) -> float:
@@ -43,8 +51,7 @@ def _broken_clients_s(application: Application, fault: PlannedFault, recovery_s:
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
     if fault.scenario is None:
         return CALL_OBSERVATION_S, MIN_OBSERVATION_S
-    cells = [application.cell(subject) for subject in fault.subjects]
-    outages_s = [cell.seconds for cell in cells if cell.effect in (Effect.PART, Effect.OUT, Effect.STUCK)]
+    outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for name in services_hit(application, fault)]
     start_s = max((service.start_s for service in hit), default=0.0)

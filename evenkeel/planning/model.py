@@ -121,6 +121,7 @@ class PlannedFault:
     scenario: Scenario | None
     targets: tuple[str, ...]
     subjects: tuple[Subject, ...]
+    outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
     recovery_s: float = 0.0  # the estimated time for which it stays in place
     seconds: float = 0.0  # the estimated time from its preflight to its result
 

@@ -53,7 +53,9 @@ def prepare(application: Application, planned: PlannedFault, settings: Settings,
     available_s = remaining_s - (planned.seconds - planned.recovery_s)
     shortest_s, longest_s = experiment.observe_s
     observe_s = (shortest_s, max(shortest_s, min(longest_s, max(wanted_s, RESPOND_WITHIN_S), available_s)))
-    return Prepared(replace(experiment, observe_s=observe_s, respond_within_s=RESPOND_WITHIN_S), settings, fault)
+    outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
+    experiment = replace(experiment, observe_s=observe_s, respond_within_s=RESPOND_WITHIN_S, watch_outage_s=outage_s)
+    return Prepared(experiment, settings, fault)
 
 
 def with_probed_services(settings: Settings, application: Application, first: list[str]) -> Settings:

@@ -232,3 +232,9 @@ def test_durations_need_a_unit() -> None:
     for text in ("30", "m", "-5m", "5 minutes"):
         with pytest.raises(ValueError, match="such as 90s"):
             parse_duration(text)
+
+
+def test_faults_on_pods_come_before_those_on_nodes_even_if_they_test_less() -> None:
+    others = [service(name, DRAIN) for name in ("x", "y", "z")]
+    made = plan(application(service("web", POD, DRAIN), *others))
+    assert [fault.scenario for fault in made.faults] == [Scenario.POD, Scenario.DRAIN]

@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 from itertools import pairwise
 
 from evenkeel.chaos import access, progress
+from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.observing.poll_history import NEVER
@@ -37,7 +38,8 @@ def observe(run: ExperimentRun) -> None:
     """Leave the fault in place until everything that can recover has recovered, or the observation times out.
 
     The time limits count from the end of the injection, whose duration depends on the method of node access. The
-    observation ends early if the prober ends or access to the API is lost.
+    observation ends early if the prober ends, if access to the API is lost, or if probes keep failing for
+    `respond_within_s` after the cluster has recovered.
 
     Raises:
         GuardError: The watchdog is gone.
@@ -45,28 +47,36 @@ def observe(run: ExperimentRun) -> None:
     min_s, max_s = run.experiment.observe_s
     progress.report(f"observing the recovery, for up to {max_s:.0f} s")
     probes_recovered = NEVER
+    cluster_recovered = NEVER
     while (elapsed := run.clock.now() - run.injection_finished) < max_s:
         run.active_session.guard.check()
         run.monitor.check()
         if run.active_prober.ended_early or access.is_lost(run.context):
             run.cut_short = True  # a recovery could no longer be observed
             break
-        if elapsed >= min_s and _has_recovered(run):
+        is_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
+        cluster_recovered = min(cluster_recovered, elapsed) if is_recovered else NEVER
+        if is_recovered and _clients_have_recovered(run):
             probes_recovered = min(probes_recovered, run.clock.now())
             # The rollback must not end an outage that only the user's own requests have.
             if run.traffic is None or run.traffic.is_conclusive(run.injected, probes_recovered):
                 run.recovered = True
                 break
+        elif elapsed > _patience_s(run.experiment, cluster_recovered):
+            break
         time.sleep(POLL_S)
     run.read_cpu_usage()
     refresh_evidence(run)
 
 
-def _has_recovered(run: ExperimentRun) -> bool:
+def _clients_have_recovered(run: ExperimentRun) -> bool:
     # Clients that fall silent during an outage have not seen it end.
-    return has_recovered(run.fault.observers, run.observed) and _targets_respond(
-        run, clients.latest_recordings(run), run.fault.disruption.stopped_probes
-    )
+    return _targets_respond(run, clients.latest_recordings(run), run.fault.disruption.stopped_probes)
+
+
+def _patience_s(experiment: Experiment, cluster_recovered_s: float) -> float:
+    """Return until when failing probes are observed. Both times are in seconds since the end of the injection."""
+    return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 
 
 def roll_back(run: ExperimentRun) -> None:

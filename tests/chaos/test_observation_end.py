@@ -1,0 +1,73 @@
+"""A planned fault is rolled back when only the clients are still broken, without waiting for its time limit."""
+
+from __future__ import annotations
+
+from math import inf
+from types import SimpleNamespace
+from typing import cast
+
+import pytest
+
+from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.procedure import recovery
+
+MAX_S = 400.0
+
+
+def observe(
+    monkeypatch: pytest.MonkeyPatch, experiment: Experiment, cluster_s: float, clients_s: float
+) -> tuple[float, bool]:
+    """Return how long the fault stays in place if the cluster and its clients recover after these seconds, and
+    whether it counts as recovered."""
+    clock = SimpleNamespace(time=0.0)
+    checked = SimpleNamespace(check=lambda: None)
+    run = SimpleNamespace(
+        experiment=experiment,
+        clock=SimpleNamespace(now=lambda: clock.time),
+        injection_finished=0.0,
+        active_session=SimpleNamespace(guard=checked),
+        monitor=checked,
+        active_prober=SimpleNamespace(ended_early=""),
+        fault=SimpleNamespace(observers=()),
+        read_cpu_usage=lambda: None,
+        recovered=False,
+        **dict.fromkeys(("context", "observed", "traffic")),
+    )
+    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda _: False)
+    monkeypatch.setattr(recovery, "time", SimpleNamespace(sleep=lambda s: setattr(clock, "time", clock.time + s)))
+    monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
+    monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.time >= cluster_s)
+    monkeypatch.setattr(recovery, "_clients_have_recovered", lambda _: clock.time >= clients_s)
+    recovery.observe(cast("ExperimentRun", run))
+    return clock.time, run.recovered
+
+
+@pytest.mark.parametrize(
+    ("respond_within_s", "watch_outage_s", "cluster_s", "clients_s", "ends_s"),
+    [
+        pytest.param(30, 0, 20, inf, 50, id="broken clients"),
+        pytest.param(30, 0, 20, 40, 40, id="slow clients"),
+        pytest.param(30, 200, 20, inf, 200, id="a long outage was estimated"),
+        pytest.param(30, 0, inf, inf, MAX_S, id="the cluster does not recover"),
+        pytest.param(None, 0, 20, inf, MAX_S, id="not a planned fault"),
+    ],
+)
+def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_recovered(
+    monkeypatch: pytest.MonkeyPatch,
+    respond_within_s: float | None,
+    watch_outage_s: float,
+    cluster_s: float,
+    clients_s: float,
+    ends_s: float,
+) -> None:
+    experiment = Experiment(
+        fault="F-04",
+        target="worker",
+        observe_s=(8, MAX_S),
+        respond_within_s=respond_within_s,
+        watch_outage_s=watch_outage_s,
+    )
+    seconds, recovered = observe(monkeypatch, experiment, cluster_s, clients_s)
+    assert seconds == pytest.approx(ends_s, abs=3 * recovery.POLL_S)
+    assert recovered == (clients_s < inf)
