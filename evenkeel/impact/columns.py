@@ -101,6 +101,11 @@ class Columns:
         worst_outages = {key: max(estimates, key=_severity) for key, estimates in outages.items()}
         for key, inherited in self._graph.propagate(worst_outages | self._graph.down_now).items():
             column.candidates[key] += inherited
+        # The impact on manifests is merged from several disruptions, whose outages do not coincide.
+        for impact_by_key in () if self._clusters[0].from_manifests else impacts:
+            together = {key: impact.outage for key, impact in impact_by_key.items()}
+            for key, estimate in self._graph.compound(together).items():
+                column.candidates[key].append(estimate)
         return column
 
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
+from math import prod
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from evenkeel.impact.estimate import Estimate
+from evenkeel.impact.estimate import Estimate, worst_estimate
 from evenkeel.kube.objects.policy import ScaledObject
 from evenkeel.result.matrix import Dependency, Effect, Strength
 from evenkeel.simulation.model import Backend, Link
@@ -85,6 +86,34 @@ class ServiceGraph:
                     if not caller.external_only:
                         queue.append((caller.key, still_certain, longer))
         return inherited
+
+    def compound(self, outages: Mapping[str, Estimate]) -> dict[str, Estimate]:
+        """Return an estimate for each backend that suffers from several of the partial `outages` of one disruption.
+
+        A request fails if it meets a failed pod of the service, or of any that the service certainly needs. Each of
+        these pods is chosen independently.
+        """
+        partial = {key: each for key, each in outages.items() if each.effect is Effect.PART and not each.possible}
+        fractions = defaultdict(list)
+        for root, outage in partial.items():
+            for key in self._with_certain_callers(root):
+                fractions[key].append(outage.failed_fraction)
+        combined = {key: 1 - prod(1 - one for one in each) for key, each in fractions.items() if len(each) > 1}
+        inherited = self.propagate(partial) if combined else {}
+        return {
+            key: replace(partial.get(key) or worst_estimate(inherited[key]), failed_fraction=fraction)
+            for key, fraction in combined.items()
+        }
+
+    def _with_certain_callers(self, root: str) -> set[str]:
+        reached = {root}
+        queue = deque(reached)
+        while queue:
+            callers = self._callers.get(queue.popleft(), ())
+            further = {caller.key for caller in callers if caller.certain and not caller.external_only} - reached
+            reached |= further
+            queue.extend(further)
+        return reached
 
 
 def _why_down(backend: Backend) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from itertools import groupby
+from math import sqrt
 
 from msgspec import structs
 
@@ -19,6 +20,9 @@ TOTAL_OUTAGE_S = 5.0  # partial failures do not produce so long a time without a
 DURATION_TOLERANCE_FACTOR = 1.5
 DURATION_TOLERANCE_S = 3.0
 SHARE_TOLERANCE = 0.15
+STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
+MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
+TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
 _SEVERITY = {Effect.OK: 0, Effect.PART: 1, Effect.OUT: 2, Effect.STUCK: 2}
 _OWN_SCENARIOS = (Scenario.POD, Scenario.ROLLOUT)
 """The scenarios that happen to a service's own pods. Their faults can confirm only what they hit."""
@@ -42,6 +46,7 @@ class Impact:
     seconds: float = 0.0
     share: float = 0.0
     cut_short: bool = False  # requests still failed at the rollback, so `seconds` is a lower bound
+    requests: int = 0  # how many were sent during `seconds`
 
     @property
     def severity(self) -> tuple[int, float]:
@@ -213,7 +218,7 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
         return None
     functional = any(target.functional or target.kind != "app" for target in targets)
     doubt = _missed_case_reason(row, estimate, experiment, hit, functional=functional)
-    agreement, reason = _compare(estimate, worst, experiment, gap, doubt)
+    agreement, reason = _compare(estimate, worst, experiment, gap, doubt or _too_rare_reason(estimate, targets))
     return Measurement(
         impact=worst,
         agreement=agreement,
@@ -283,6 +288,16 @@ def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: s
     return ""
 
 
+def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
+    """Return why the probes may have missed an estimated partial outage by chance, or an empty string."""
+    timelines = [target.timeline for target in targets if target.timeline]
+    if estimate.effect is not Effect.PART or not timelines:
+        return ""
+    rate = max(_request_count(timeline) / _length_s(timeline) for timeline in timelines)
+    estimated = _estimated_impact(estimate)
+    return TOO_FEW_REQUESTS if rate * estimated.seconds * estimated.share < MIN_EXPECTED_FAILURES else ""
+
+
 def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str:
     """Return why the real impact may be worse than the measured one, or an empty string."""
     if experiment.stop_reason:
@@ -324,17 +339,23 @@ def _episodes(buckets: Sequence[Bucket]) -> list[Sequence[Bucket]]:
 
 def _classify(episode: Sequence[Bucket]) -> Impact:
     failed = sum(bucket.failed for bucket in episode)
-    share = failed / (failed + sum(bucket.ok for bucket in episode))
+    requests = _request_count(episode)
+    share = failed / requests
     seconds = _length_s(episode)
     if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILED_REQUESTS:
         return Impact(Effect.OK, seconds, share)
     runs = [list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served]
-    total_s = max(map(_length_s, runs), default=0.0)
+    longest = max(runs, key=_length_s, default=[])
+    total_s = _length_s(longest) if longest else 0.0
     if share >= TOTAL_OUTAGE_SHARE or total_s >= seconds - 2 * BUCKET_S:
-        return Impact(Effect.OUT, seconds, share)
+        return Impact(Effect.OUT, seconds, share, requests=requests)
     if total_s >= TOTAL_OUTAGE_S:
-        return Impact(Effect.OUT, total_s, 1.0)
-    return Impact(Effect.PART, seconds, share)
+        return Impact(Effect.OUT, total_s, 1.0, requests=_request_count(longest))
+    return Impact(Effect.PART, seconds, share, requests=requests)
+
+
+def _request_count(buckets: Sequence[Bucket]) -> int:
+    return sum(bucket.ok + bucket.failed for bucket in buckets)
 
 
 def _length_s(buckets: Sequence[Bucket]) -> float:
@@ -352,6 +373,10 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, dou
     if cell.effect is Effect.UNKNOWN:
         return Agreement.INCONCLUSIVE, "there is no estimate"
     estimated = _estimated_impact(cell)
+    if _share_is_within_error(observed, estimated):
+        if observed.effect is Effect.OUT and observed.share > estimated.share + SHARE_TOLERANCE:
+            gap = gap or TOO_FEW_REQUESTS
+        observed = replace(observed, effect=Effect.PART, share=estimated.share)
     if aspect := _worse_aspect(observed, estimated):
         if experiment.starvation and experiment.verdict is not Verdict.FAIL:
             return Agreement.INCONCLUSIVE, experiment.starvation
@@ -368,6 +393,14 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, dou
     if doubt:
         return Agreement.INCONCLUSIVE, doubt
     return Agreement.REFUTED, f"the {aspect} is better than estimated"
+
+
+def _share_is_within_error(observed: Impact, estimated: Impact) -> bool:
+    """Return whether an outage may be the estimated partial one, given the sampling error of a binomial share."""
+    if estimated.effect is not Effect.PART or not observed.requests:
+        return False
+    standard_error = sqrt(estimated.share * (1 - estimated.share) / observed.requests)
+    return abs(observed.share - estimated.share) <= max(SHARE_TOLERANCE, STANDARD_ERRORS * standard_error)
 
 
 def _worse_aspect(first: Impact, second: Impact) -> str:

@@ -198,3 +198,24 @@ def test_another_target_or_basis_is_no_change_but_becoming_unknown_is_worse(
 ) -> None:
     differences = changes.matrix_changes(with_cell(run, LIMITED), with_cell(run, after))
     assert [change.worse for change in differences] == worse
+
+
+@pytest.mark.parametrize(
+    ("responses", "share", "agreement"),
+    [
+        ("xx.xx.xxx", 1 / 2, "as estimated"),
+        ("xxxxxxxx", 1 / 2, "inconclusive"),
+        ("xxxxxxxxxx", 1 / 2, "refuted"),
+        ("xxxxxxxxxx", 7 / 8, "as estimated"),
+        ("..........", 1 / 2, "inconclusive"),
+    ],
+)
+def test_the_chance_outcome_of_a_few_requests_does_not_refute_a_share(
+    responses: str, share: float, agreement: str
+) -> None:
+    """The probe sends two requests a second, and `x` is one that fails."""
+    timeline = [model.Bucket(n / 2, int(each == "."), int(each == "x"), None) for n, each in enumerate(responses)]
+    cell = replace(ONE_THIRD, seconds=5, share=share)
+    measurement = worst_measurement(CART, cell, [experiment(target(0, timeline=timeline))])
+    assert measurement is not None
+    assert measurement.agreement == agreement

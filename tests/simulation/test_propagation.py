@@ -104,3 +104,21 @@ def test_an_ingress_controller_affects_routed_services_but_not_their_callers() -
     matrix = estimate_matrix(*NODES, *controller, ingress_class, route, *services)
     assert cell_of(matrix, "pod").chain == ["shop/web", "shop/ingress-nginx-controller"]
     assert state(cell_of(matrix, "pod", "caller")) == "ok"
+
+
+@pytest.mark.parametrize(
+    ("web_nodes", "needs", "share"),
+    [
+        ("a1 b1", "orders", 3 / 4),
+        ("a1 b1", "orders,stock", 7 / 8),
+        ("a1 b1", "orders=soft", 1 / 2),
+        ("c1 c2 c3", "orders,stock", 3 / 4),
+    ],
+)
+def test_the_failed_shares_of_a_service_and_its_hard_dependencies_compound(
+    web_nodes: str, needs: str, share: float
+) -> None:
+    objects = [*nodes("a1 b1 c1 c2 c3"), *app("orders", "a1 b1"), *app("stock", "a1 b1")]
+    cell = estimate("node", *objects, *app("web", web_nodes, needs=needs))
+    assert cell.by_target is not None
+    assert cell.by_target["Node a1"].share == pytest.approx(share)
