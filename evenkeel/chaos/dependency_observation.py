@@ -1,7 +1,9 @@
 """Observes the dependencies in a live cluster: through Prometheus and, with permission, on its nodes.
 
-Connections exist only while there is traffic, so the profile's probes are sent while the nodes are sampled. No fault is
-injected. Probe pods and node shells are journaled like those of an experiment.
+Connections exist only while there is traffic, so the profile's probes and the user's locustfile run while the nodes
+are sampled. No fault is injected.
+
+Probe pods and node shells are journaled like those of an experiment.
 """
 
 from __future__ import annotations
@@ -19,6 +21,9 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.procedure import clients, preparation
 from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.traffic import locustfile
+from evenkeel.chaos.traffic.locustfile import LocustfileError
+from evenkeel.chaos.traffic.user_traffic import UserTraffic
 from evenkeel.clusters.cluster import Capability, Cluster, ClusterError, Unsupported
 from evenkeel.dependencies.observation import ConnectionSamples, Observations, observe_dependencies
 from evenkeel.dependencies.observation.conntrack import NodeShellError, sample_connections
@@ -38,6 +43,7 @@ DEFAULT_PERIOD_S = 10.0
 PROBE_MARGIN_S = 120.0  # probes end by themselves this long after the period, should nobody stop them
 NOT_SAMPLED = "connections on the nodes were not observed"
 NO_PROBES = "connections were observed without the profile's probes, so only other traffic was seen"
+NO_TRAFFIC = "connections were observed without working traffic from the locustfile"
 
 
 def observe_cluster(settings: Settings, period_s: float = DEFAULT_PERIOD_S) -> Observations:
@@ -95,7 +101,19 @@ def _sample_nodes(
             stack.enter_context(_probing(context, settings, probes.outside, period_s + PROBE_MARGIN_S))
         except (user_probes.ProbeError, ClusterError, ProberError) as error:
             gaps.append(f"{NO_PROBES}: {error}")
+        try:
+            _start_traffic(settings, profile, stack)
+        except LocustfileError as error:
+            gaps.append(f"{NO_TRAFFIC}: {error}")
         return sample_connections(partial(_run_script, cluster), [node.name for node in context.nodes()], period_s)
+
+
+def _start_traffic(settings: Settings, profile: Profile, stack: ExitStack) -> None:
+    """Run the user's locustfile, if there is one, until `stack` is closed. Raises `LocustfileError`."""
+    if traffic := locustfile.configured(settings, profile):
+        running = UserTraffic(traffic, locustfile.default_host(settings), limit_s=None)
+        stack.callback(running.stop)
+        running.wait_for_baseline()
 
 
 def _start_probe_pods(

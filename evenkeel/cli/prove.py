@@ -53,8 +53,8 @@ def prove(
 
     Plans the fewest faults that test the failure matrix's estimates, measures their impact, and writes a report.
 
-    Exit codes: 1 a weakness was found, a fault failed or an estimate was refuted, 2 interrupted, 5 something was
-    refused or not measured.
+    Exit codes: 1 a weakness was found, a fault failed or an estimate was refuted, 2 interrupted, 4 invalid input,
+    5 something was refused or not measured.
     """
     from evenkeel.cli import prove_runner
     from evenkeel.clusters.cluster import ClusterError

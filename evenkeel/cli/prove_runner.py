@@ -118,7 +118,8 @@ def _conclude(
     if plan_run.scope.service:
         not_run = [each for each in untested if each.subject not in findings.unmeasured]
         _echo(prove_text.service_summary(findings.cells))
-        _echo("\n".join(prove_text.untested_section(not_run, prefix)))
+        sections = [*prove_text.traffic_section(findings.experiments), *prove_text.untested_section(not_run, prefix)]
+        _echo("\n".join(sections))
     else:
         _echo(prove_text.namespace_summary(findings, untested, _gap_lines(plan_run), prefix) + "\n")
     for problem in report.problems:
@@ -143,10 +144,13 @@ def exit_status(
     """Return the exit code and its reason. A scenario that this cluster cannot cause only counts if it was `named`."""
     if interrupted:
         return EXIT_INTERRUPTED, "interrupted; the report has what was measured until then"
-    if findings.weaknesses:
-        services = dict.fromkeys(weakness.service for weakness in findings.weaknesses)
-        return EXIT_FAILED, f"weaknesses in {', '.join(services)}"
-    failures = [_failure(result, findings) for result in findings.experiments if result.verdict == FAIL]
+    services = dict.fromkeys(weakness.service for weakness in findings.weaknesses)
+    failures = [f"weaknesses in {', '.join(services)}"] if services else []
+    failures += [
+        _failure(result, findings)
+        for result in findings.experiments
+        if result.verdict == FAIL and not prove_text.has_weakness(result)
+    ]
     if failures:
         return EXIT_FAILED, "; ".join(dict.fromkeys(failures))
     if reason := untested_reason(untested, named=named):

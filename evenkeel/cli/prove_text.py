@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from evenkeel.chaos.result import FAIL, PASS, Result
+from evenkeel.chaos.traffic import outages
 from evenkeel.planning.model import Plan, PlannedFault
 from evenkeel.planning.targets import OWN_POD_SCENARIOS
 from evenkeel.proving.comparison import CellOutcome
@@ -42,13 +44,13 @@ def describe_fault(fault: PlannedFault, prefix: str) -> str:
     return _ACTIONS[fault.scenario].format(", ".join(targets) or "with etcd's leader")
 
 
-def plan_text(plan: Plan, outages: Sequence[Sequence[str]], name: str, prefix: str) -> str:
-    """Return the plan for the service or namespace `name`. `outages` has the blast radius of each fault."""
+def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefix: str) -> str:
+    """Return the plan for the service or namespace `name`. `blast_radii` has one entry for each fault."""
     subjects = [subject for fault in plan.faults for subject in fault.subjects]
     total = len(subjects) + len(plan.untested)
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
     lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(subjects)} of {total} tests{duration}."]
-    for number, (fault, services) in enumerate(zip(plan.faults, outages, strict=True), 1):
+    for number, (fault, services) in enumerate(zip(plan.faults, blast_radii, strict=True), 1):
         lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {describe_fault(fault, prefix)}")
         tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
         if fault.scenario is not None and tested != [target.removeprefix(prefix) for target in fault.targets]:
@@ -57,7 +59,7 @@ def plan_text(plan: Plan, outages: Sequence[Sequence[str]], name: str, prefix: s
             lines.append(f"       accepted outage: {', '.join(services)}")
     if any(fault.scenario not in (None, *OWN_POD_SCENARIOS) for fault in plan.faults):
         lines.append("Faults on nodes and zones also hit the pods of other namespaces.")
-    if plan.faults and not any(outages):
+    if plan.faults and not any(blast_radii):
         lines.append("No fault takes the last Ready pod of a service.")
     return "\n".join([*lines, *untested_section(plan.untested, prefix)])
 
@@ -110,9 +112,27 @@ def namespace_summary(findings: Findings, untested: Sequence[Untested], gaps: st
         outcome = findings.calls[subject]
         width = max(map(len, names.values()))
         lines.append(f"  {name:<{width}}  {outcome.strength}  {outcome.response}, {_RECOVERIES[outcome.recovers]}")
+    lines += traffic_section(findings.experiments)
     lines += _fault_lines(findings)
     lines += untested_section(untested, prefix)
     return "\n".join(lines) + gaps + "\n".join(["\n", *_weakness_lines(findings, untested)])
+
+
+def traffic_section(results: Sequence[Result]) -> list[str]:
+    """Return the longest outage and the highest latency of each request of the locustfile; no lines without one."""
+    by_name = defaultdict(list)
+    for number, result in enumerate(results, 1):
+        for target in result.targets:
+            if target.kind == outages.KIND:
+                by_name[target.name].append((number, target))
+    lines = ["", "Your requests, at their worst:"] if by_name else []
+    for name, measured in sorted(by_name.items()):
+        number, worst = max(measured, key=lambda each: (each[1].affected_s, each[1].failed))
+        bound = "at least " if worst.cut_short else ""
+        outage = f"failed for {bound}{worst.affected_s:.1f} s in fault {number}" if worst.failed else "never failed"
+        p99_s = max(target.latency.during.p99_s or 0.0 for _, target in measured)
+        lines.append(f"  {name}: {outage}" + (f"; p99 up to {1000 * p99_s:.0f} ms" if p99_s else ""))
+    return lines
 
 
 def _short(subject: Subject, prefix: str) -> str:
@@ -150,7 +170,7 @@ def _fault_lines(findings: Findings) -> Iterator[str]:
         if result.verdict != PASS
         and result.injected is not None
         and result not in explained
-        and not _has_weakness(result)
+        and not has_weakness(result)
     ]
     if others:
         yield from ("", "Other faults that did not pass:")
@@ -158,7 +178,8 @@ def _fault_lines(findings: Findings) -> Iterator[str]:
         yield f"  {number}. {result.name}, {result.verdict}: {bare_reason(result)}"
 
 
-def _has_weakness(result: Result) -> bool:
+def has_weakness(result: Result) -> bool:
+    """Return whether the fault revealed a weakness."""
     return any(check.name in tuple(WeaknessKind) for check in result.checks)
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from evenkeel.chaos.result import FAIL, PASS, Check, Result, Verdict
+from evenkeel.chaos.traffic import outages
 from evenkeel.planning import weaknesses
 from evenkeel.planning.model import Application, PlannedFault
 from evenkeel.proving import comparison
@@ -75,7 +76,11 @@ class Findings:
             call = application.call(subject)
             ends = (application.services[call.caller].row.workloads[0], call.reference)
             outcome = next((each for each in result.dependencies if (each.caller, each.dependency) == ends), None)
-            if outcome is None or outcome.response is Response.UNKNOWN:
+            is_unknown = outcome is None or outcome.response is Response.UNKNOWN
+            if is_unknown and len(fault.subjects) > 1 and outages.disturbed(result):
+                unclear.append(subject)  # any of the calls may have made the user's requests fail
+                continue
+            if outcome is None or is_unknown:
                 self._add_unmeasured(subject, bare_reason(result) if outcome is None else outcome.evidence)
                 continue
             if outcome.recovers is Recovery.NO and weaknesses.is_explained(application, call.caller, failing):

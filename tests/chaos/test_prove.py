@@ -133,3 +133,12 @@ def test_a_weakness_is_named_once_and_fails_its_experiment_and_the_run() -> None
 def test_a_run_that_blocked_no_dependency_does_not_claim_that_there_is_no_weakness() -> None:
     summary = prove_text.namespace_summary(findings_of(experiment(target(50, 1 / 3))), [], "", "shop/")
     assert "would not have been found" in summary
+
+
+def test_summary_names_the_fault_in_which_each_request_of_the_locustfile_failed_longest() -> None:
+    def during_fault(outage_s: float) -> Experiment:
+        buy = target(0, name="GET buy", kind="traffic", longest_outage_s=outage_s, failed=int(outage_s))
+        return experiment(buy, target(0, name="GET /", kind="traffic"))
+
+    lines = prove_text.traffic_section([during_fault(3), during_fault(24.5), during_fault(0)])
+    assert lines[2:] == ["  GET /: never failed", "  GET buy: failed for 24.5 s in fault 2"]

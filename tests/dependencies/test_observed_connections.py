@@ -173,3 +173,10 @@ def test_observed_edges_reach_the_failure_matrix() -> None:
     checkout = next(row for row in matrix.rows if row.name == "store/checkout")
     assert "store/tax" in {dependency.service for dependency in checkout.depends_on}
     assert any("Deployment store/checkout on 203.0.113.9:443" in line for line in matrix.assumed_defaults)
+
+
+def test_a_udp_exchange_is_a_dependency_too() -> None:
+    request = f"src={WEB} dst={DB_SERVICE} sport=40000 dport=5432"
+    [edge] = observe(f"udp      17 28 {request} src={DB} dst={WEB} sport=5432 dport=40000 mark=0 use=1\n").edges
+    assert (edge.source, edge.target) == WEB_ON_DB
+    assert "UDP port 5432" in edge.evidence

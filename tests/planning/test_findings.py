@@ -15,7 +15,7 @@ from evenkeel.proving.findings import Findings
 from evenkeel.result.dependencies import Edge
 from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.result.matrix import Basis, Effect, Matrix, Scenario, Strength
-from evenkeel.result.model import Experiment, Target, Verdict
+from evenkeel.result.model import Experiment, Target, Verdict, Window
 from evenkeel.result.plan import Subject, WeaknessKind
 from tests.planning.applications import application, cell, outage, plan, service
 from tests.reports.measurements import buckets, experiment, target
@@ -165,3 +165,11 @@ def test_a_hard_dependency_is_hidden_until_someone_writes_it_down(
     edges = [Edge(*ends, written, "manifest")] if written else []
     [call] = find_calls(CHAIN.services, written=edges, known=earlier_run, measured=earlier_run)
     assert [each.kind for each in weaknesses.of_call(call, blocked("web", "db", response))] == kinds
+
+
+def test_calls_that_shared_a_fault_in_which_the_locustfile_failed_are_blocked_again_alone() -> None:
+    window = Window(start="", end="", duration_s=9, failed=90)
+    outcomes = [blocked("web", "api", Response.UNKNOWN), blocked("api", "db", Response.FAILS)]
+    result = experiment(target(9, kind="traffic", outage_windows=[window]), dependencies=outcomes)
+    again = Findings().add_calls(CHAIN, PlannedFault(None, (), tuple(CHAIN.subjects())), result)
+    assert again == [Subject("web", dependency="api")]

@@ -12,9 +12,11 @@ from evenkeel.chaos.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
 from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
+from evenkeel.chaos.traffic import outages
 from evenkeel.prober.config import LONG_TIMEOUT
 from evenkeel.prober.sample import Recording, SamplesError
+from evenkeel.profile.fields import matches_any_glob
 from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.result.matrix import Strength
 
@@ -46,8 +48,15 @@ def add_outcomes(run: ExperimentRun, result: Result) -> None:
         EdgeObservation(hit_packets=run.after.get(evidence_name(edge), 0), leak=ENDED_EARLY) for edge in edges
     ]
     hit = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
+    disturbed = [
+        target
+        for target in outages.disturbed(result)
+        if not matches_any_glob(target.name, run.profile.traffic.observe_only)
+    ]
     for edge, observation in zip(edges, observations, strict=True):
         outcome = _outcome(run, edge, observation, _series(recordings, edge), starved=bool(result.starvation))
+        if disturbed and outcome.response.strength is Strength.SOFT:
+            outcome = _contradicted(outcome, disturbed, is_only_cause=len(hit) == 1 and not result.starvation)
         failed = outcome.response is Response.HANGS or outcome.recovers is Recovery.NO
         if outcome.response.strength is Strength.HARD and sum(other.caller == edge.caller for other in hit) > 1:
             advice = "several of its dependencies were hit at once, so test them one at a time"
@@ -63,6 +72,22 @@ def describe(outcome: DependencyOutcome) -> str:
     behavior = ", ".join(filter(None, (outcome.strength, outcome.response)))
     remedy = f". To fix: {outcome.remedy}" if outcome.remedy else ""
     return f"{outcome.caller} -> {outcome.dependency}: {behavior}: {outcome.evidence}{remedy}"
+
+
+def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is_only_cause: bool) -> DependencyOutcome:
+    """Return the outcome of an edge whose probes succeeded while these requests of the locustfile failed."""
+    worst = max(disturbed, key=lambda target: target.failed)
+    evidence = f"{worst.failed} of {worst.requests} requests {worst.name} of the locustfile failed, but no probe did"
+    failed_in_fault = sum(window.failed for window in worst.outage_windows)
+    if is_only_cause and failed_in_fault == worst.failed >= caller_behavior.MIN_FAILURES:
+        recovers = Recovery.UNKNOWN if _fails_last(worst) else outcome.recovers
+        evidence += f"; {RECOVERY_TEXTS[recovers]}"
+        return replace(outcome, response=Response.FAILS, recovers=recovers, evidence=evidence)
+    return replace(outcome, response=Response.UNKNOWN, evidence=f"{evidence}, and it may have another cause")
+
+
+def _fails_last(target: Target) -> bool:
+    return any(bucket.failed for bucket in target.timeline[-1:])
 
 
 def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]:

@@ -18,7 +18,17 @@ from evenkeel.chaos.traffic.recording import Request
 from evenkeel.prober.latency import quantile
 from evenkeel.prober.outage import SUCCESS_THRESHOLD
 from evenkeel.prober.partial import MAJORITY_FAILED_FRACTION, MIN_FAILED_FRACTION, MIN_OUTAGE_WINDOWS, PartialOutage
-from evenkeel.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Latency, Quantiles, Target, Verdict, Window
+from evenkeel.result.model import (
+    BUCKET_S,
+    EPISODE_GAP_S,
+    Bucket,
+    Experiment,
+    Latency,
+    Quantiles,
+    Target,
+    Verdict,
+    Window,
+)
 
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
@@ -60,6 +70,11 @@ def describe_failures(requests: Sequence[Request]) -> str:
     """Return the most frequent errors, such as "12 × status 503"."""
     errors = Counter(request.error for request in requests if request.error)
     return ", ".join(f"{count} × {error}" for error, count in errors.most_common(3))
+
+
+def disturbed(experiment: Experiment) -> list[Target]:
+    """Return the named requests of the locustfile of which any failed after the injection."""
+    return [target for target in experiment.targets if target.kind == KIND and target.outage_windows]
 
 
 def measure(

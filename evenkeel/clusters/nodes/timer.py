@@ -76,14 +76,16 @@ done < /proc/1/cgroup
 def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = ROLLBACK_TIMEOUT_S) -> None:
     """Start a timer on the node that runs `rollback_script` after at most `timeout_s` seconds.
 
-    It replaces an earlier timer for the same fault.
+    It replaces an earlier timer for the same fault. If that has another rollback script, as a killed run may leave
+    one, the script runs first.
 
     Raises:
         ClusterError: The timer did not start. The node is unchanged.
     """
     needs_wakeup = machine.shell.needs_network
+    undo = f"cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}"
     files = {
-        f"{fault}.undo": f"cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}",
+        f"{fault}.undo": undo,
         f"{fault}.wait": _WAIT_SCRIPT,
         f"{fault}.leave": f'{_LEAVE_CGROUPS}exec setsid sh "./$1.wait" "$@"\n',
     }
@@ -91,6 +93,8 @@ def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = R
     machine.check_output(
         f"""\
 set -e
+earlier={STATE_DIR}/{fault}.undo
+if [ -e $earlier ] && [ "$(cat $earlier)" != "$(printf %s {shlex.quote(undo)})" ]; then sh $earlier; fi
 mkdir -p {STATE_DIR}
 cd {STATE_DIR}
 if [ -e {fault}.pid ]; then kill "$(cat {fault}.pid)" 2> /dev/null || :; rm -f {fault}.pid; fi

@@ -53,7 +53,7 @@ def detect(inventory: Inventory, samples: ConnectionSamples) -> Iterator[Edge | 
             continue
         has_pod_flows = True
         if target := addresses.target(flow, idle_s):
-            yield from call_edge(caller, target, f"observed in connection tracking (TCP port {flow.port})")
+            yield from call_edge(caller, target, f"observed in connection tracking ({flow.protocol} port {flow.port})")
         else:
             yield Gap(UNKNOWN_TARGET, caller.reference)
     if not has_pod_flows:

@@ -1,4 +1,4 @@
-"""Samples the TCP connections in the nodes' connection tracking tables. Nothing on a node is changed.
+"""Samples the TCP connections and UDP exchanges in the nodes' connection tracking tables. Nothing on a node is changed.
 
 A closed connection stays in the table for 10 to 120 seconds, so short requests are seen too.
 
@@ -20,24 +20,26 @@ SAMPLE_INTERVAL_S = 5.0  # a connection that was reset stays in the table for 10
 MAX_ENTRIES = 50_000  # of one node in one sample, which is about 10 MB of text
 MAX_PARALLEL_NODES = 16
 
-# Many kernels are built without the file, and many nodes lack the program. Only entries with a complete handshake are
-# ASSURED. The last line shows that the table was read to its end.
+# Many kernels are built without the file, and many nodes lack the program. Only TCP entries with a complete handshake
+# are ASSURED. UDP without a reply, such as metrics, can't hold a caller up. The last line shows that the table was read
+# to its end.
 SCRIPT = f"""
-grep . /proc/sys/net/netfilter/nf_conntrack_tcp_timeout_* || {{ echo "it does not track connections" >&2; exit 1; }}
+grep . /proc/sys/net/netfilter/nf_conntrack_??p_timeout* || {{ echo "it does not track connections" >&2; exit 1; }}
 if [ -r /proc/net/nf_conntrack ]; then
   table() {{ cat /proc/net/nf_conntrack; }}
 elif command -v conntrack >/dev/null; then
-  table() {{ conntrack -L -f ipv4 -p tcp && {{ conntrack -L -f ipv6 -p tcp || true; }}; }}
+  table() {{ conntrack -L -f ipv4 && {{ conntrack -L -f ipv6 || true; }}; }}
 else
   echo "it has neither /proc/net/nf_conntrack nor the program conntrack" >&2; exit 1
 fi
-{{ table && echo END; }} | grep -E 'tcp .*ASSURED|^END$' | head -n {MAX_ENTRIES}
+{{ table && echo END; }} | grep -E 'tcp .*ASSURED|udp |^END$' | grep -vE 'UNREPLIED| dport=53 ' | head -n {MAX_ENTRIES}
 """
 
-_TIMEOUT = re.compile(r"nf_conntrack_tcp_timeout_(\w+):(\d+)")
+_TIMEOUT = re.compile(r"nf_conntrack_(?:tcp_timeout_)?(\w+):(\d+)")
 _ENTRY = re.compile(
-    r"tcp +6 (?P<remaining>\d+) (?P<state>\w+) src=(?P<source>\S+) dst=(?P<destination>\S+) sport=\d+ "
-    r"dport=(?P<port>\d+) .*?src=(?P<backend>\S+) dst=\S+ sport=(?P<backend_port>\d+) "
+    r"(?P<protocol>tcp|udp) +\d+ (?P<remaining>\d+) (?:(?P<state>\w+) )?"
+    r"src=(?P<source>\S+) dst=(?P<destination>\S+) sport=\d+ dport=(?P<port>\d+) "
+    r".*?src=(?P<backend>\S+) dst=\S+ sport=(?P<backend_port>\d+) (?P<rest>.*)"
 )
 
 
@@ -58,6 +60,7 @@ class Flow(NamedTuple):
     port: int
     backend: str
     backend_port: int
+    protocol: str  # TCP or UDP
 
 
 @dataclass
@@ -98,8 +101,10 @@ def _parse(node: str, output: str) -> Iterator[tuple[Flow, float]]:
     for entry in _ENTRY.finditer(output):
         # The file writes IPv6 addresses in full, and the API in their short form.
         source, destination, backend = (str(ip_address(entry[name])) for name in ("source", "destination", "backend"))
-        flow = Flow(node, source, destination, int(entry["port"]), backend, int(entry["backend_port"]))
-        yield flow, _idle_s(entry["state"], int(entry["remaining"]), timeouts_s)
+        port, backend_port = int(entry["port"]), int(entry["backend_port"])
+        flow = Flow(node, source, destination, port, backend, backend_port, entry["protocol"].upper())
+        state = entry["state"] or ("UDP_TIMEOUT_STREAM" if "ASSURED" in entry["rest"] else "UDP_TIMEOUT")
+        yield flow, _idle_s(state, int(entry["remaining"]), timeouts_s)
 
 
 def _idle_s(state: str, remaining_s: int, timeouts_s: Mapping[str, int]) -> float:

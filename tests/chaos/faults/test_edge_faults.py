@@ -13,9 +13,11 @@ from evenkeel.chaos.edges import EdgeObservation
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.procedure import consent, injection, preparation
-from evenkeel.chaos.result import Result, Verdict
+from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.chaos.settings import Settings
+from evenkeel.clusters.nodes.pod_filter import Destination
 from evenkeel.prober.sample import Recording
+from evenkeel.result.model import Window
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.test_caller_behavior import PROBE, Caller, during, probed
 
@@ -99,14 +101,14 @@ class _Recorded:
         return Recording(targets=[series.target for series in self._series], samples=samples)
 
 
-def concluded(run: ExperimentRun, caller: Caller, **observed: Any) -> Result:
+def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, **observed: Any) -> Result:
     run.steady_since, run.injected, run.injection_finished, run.connections_reset = -3, 0, 0, 12
     run.rollback_started, run.rollback_finished, run.probed_until = 15, 15, 50
     run.prober = _Recorded(caller)  # type: ignore[assignment]
     run.edge_observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(
         run.victim.edges
     )
-    result = Result(name="dependency-block", verdict=Verdict.UNKNOWN)
+    result = Result(name="dependency-block", verdict=Verdict.UNKNOWN, targets=list(traffic))
     dependencies.add_outcomes(run, result)
     return result
 
@@ -140,3 +142,26 @@ def test_a_failure_is_not_blamed_on_one_of_two_dependencies_that_were_blocked_to
     assert [each.strength for each in failed] == [None] * 2
     soft = concluded(selected(settings, *both), during(0.01, 200)).dependencies
     assert [each.strength for each in soft] == ["soft"] * 2
+
+
+@pytest.mark.parametrize(
+    ("edge_count", "failed_in_fault", "failed", "response"),
+    [(1, 0, 0, "unaffected"), (1, 90, 90, "fails"), (1, 1, 1, "unknown"), (1, 5, 9, "unknown"), (2, 90, 90, "unknown")],
+)
+def test_a_dependency_is_not_soft_if_requests_of_the_locustfile_failed_while_it_was_blocked(
+    settings: Settings, edge_count: int, failed_in_fault: int, failed: int, response: str
+) -> None:
+    run = selected(settings, *[EDGE, "reference/web=192.0.2.9:80"][:edge_count])
+    windows = [Window(start="", end="", duration_s=9, failed=failed_in_fault)] if failed_in_fault else []
+    buy = Target(name="GET buy", kind="traffic", verdict=Verdict.UNKNOWN, failed=failed, outage_windows=windows)
+    outcome = concluded(run, during(0.01, 200), buy).dependencies[0]
+    assert outcome.response == response
+    assert ("GET buy" in outcome.evidence) == bool(failed)
+
+
+def test_the_node_ports_and_the_load_balancer_of_a_dependency_are_blocked_too(api: FakeApi, settings: Settings) -> None:
+    api.objects[DB]["spec"] |= {"type": "LoadBalancer", "ports": [{"port": 5432, "nodePort": 30432}]}
+    api.objects[DB]["status"] = {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}, {"hostname": "db.example"}]}}
+    api.list_objects("/api/v1/nodes")[0]["status"]["addresses"] = [{"type": "InternalIP", "address": "192.0.2.1"}]
+    destinations = selected(settings, EDGE).victim.edges[0].destinations
+    assert {Destination("192.0.2.1", 30432), Destination("203.0.113.7", 5432)} <= set(destinations)

@@ -140,6 +140,15 @@ def test_timer_on_the_node_removes_the_filter(call: Call, node_one: Machine) -> 
     assert any(not state(node_one).hit_packets for _ in attempts(20, 0.2))
 
 
+def test_timer_for_other_pods_removes_the_filter_that_a_killed_run_left(call: Call, node_one: Machine) -> None:
+    timer.start(node_one, "edge", pod_filter.rollback_script([UID]))
+    node_one.check_output(pod_filter.block_script(PODS))
+    timer.start(node_one, "edge", pod_filter.rollback_script([UID]))
+    assert state(node_one).hit_packets
+    timer.start(node_one, "edge", "true", timeout_s=1)
+    assert not state(node_one).hit_packets
+
+
 def test_pod_that_is_gone_fails_the_injection_but_not_the_rollback(node_one: Machine) -> None:
     with pytest.raises(ClusterError, match=f"no process of the pod with UID {UID}"):
         node_one.check_output(pod_filter.block_script(PODS))

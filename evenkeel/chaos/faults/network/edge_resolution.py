@@ -11,6 +11,7 @@ from evenkeel.chaos.edges import Address, CallerPod, NamedEdge, ResolvedEdge, Se
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.clusters.nodes.pod_filter import Destination
 from evenkeel.dependencies.workload_digest import workload_digest
+from evenkeel.kube import unstructured
 from evenkeel.kube.objects.networking import EndpointSlice, Service
 from evenkeel.kube.rest import resource_path
 from evenkeel.result.dependency_outcomes import Impairment
@@ -56,7 +57,7 @@ def caller_pods(context: ExperimentContext, caller: application.Application) -> 
 
 
 def service_destinations(context: ExperimentContext, name: ServiceName) -> set[Destination]:
-    """Return the Service's own addresses and those of its endpoints, Ready or not, each with its ports.
+    """Return the Service's own addresses, its node ports and its endpoints, Ready or not.
 
     A pod sends to the endpoints directly if the Service is headless, behind a sidecar, and with an eBPF data plane that
     translates addresses in the socket.
@@ -70,8 +71,12 @@ def service_destinations(context: ExperimentContext, name: ServiceName) -> set[D
         raise NoVictimError(f"{name} does not exist; correct --edge")
     if service.spec.type == "ExternalName":
         raise NoVictimError(f"{name} is only an alias; name its target in --edge: {service.spec.external_name}:PORT")
-    own_addresses = [*service.addresses, *(service.spec.external_ips or ())]
-    sockets = [(address, port.port, port.protocol) for address in own_addresses for port in service.spec.ports or ()]
+    ports = service.spec.ports or ()
+    own_addresses = [*service.addresses, *(service.spec.external_ips or ()), *_balancer_addresses(context, service)]
+    sockets = [(address, port.port, port.protocol) for address in own_addresses for port in ports]
+    nodes = context.nodes() if any(port.node_port for port in ports) else ()
+    node_addresses = [address for node in nodes for address in node.addresses]
+    sockets += [(address, port.node_port, port.protocol) for address in node_addresses for port in ports]
     path = resource_path("discovery.k8s.io/v1/endpointslices", name.namespace)
     for each in context.rest.items(path, EndpointSlice, {"labelSelector": f"{SERVICE_NAME_LABEL}={name.name}"}):
         addresses = [address for endpoint in each.endpoints or () for address in endpoint.addresses or ()]
@@ -84,6 +89,13 @@ def service_destinations(context: ExperimentContext, name: ServiceName) -> set[D
     if not destinations:
         raise NoVictimError(f"{name} has no address with a TCP or UDP port; name the dependency as HOST:PORT")
     return destinations
+
+
+def _balancer_addresses(context: ExperimentContext, service: Service) -> list[str]:
+    if service.spec.type != "LoadBalancer":
+        return []
+    content = context.rest.get(resource_path("services", service.namespace, service.name), dict)
+    return [unstructured.text(each, "ip") for each in unstructured.mappings(content, "status.loadBalancer.ingress")]
 
 
 def is_ip_address(host: str) -> bool:
