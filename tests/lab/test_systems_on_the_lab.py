@@ -100,12 +100,15 @@ def test_slow_redis_sentinel_failover_is_detected(lab: Lab, tmp_path: Path, cont
     """It waits for 20 s until it takes a silent leader for dead; 12 s are allowed, and an outage of 15 s. Members take
     longer to start, or a killed one would be back before that and lead again."""
     patient = ["redis-cli", "-p", "26379", "sentinel", "set", "main", "down-after-milliseconds", "20000"]
+    # The kubelet starts the preStop hook even without a grace period, and a handover would hide the slow failover.
+    no_handover = ["redis-cli", "-p", "26379", "acl", "setuser", "default", "-sentinel|failover"]
     with installed_system(lab, "redis") as access:
         scripts = f"/api/v1/namespaces/{access.namespace}/configmaps/redis"
         start = access.rest.get(scripts, dict)["data"]["start-member"]
         access.rest.merge(scripts, {"data": {"start-member": start.replace("set -eu", "sleep 30")}})
         for pod in access.pods("redis"):
-            pod_stream.run(access.rest.client, pod.namespace, pod.name, "sentinel", patient, 5.0)
+            for command in (patient, no_handover):
+                pod_stream.run(access.rest.client, pod.namespace, pod.name, "sentinel", command, 5.0)
         outcome, _ = broken(lab, "redis", tmp_path, control)
     assert outcome.verdict == "fail"
     assert re.search(found, reasons(outcome))

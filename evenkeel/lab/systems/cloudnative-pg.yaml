@@ -10,6 +10,8 @@ spec:
   instances: 3
   imageName: localhost/postgresql:15
   imagePullPolicy: IfNotPresent
+  # By default, a primary that returns from a partition waits three minutes for its dead connections to close.
+  smartShutdownTimeout: 5
   postgresql:
     synchronous: {method: any, number: 1}
     parameters: {jit: "off", shared_buffers: 32MB}

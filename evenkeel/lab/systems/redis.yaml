@@ -65,6 +65,8 @@ data:
     # A terminating leader fails over first. The other members decide whether it leads: a partitioned one still believes
     # so, and its request would demote its successor.
     [ "$(sh /etc/redis/leader)" = "$(sh /etc/redis/address "$HOSTNAME")" ] || exit 0
+    # It would otherwise keep acknowledging writes that its successor never gets.
+    redis-cli client pause 10000 write
     redis-cli -p 26379 sentinel failover main
     for tenth in $(seq 50); do
       [ "$(redis-cli role | head -n 1)" = master ] || exit 0

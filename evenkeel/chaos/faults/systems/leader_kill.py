@@ -1,4 +1,7 @@
-"""F-27: the leader's pod is deleted without a grace period, so it cannot hand over. Its StatefulSet recreates it."""
+"""F-27: the leader's pod is deleted without a grace period. Its StatefulSet recreates it.
+
+The kubelet still allows up to two seconds, in which a fast preStop hook can hand over. F-46 leaves no time for that.
+"""
 
 from __future__ import annotations
 
