@@ -26,6 +26,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
 
 WEAK_EDGES = ("store/checkout=tax", "store/frontend=recommendations", "store/cart=sessions")
 CURL_TIMEOUT_S = 8
+REFERENCE_RATE = 2.0  # at the default rate, probes of the unrelated reference application starve the store on two CPUs
 # Looks into the network namespace of every process, independently of how the fault finds its pods.
 COUNT_FILTERS = f"""\
 for path in $(stat -Lc '%i %n' /proc/[0-9]*/ns/net 2> /dev/null | sort -uk1,1 | cut -d' ' -f2); do
@@ -57,7 +58,7 @@ def curl(lab: Lab, service: str) -> str:
 def run_beside_curl(lab: Lab, experiment: str, edges: tuple[str, ...]) -> tuple[Result, dict[str, str]]:
     """Return the result of the experiment, and what curl got from each caller and dependency during the fault."""
     settings = runner.settings_for(
-        lab, profile=str(store.PROFILE), edges=edges, allow_disruption=True, accept_outage=True
+        lab, profile=str(store.PROFILE), edges=edges, allow_disruption=True, accept_outage=True, app_rate=REFERENCE_RATE
     )
     services = [name for edge in edges for name in edge.removeprefix("store/").split("=")]
 
