@@ -187,7 +187,7 @@ def _weakness_lines(findings: Findings, untested: Sequence[Untested]) -> Iterato
     if findings.weaknesses:
         yield "Weaknesses:"
     elif not findings.calls:
-        yield "No dependency was blocked, so hidden dependencies and missing timeouts would not have been found."
+        yield "No dependency was measured, so hidden dependencies and missing timeouts would not have been found."
     else:
         missing = sum(each.subject.scenario is None for each in untested)
         total = len(findings.calls) + missing

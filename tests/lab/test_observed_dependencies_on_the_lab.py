@@ -26,7 +26,9 @@ CALLS = {
     "catalog": ("tax",),
 }
 NODE_PORT = 30083
-PROBE_WITHOUT_CALLS = "extends: lab\ninside: [service]\nprobes: {store/checkout: [{path: /readyz, rate: 2}]}\n"
+PROBE_WITHOUT_CALLS = (
+    "extends: lab\ninside: [service]\nprobes: {store/checkout: [{path: /absent, expect_status: 404, rate: 2}]}\n"
+)
 LOCUSTFILE = """
 from locust import HttpUser, constant, task
 
