@@ -1,4 +1,4 @@
-"""The parts of `make nightly`. Each runs by itself, on a new lab. As a program, this prints their names."""
+"""The parts of `make nightly`. Each runs by itself, on a new lab. Run this module to print their names."""
 
 from __future__ import annotations
 

@@ -289,7 +289,7 @@ def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: s
 
 
 def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
-    """Return why the probes may have missed an estimated partial outage by chance, or an empty string."""
+    """Return a reason if the probes were too infrequent to notice the estimated partial outage; otherwise empty."""
     timelines = [target.timeline for target in targets if target.timeline]
     if estimate.effect is not Effect.PART or not timelines:
         return ""

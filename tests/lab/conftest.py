@@ -17,7 +17,7 @@ from tests.nightly_parts import control_planes_for
 
 @pytest.fixture(scope="session")
 def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """A lab with fast timings, three workers and, except in some nightly parts, three control planes."""
+    """A lab with fast timings and three workers. `control_planes_for` decides the number of control-plane nodes."""
     try:
         yield Lab.open()
         return

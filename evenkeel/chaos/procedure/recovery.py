@@ -62,7 +62,7 @@ def observe(run: ExperimentRun) -> None:
             if run.traffic is None or run.traffic.is_conclusive(run.injected, probes_recovered):
                 run.recovered = True
                 break
-        elif elapsed > _patience_s(run.experiment, cluster_recovered):
+        elif elapsed > _recovery_deadline_s(run.experiment, cluster_recovered):
             break
         time.sleep(POLL_S)
     run.read_cpu_usage()
@@ -74,7 +74,7 @@ def _clients_have_recovered(run: ExperimentRun) -> bool:
     return _targets_respond(run, clients.latest_recordings(run), run.fault.disruption.stopped_probes)
 
 
-def _patience_s(experiment: Experiment, cluster_recovered_s: float) -> float:
+def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> float:
     """Return until when failing probes are observed. Both times are in seconds since the end of the injection."""
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 

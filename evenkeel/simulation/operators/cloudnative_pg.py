@@ -55,7 +55,7 @@ class CloudNativePG(IdentityController):
         yield from replace_in_turn(simulation, owner, [primary])
 
     def assumption(self, owner: Owner) -> str:
-        """An eviction that overtook the switchover was measured to cost the whole smart shutdown."""
+        """A primary that is evicted before the switchover refuses new connections until the open ones close."""
         shutdown_s = unstructured.integer(owner.resource_spec, "smartShutdownTimeout", SMART_SHUTDOWN_S)
         if shutdown_s <= PROMOTION_S:
             return ""
