@@ -17,7 +17,7 @@ from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.rehearsal import canary, certificate, kubelets
 from evenkeel.rehearsal.api import LOOPBACK, Api, RehearsalError
-from evenkeel.rehearsal.processes import Processes
+from evenkeel.rehearsal.processes import Processes, ProgramExitedError
 from evenkeel.rehearsal.settling import settle
 from evenkeel.rehearsal.state import ClusterState
 from evenkeel.snapshot import live
@@ -90,6 +90,8 @@ _KWOK_FLAGS = (
     "--node-lease-duration-seconds=0",
     "--cidr=10.128.0.0/12",
 )
+# KWOK v0.8.0 compiles its stages for nodes and for pods in two goroutines, which fill one map without a lock.
+_KWOK_STARTUP_RACE = "fatal error: concurrent map"
 _SCHEDULER_FLAGS = ("--config=scheduler.json", "--secure-port=0")
 _SCHEDULER_CONFIG = {
     "apiVersion": "kubescheduler.config.k8s.io/v1",
@@ -142,7 +144,7 @@ class ControlPlane:
     def start_kubelets(self) -> None:
         """Start KWOK alone, and wait until the pods that are bound to a node have started."""
         self._start_once("kwok", _KWOK_FLAGS)
-        settle(self.state, self.processes.check, controllers=False)
+        settle(self.state, self.check_programs, controllers=False)
 
     def start_controllers(self, *, scheduler: bool = True) -> None:
         """Start KWOK, the controller manager and the scheduler, and wait until the cluster has settled.
@@ -157,12 +159,21 @@ class ControlPlane:
 
     def settle(self, *, kubelets: bool = True, confirm: bool = False) -> None:
         """Wait until the controllers, the scheduler and the kubelets have nothing left to do. See `settling.settle`."""
-        settle(self.state, self.processes.check, kubelets=kubelets, confirm=confirm)
+        settle(self.state, self.check_programs, kubelets=kubelets, confirm=confirm)
         # The scheduler overlooks some events that satisfy an affinity, and tries such pods again only after five
         # minutes. A new scheduler tries them at once.
         if confirm and any(pod.spec.affinity.pod_affinity and not pod.spec.node_name for pod in self.state.list(Pod)):
             self.processes.restart("kube-scheduler", _SCHEDULER_FLAGS)
-            settle(self.state, self.processes.check, kubelets=kubelets, confirm=confirm)
+            settle(self.state, self.check_programs, kubelets=kubelets, confirm=confirm)
+
+    def check_programs(self) -> None:
+        """Raise `RehearsalError` if a program has exited. KWOK has no state, so it is restarted after its race."""
+        try:
+            self.processes.check()
+        except ProgramExitedError as error:
+            if error.name != "kwok" or not error.reason.startswith(_KWOK_STARTUP_RACE):
+                raise
+            self.processes.restart("kwok", _KWOK_FLAGS)
 
     def kubelets_paused(self) -> AbstractContextManager[None]:
         """Return a context in which no pod starts or finishes terminating.
@@ -233,7 +244,7 @@ class ControlPlane:
         self.processes.start("etcd", _ETCD_FLAGS)
         self.processes.start("kube-apiserver", (*_API_SERVER_FLAGS, f"--secure-port={port}"))
         for _ in attempts(_START_TIMEOUT_S, 0.1):
-            self.processes.check()
+            self.check_programs()
             with suppress(RehearsalError):
                 self.api.request("GET", "/readyz")
                 return

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import signal
 import subprocess
@@ -13,12 +14,22 @@ from pathlib import Path
 from evenkeel.rehearsal.api import RehearsalError
 
 _LOG_TAIL_CHARACTERS = 400
+_GO_CRASH = re.compile(r"^(panic|fatal error): .*", re.MULTILINE)  # stack traces follow it
 # Two shells wait for the end of their input. The guard leads the programs' process group and reads a pipe from this
 # process, which the kernel closes even after SIGKILL. The cleaner reads a pipe from the guard. They ignore signals
 # because an orphaned group with a paused member gets SIGHUP, and a service manager sends SIGTERM to every process.
 _WAIT = "trap '' HUP INT TERM; read -r line"
 _GUARD = f"{_WAIT}; kill -s KILL 0"
 _CLEANER = f'{_WAIT}; sleep 1; rm -rf "$0"'  # a dying program may still create a file
+
+
+class ProgramExitedError(RehearsalError):
+    """A program has exited. `reason` is the message of its crash, or else the end of its log."""
+
+    def __init__(self, name: str, status: int, reason: str) -> None:
+        super().__init__(f"the local {name} exited with status {status}: {reason}")
+        self.name = name
+        self.reason = reason
 
 
 class Processes:
@@ -61,12 +72,14 @@ class Processes:
                 raise RehearsalError(f"{self._binaries[name]} can't be run: {error.strerror}") from error
 
     def check(self) -> None:
-        """Raise `RehearsalError`, with the end of its log, if a program has exited."""
+        """Raise `ProgramExitedError` if a program has exited."""
         for name, process in self._running.items():
-            if process.poll() is not None:
-                log = (self.directory / f"{name}.log").read_text(errors="replace")
-                tail = " ".join(log[-_LOG_TAIL_CHARACTERS:].split())
-                raise RehearsalError(f"the local {name} exited with status {process.returncode}: {tail}")
+            if process.poll() is None:
+                continue
+            log = (self.directory / f"{name}.log").read_text(errors="replace")
+            crash = _GO_CRASH.search(log)
+            message = " ".join((crash[0] if crash else log[-_LOG_TAIL_CHARACTERS:]).split())
+            raise ProgramExitedError(name, process.returncode, message)
 
     @contextmanager
     def paused(self, name: str) -> Iterator[None]:

@@ -22,6 +22,7 @@ import pytest
 from evenkeel.audit import keywords
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.rehearsal import copying, scenarios
+from evenkeel.rehearsal.api import RehearsalError
 from evenkeel.rehearsal.control_plane import ControlPlane
 from evenkeel.rehearsal.outcome import Disruption
 from evenkeel.result.matrix import Basis, Effect, Scenario
@@ -194,3 +195,27 @@ def test_it_runs_without_root_and_leaves_nothing_behind_when_it_is_killed() -> N
     for child in children:
         wait_for_exit(child, within_s=30)
     assert not Path(directory).exists()
+
+
+def with_kwok_crashing_once(directory: Path, message: str) -> dict[str, Path]:
+    """Return the binaries with a KWOK whose first start ends as a Go program does after `message`."""
+    binaries = rehearsal_binaries()
+    wrapper = directory / "kwok"
+    crash = f"touch crashed; echo '{message}'; seq 1000; exit 2"
+    wrapper.write_text(f'#!/bin/sh\n[ -e crashed ] || {{ {crash}; }}\nexec {binaries["kwok"]} "$@"\n')
+    wrapper.chmod(0o755)
+    return {**binaries, "kwok": wrapper}
+
+
+def test_kwok_is_restarted_after_its_startup_race(saved_snapshot: Snapshot, tmp_path: Path) -> None:
+    with ControlPlane(with_kwok_crashing_once(tmp_path, "fatal error: concurrent map writes")) as plane:
+        plane.start_api()
+        copying.load(plane, saved_snapshot)
+        assert placement(plane.state.list(Pod)) == placement(saved_snapshot.list_objects(Pod))
+
+
+def test_another_crash_of_kwok_is_reported_with_its_message(saved_snapshot: Snapshot, tmp_path: Path) -> None:
+    with ControlPlane(with_kwok_crashing_once(tmp_path, "panic: nil pointer")) as plane:
+        plane.start_api()
+        with pytest.raises(RehearsalError, match=r"kwok exited with status 2: panic: nil pointer$"):
+            copying.load(plane, saved_snapshot)

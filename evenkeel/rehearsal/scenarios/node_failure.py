@@ -42,7 +42,7 @@ def fail(plane: ControlPlane, observer: Observer, names: Sequence[str]) -> None:
         _power_off(plane, observer, names)
         evicting = nodes_that_get_tainted(plane.state.list(Node), names)
         pods = [pod for pod in pods_on(plane.state, evicting) if not _tolerates_failure(pod)]
-        wait_for(plane.state, plane.processes.check, lambda: _outstanding_eviction(plane, pods))
+        wait_for(plane.state, plane.check_programs, lambda: _outstanding_eviction(plane, pods))
         plane.settle(kubelets=False)
     _release_quota(plane, names)
     plane.settle(confirm=True)
