@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
-from itertools import groupby
 from math import sqrt
 
 from msgspec import structs
 
+from evenkeel.result.impact import (
+    DURATION_TOLERANCE_S,
+    SHARE_TOLERANCE,
+    Impact,
+    estimated_impact,
+    measure_impact,
+    request_rate,
+    worse_aspect,
+)
 from evenkeel.result.matrix import LEADER_FAULTS, Basis, Cell, Effect, Matrix, Measured, Row, Scenario, TargetImpact
-from evenkeel.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Experiment, Target, Verdict, parse_timestamp
+from evenkeel.result.model import Experiment, Target, Verdict
 
-NEGLIGIBLE_OUTAGE_S = 1.0  # the matrix calls a disturbance of this length `ok`
-MIN_FAILED_REQUESTS = 3  # fewer have no meaningful share or duration
-TOTAL_OUTAGE_SHARE = 0.9  # the first and last bucket of a total outage contain successes too
-TOTAL_OUTAGE_S = 5.0  # partial failures do not produce so long a time without a success by chance
-DURATION_TOLERANCE_FACTOR = 1.5
-DURATION_TOLERANCE_S = 3.0
-SHARE_TOLERANCE = 0.15
 STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
 MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
 TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
-_SEVERITY = {Effect.OK: 0, Effect.PART: 1, Effect.OUT: 2, Effect.STUCK: 2}
 _OWN_SCENARIOS = (Scenario.POD, Scenario.ROLLOUT)
 """The scenarios that happen to a service's own pods. Their faults can confirm only what they hit."""
 _MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
@@ -36,29 +36,6 @@ class Agreement(StrEnum):
     CONFIRMED = "as estimated"
     REFUTED = "refuted"
     INCONCLUSIVE = "inconclusive"
-
-
-@dataclass(frozen=True)
-class Impact:
-    """What requests experienced, in the terms of a cell. `share` is the part of them that failed during `seconds`."""
-
-    effect: Effect = Effect.OK
-    seconds: float = 0.0
-    share: float = 0.0
-    cut_short: bool = False  # requests still failed at the rollback, so `seconds` is a lower bound
-    requests: int = 0  # how many were sent during `seconds`
-
-    @property
-    def severity(self) -> tuple[int, float]:
-        """A key that sorts worse impacts last."""
-        return _SEVERITY[self.effect], self.seconds * self.share
-
-    def __str__(self) -> str:
-        if self.effect is Effect.OK:
-            return "ok"
-        state = "OUT" if self.effect is Effect.OUT else f"{self.share:.0%} fail"
-        length = f"at least {int(self.seconds)}" if self.cut_short else f"{self.seconds:.0f}"
-        return f"{state} {length} s"
 
 
 @dataclass(frozen=True)
@@ -153,7 +130,7 @@ def _is_worse(case: Cell, measurement: Measurement) -> bool:
         return not measurement.over_limit
     if case.exceeds_limit != measurement.over_limit:
         return case.exceeds_limit
-    return bool(_worse_aspect(_estimated_impact(case), measurement.impact))
+    return bool(worse_aspect(estimated_impact(case), measurement.impact))
 
 
 def estimate_for_target(cell: Cell, target: str) -> Cell:
@@ -181,7 +158,7 @@ def is_worst_case(cell: Cell, target: str) -> bool:
     case = estimate_for_target(worst, target)
     if (case.effect, case.exceeds_limit) != (worst.effect, worst.exceeds_limit):
         return False
-    return case.effect is Effect.UNKNOWN or not _worse_aspect(_estimated_impact(worst), _estimated_impact(case))
+    return case.effect is Effect.UNKNOWN or not worse_aspect(estimated_impact(worst), estimated_impact(case))
 
 
 def is_node_or_zone(target: str) -> bool:
@@ -293,8 +270,8 @@ def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
     timelines = [target.timeline for target in targets if target.timeline]
     if estimate.effect is not Effect.PART or not timelines:
         return ""
-    rate = max(_request_count(timeline) / _length_s(timeline) for timeline in timelines)
-    estimated = _estimated_impact(estimate)
+    rate = max(map(request_rate, timelines))
+    estimated = estimated_impact(estimate)
     return TOO_FEW_REQUESTS if rate * estimated.seconds * estimated.share < MIN_EXPECTED_FAILURES else ""
 
 
@@ -309,75 +286,15 @@ def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str
     return ""
 
 
-def measure_impact(target: Target, experiment: Experiment) -> Impact:
-    """Return the worst episode of failed requests in the timeline of `target`."""
-    buckets = target.timeline
-    for hole in target.probe_gaps:  # failures in a probe gap may be the prober's own
-        start = _since_injection_s(experiment, hole.start)
-        end = _since_injection_s(experiment, hole.end)
-        buckets = [bucket for bucket in buckets if not start <= bucket.t_s < end]
-    worst = max(map(_classify, _episodes(buckets)), key=lambda candidate: candidate.severity, default=Impact())
-    return replace(worst, cut_short=target.cut_short)
-
-
-def _since_injection_s(experiment: Experiment, time: str) -> float:
-    if experiment.injected is None:
-        return 0.0
-    return (parse_timestamp(time) - parse_timestamp(experiment.injected)).total_seconds()
-
-
-def _episodes(buckets: Sequence[Bucket]) -> list[Sequence[Bucket]]:
-    spans: list[list[int]] = []
-    for index, bucket in enumerate(buckets):
-        if not bucket.failed:
-            continue
-        if not spans or bucket.t_s - buckets[spans[-1][-1]].t_s > EPISODE_GAP_S:
-            spans.append([])
-        spans[-1].append(index)
-    return [buckets[span[0] : span[-1] + 1] for span in spans]
-
-
-def _classify(episode: Sequence[Bucket]) -> Impact:
-    failed = sum(bucket.failed for bucket in episode)
-    requests = _request_count(episode)
-    share = failed / requests
-    seconds = _length_s(episode)
-    if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILED_REQUESTS:
-        return Impact(Effect.OK, seconds, share)
-    runs = [list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served]
-    longest = max(runs, key=_length_s, default=[])
-    total_s = _length_s(longest) if longest else 0.0
-    if share >= TOTAL_OUTAGE_SHARE or total_s >= seconds - 2 * BUCKET_S:
-        return Impact(Effect.OUT, seconds, share, requests=requests)
-    if total_s >= TOTAL_OUTAGE_S:
-        return Impact(Effect.OUT, total_s, 1.0, requests=_request_count(longest))
-    return Impact(Effect.PART, seconds, share, requests=requests)
-
-
-def _request_count(buckets: Sequence[Bucket]) -> int:
-    return sum(bucket.ok + bucket.failed for bucket in buckets)
-
-
-def _length_s(buckets: Sequence[Bucket]) -> float:
-    return buckets[-1].t_s - buckets[0].t_s + BUCKET_S
-
-
-def _estimated_impact(cell: Cell) -> Impact:
-    """Return what requests are estimated to experience."""
-    if cell.blocked:
-        return Impact()
-    return Impact(cell.effect, float("inf") if cell.seconds is None else cell.seconds, cell.share or 1.0)
-
-
 def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, doubt: str) -> tuple[Agreement, str]:
     if cell.effect is Effect.UNKNOWN:
         return Agreement.INCONCLUSIVE, "there is no estimate"
-    estimated = _estimated_impact(cell)
+    estimated = estimated_impact(cell)
     if _share_is_within_error(observed, estimated):
         if observed.effect is Effect.OUT and observed.share > estimated.share + SHARE_TOLERANCE:
             gap = gap or TOO_FEW_REQUESTS
         observed = replace(observed, effect=Effect.PART, share=estimated.share)
-    if aspect := _worse_aspect(observed, estimated):
+    if aspect := worse_aspect(observed, estimated):
         if experiment.starvation and experiment.verdict is not Verdict.FAIL:
             return Agreement.INCONCLUSIVE, experiment.starvation
         return Agreement.REFUTED, f"the {aspect} is worse than estimated"
@@ -385,7 +302,7 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, dou
         return Agreement.INCONCLUSIVE, gap
     if cell.blocked:
         return Agreement.INCONCLUSIVE, "the service kept serving as estimated, but probes do not show what is blocked"
-    aspect = _worse_aspect(estimated, observed)
+    aspect = worse_aspect(estimated, observed)
     # An outage of 0.9 s is called `ok` and one of 1.1 s `OUT`, but both agree with an estimate of 3 s.
     barely_ok = observed.effect is Effect.OK and observed.seconds > 0
     if not aspect or (barely_ok and estimated.seconds <= observed.seconds + DURATION_TOLERANCE_S):
@@ -401,16 +318,3 @@ def _share_is_within_error(observed: Impact, estimated: Impact) -> bool:
         return False
     standard_error = sqrt(estimated.share * (1 - estimated.share) / observed.requests)
     return abs(observed.share - estimated.share) <= max(SHARE_TOLERANCE, STANDARD_ERRORS * standard_error)
-
-
-def _worse_aspect(first: Impact, second: Impact) -> str:
-    """Return the aspect in which `first` is clearly worse than `second`, or an empty string."""
-    if _SEVERITY[first.effect] != _SEVERITY[second.effect]:
-        return "state" if _SEVERITY[first.effect] > _SEVERITY[second.effect] else ""
-    if first.effect is Effect.OK:
-        return ""
-    if first.effect is Effect.PART and first.share > second.share + SHARE_TOLERANCE:
-        return "share of failed requests"
-    if first.seconds > max(second.seconds * DURATION_TOLERANCE_FACTOR, second.seconds + DURATION_TOLERANCE_S):
-        return "duration"
-    return ""
