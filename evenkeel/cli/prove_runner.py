@@ -70,7 +70,7 @@ def execute(plan_run: PlanRun) -> int:
 
 
 def _namespace_prefix(plan_run: PlanRun) -> str:
-    return f"{plan_run.scope.name.partition('/')[0]}/"
+    return f"{plan_run.scope.home_namespace}/"
 
 
 def _gap_lines(plan_run: PlanRun) -> str:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from evenkeel.chaos.result import FAIL, PASS, Result
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
 from evenkeel.chaos.traffic import outages
 from evenkeel.planning.model import Plan, PlannedFault
 from evenkeel.planning.targets import OWN_POD_SCENARIOS
@@ -120,19 +120,28 @@ def namespace_summary(findings: Findings, untested: Sequence[Untested], gaps: st
 
 def traffic_section(results: Sequence[Result]) -> list[str]:
     """Return the longest outage and the highest latency of each request of the locustfile; no lines without one."""
-    by_name = defaultdict(list)
+    by_name: dict[str, dict[int, Target]] = defaultdict(dict)
     for number, result in enumerate(results, 1):
         for target in result.targets:
             if target.kind == outages.KIND:
-                by_name[target.name].append((number, target))
+                by_name[target.name][number] = target
     lines = ["", "Your requests, at their worst:"] if by_name else []
     for name, measured in sorted(by_name.items()):
-        number, worst = max(measured, key=lambda each: (each[1].affected_s, each[1].failed))
-        bound = "at least " if worst.cut_short else ""
-        outage = f"failed for {bound}{worst.affected_s:.1f} s in fault {number}" if worst.failed else "never failed"
-        p99_s = max(target.latency.during.p99_s or 0.0 for _, target in measured)
-        lines.append(f"  {name}: {outage}" + (f"; p99 up to {1000 * p99_s:.0f} ms" if p99_s else ""))
+        p99_s = max(target.latency.during.p99_s or 0.0 for target in measured.values())
+        latency = [f"p99 up to {1000 * p99_s:.0f} ms"] if p99_s else []
+        lines.append(f"  {name}: {'; '.join([*_outage_phrases(measured), *latency])}")
     return lines
+
+
+def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
+    """Return the longest outage of one request, and the faults in which an outage may have gone unnoticed."""
+    number, worst = max(by_fault.items(), key=lambda each: (each[1].affected_s, each[1].failed))
+    bound = "at least " if worst.cut_short else ""
+    phrases = [f"failed for {bound}{worst.affected_s:.1f} s in fault {number}"] if worst.failed else []
+    unknown = [str(number) for number, target in by_fault.items() if target.verdict == UNKNOWN and not target.failed]
+    if unknown:
+        phrases.append(f"unknown in {'fault' if len(unknown) == 1 else 'faults'} {', '.join(unknown)}")
+    return phrases or ["never failed"]
 
 
 def _short(subject: Subject, prefix: str) -> str:

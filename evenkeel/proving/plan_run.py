@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection
+from textwrap import shorten
 
 from msgspec.structs import replace
 
 from evenkeel.chaos import interrupt, progress
+from evenkeel.chaos.clients import user_probes
 from evenkeel.chaos.dependency_observation import observe_cluster
-from evenkeel.chaos.result import FAIL, Result
+from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.settings import Settings
+from evenkeel.kube.objects.networking import Service
 from evenkeel.planning.model import Plan, PlannedFault
 from evenkeel.planning.urgency import current_results
 from evenkeel.proving import estimation, execution, experiments, health, recording
@@ -19,8 +22,10 @@ from evenkeel.proving.replanning import Replanner
 from evenkeel.proving.scope import Scope
 from evenkeel.result.dependencies import Observations
 from evenkeel.result.plan import Omission, Subject, Untested
+from evenkeel.result.probe_summary import bare_reason
 
 HEALTH_TIMEOUT_S = 60.0
+REASON_WIDTH = 130  # two lines of progress; the report has all of it
 MAX_FAULTS_NOT_STARTED = 2  # in a row; each waits for a baseline that the next is unlikely to get
 
 FaultCallback = Callable[[PlannedFault], None]
@@ -32,6 +37,7 @@ class PlanRun:
     Raises:
         ClusterError: The cluster can't be read.
         UsageError: It has no service in the scope.
+        ProbeError: The profile has probes for a Service that the namespace does not have.
     """
 
     def __init__(self, scope: Scope, settings: Settings, seconds: float) -> None:
@@ -43,6 +49,7 @@ class PlanRun:
         self.plan = Plan([], [])
         self.estimates = self._estimate()
         scope.check(self.estimates.application)
+        self._check_probed_services()
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         self._replanner = Replanner(settings, deadline, self._earlier)
 
@@ -90,6 +97,14 @@ class PlanRun:
             for each in (*self.findings.unmeasured.values(), *pending)
         ]
 
+    def _check_probed_services(self) -> None:
+        """Reject a misspelled Service once, since it would otherwise be the reason for refusing every fault."""
+        namespace = self.scope.home_namespace
+        names = [each.name for each in self.estimates.snapshot.list_objects(Service) if each.namespace == namespace]
+        for key in self.settings.load_profile().probes:
+            if key.startswith(f"{namespace}/"):
+                user_probes.require_service(key, names)
+
     def _estimate(self) -> estimation.Estimates:
         return estimation.estimate(self.settings, self.scope, self.observations, list(self.findings.calls.values()))
 
@@ -112,7 +127,8 @@ class PlanRun:
         if not was_interrupted():
             execution.restart_broken_clients(application, fault, result, self.settings, self.findings)
         self._replanner.learn_from(fault, time.monotonic() - started if result.healthy else None)
-        progress.report(f"fault {len(self.findings.experiments)}: {result.verdict}")
+        reason = "" if result.verdict == PASS else f": {shorten(bare_reason(result), REASON_WIDTH, placeholder=' …')}"
+        progress.report(f"fault {len(self.findings.experiments)}: {result.verdict}{reason}")
         return result
 
     def _reason_to_stop(self, result: Result) -> str:

@@ -32,6 +32,11 @@ class Scope:
         """The service or the namespace."""
         return self.service or self.namespace
 
+    @property
+    def home_namespace(self) -> str:
+        """The namespace, or that of the service."""
+        return self.name.partition("/")[0]
+
     def rows(self, estimates: Matrix) -> list[Row]:
         """Return the rows under test. Raises `UsageError` if there is none."""
         rows = {row.name: row for row in estimates.rows if not row.shared}

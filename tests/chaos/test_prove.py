@@ -142,3 +142,9 @@ def test_summary_names_the_fault_in_which_each_request_of_the_locustfile_failed_
 
     lines = prove_text.traffic_section([during_fault(3), during_fault(24.5), during_fault(0)])
     assert lines[2:] == ["  GET /: never failed", "  GET buy: failed for 24.5 s in fault 2"]
+
+
+def test_summary_does_not_say_that_a_request_never_failed_when_locust_ended_early() -> None:
+    measured = experiment(target(0, name="GET /", kind="traffic"))
+    ended_early = experiment(target(0, name="GET /", kind="traffic", verdict=Verdict.UNKNOWN))
+    assert prove_text.traffic_section([measured, ended_early])[2:] == ["  GET /: unknown in fault 2"]

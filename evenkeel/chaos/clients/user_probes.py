@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from pathlib import Path
 from urllib.parse import quote, urlsplit
 
@@ -119,13 +120,19 @@ def _service(context: ExperimentContext, key: str) -> Service | None:
         if error.status == 403 and all(item.namespace != namespace for item in context.applications):
             return None
         raise
-    if name not in services:
-        others = ", ".join(sorted(services)[:10]) or "none"
+    require_service(key, services)
+    return services[name]
+
+
+def require_service(key: str, names: Collection[str]) -> None:
+    """Raise `ProbeError` unless `key`, which is NAMESPACE/NAME, is among the `names` of that namespace's Services."""
+    namespace, _, name = key.partition("/")
+    if name not in names:
+        others = ", ".join(sorted(names)[:10]) or "none"
         raise ProbeError(
             f"the profile has probes for {key}, which is not a Service; "
             f"correct the name. Services in {namespace}: {others}"
         )
-    return services[name]
 
 
 def _port(probe: Probe, service: Service) -> ServicePort:
