@@ -31,9 +31,7 @@ APPLICATION = f"/apis/argoproj.io/v1alpha1/namespaces/{NAMESPACE}/applications/o
 DEPLOYMENT = "/apis/apps/v1/namespaces/orders/deployments/orders"
 DELIVERY_TIMEOUT_S = 120.0
 SELF_HEAL_TIMEOUT_S = 30.0
-RECOVERY_TIMEOUT_S = (
-    300.0  # it compares every 2 minutes, and its first attempt may come before its own objects can be read
-)
+RECOVERY_TIMEOUT_S = 300.0  # the members of its Redis start one after another
 ARGO_CD_CONTROLS = ["LCM-01", "LCM-02", "LCM-21"]
 
 
@@ -97,7 +95,7 @@ def delivery_problems(access: SystemAccess, release: str = "v1") -> list[str]:
     app_status = access.rest.get(APPLICATION, dict).get("status", {})
     state = app_status.get("sync", {}).get("status"), app_status.get("health", {}).get("status")
     if state != ("Synced", "Healthy"):
-        return [f"the Application is {state}"]
+        return [f"the Application is {state}", *(each["message"] for each in app_status.get("conditions", ()))]
     labels = access.rest.get(DEPLOYMENT, dict)["spec"]["template"]["metadata"]["labels"]
     if labels["release"] != release:
         return [f"release {labels['release']} runs"]

@@ -27,6 +27,8 @@ UPSTREAM_MANIFEST = "manifests/ha/install.yaml"
 OMITTED_COMPONENT = "argocd-dex-server"
 CLUSTER_SCOPED_KINDS = ("ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition")
 PROBE_PERIOD_S = 2  # the period and initial delay of probes, because its Redis members start one after another
+# An Application whose Git server was not up yet stays Unknown until the next reconciliation, by default for 2 to 3 min.
+SETTINGS = {"timeout.reconciliation": "15s", "timeout.reconciliation.jitter": "0s"}
 _MODULE = "github.com/argoproj/argo-cd/v3"
 _BINARY_PATH = "/usr/local/bin/argocd"
 # The binary acts as the component under whose name it is called.
@@ -73,9 +75,11 @@ class ArgoCD(Component, frozen=True, kw_only=True):
 
 
 def _adapt_to_lab(item: dict[str, Any]) -> dict[str, Any]:
-    """Adapt an upstream object to the lab: set its namespace, and use images that the lab has."""
+    """Adapt an upstream object to the lab: set its namespace, shorten its periods, and use the lab's images."""
     if item["kind"] not in CLUSTER_SCOPED_KINDS:
         item["metadata"]["namespace"] = NAMESPACE
+    if (item["kind"], item["metadata"]["name"]) == ("ConfigMap", "argocd-cm"):
+        item["data"] = item.get("data", {}) | SETTINGS
     pod = item["spec"]["template"]["spec"] if item["kind"] in ("Deployment", "StatefulSet") else {}
     for container in [*pod.get("initContainers", ()), *pod.get("containers", ())]:
         container["imagePullPolicy"] = "IfNotPresent"
