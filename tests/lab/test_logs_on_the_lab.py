@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.run import run
 from evenkeel.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.clusters.versions import IMAGES
 from evenkeel.lab.lab import Lab
@@ -20,9 +21,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]
 LINES = 600
 LOGGED_S = 60
 INGESTION_TIMEOUT_S = 90.0
-MAX_UNFLUSHED_LINES = (
-    LINES // LOGGED_S * 6
-)  # a store keeps what it got in memory for 5 s, and loses that when it is killed
+MAX_UNFLUSHED_LINES = LINES // LOGGED_S * 6  # a killed store loses what it got in the last 5 s
 STORES = ("victorialogs-0", "victorialogs-1")
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 WRITER = {
@@ -51,7 +50,8 @@ def test_surviving_log_store_has_every_line_exactly_once(lab: Lab, tmp_path: Pat
         )
         access.rest.post(PODS, WRITER)
         try:
-            result = runner.run("container-kill", run_settings)
+            experiment, fault = runner.find_experiment("container-kill")
+            result = run(experiment, run_settings, fault, may_repeat=False)  # a repetition would kill the other store
             assert result.proof.before != result.proof.after, result.reason
             lines_by_store: dict[str, Counter[int]] = {}
             for _ in attempts(INGESTION_TIMEOUT_S, every_s=2.0):
