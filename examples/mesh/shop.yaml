@@ -211,7 +211,12 @@ spec:
   http:
     - match: [{headers: {x-user: {exact: tester}}}]
       timeout: 2s
-      retries: &retries {attempts: 2, perTryTimeout: 500ms, retryOn: "connect-failure,refused-stream,gateway-error,reset"}
+      retries: &retries
+        attempts: 2
+        perTryTimeout: 500ms
+        retryOn: connect-failure,refused-stream,gateway-error,reset
+        # Outlier detection makes a gateway prefer its own zone, whose only pod would otherwise get every retry too.
+        retryRemoteLocalities: true
       route:
         - destination: {host: shop.shop.svc.cluster.local, subset: v2, port: {number: 80}}
     - timeout: 2s
