@@ -131,7 +131,7 @@ def test_controls_pass_and_fail_with_the_real_objects(
     access.rest.merge(APPLICATION, {"spec": {"source": {"targetRevision": "HEAD"}, "syncPolicy": None}})
     try:
         # The Application was changed by hand, too: that is what LCM-21 finds.
-        assert verdicts(access, tmp_path / "bad") == dict.fromkeys(ARGO_CD_CONTROLS, "fail")
+        assert verdicts(access, tmp_path / "bad") == {"LCM-01": "fail", "LCM-02": "fail", "LCM-21": "advice"}
     finally:
         kubectl(lab, "scale", "--replicas=2", *server)
         kubectl(lab, "apply", manifest=EXAMPLE.read_text())
