@@ -108,7 +108,10 @@ def drift_problems(access: SystemAccess) -> list[str]:
 
 
 def verdicts(access: SystemAccess, folder: Path) -> dict[str, str]:
-    options = ["--cluster=lab", f"--controls={','.join(ARGO_CD_CONTROLS)}", f"--run-dir={folder}"]
+    profile = folder.with_suffix(".yaml")
+    profile.write_text("extends: lab\nlifecycle: {required: [gitops]}")  # otherwise a manual sync is only advice
+    options = ["--cluster=lab", f"--profile={profile}", f"--controls={','.join(ARGO_CD_CONTROLS)}"]
+    options.append(f"--run-dir={folder}")
     subprocess.run([sys.executable, "-m", "evenkeel", "audit", *options], check=False, capture_output=True)
     run = json.loads((folder / "run.json").read_bytes())
     return {control["id"]: control["verdict"] for control in run["controls"] if control["id"] in ARGO_CD_CONTROLS}

@@ -66,6 +66,8 @@ spec:
             - --advertise-address=$(POD_IP)
             - --service-cluster-ip-range=10.0.0.0/24
             - --authorization-mode=RBAC
+            # Argo CD deletes in the foreground, and no controller manager would remove the finalizer for that.
+            - --enable-garbage-collector=false
             - --token-auth-file=/run/server/tokens.csv
             # It generates its own certificate here. No pods run, so ServiceAccount tokens are not needed.
             - --cert-dir=/run/server
