@@ -17,4 +17,5 @@ spec:
       destination: {server: "{{.server}}", namespace: orders}
       syncPolicy:
         automated: {prune: true, selfHeal: true}
+        retry: {limit: -1, backoff: {duration: 5s, factor: 2, maxDuration: 1m}} # by default, it gives up after five
         syncOptions: [CreateNamespace=true]

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.clusters.systems import LABEL, SystemAccess
 from evenkeel.clusters.systems import NAMESPACE as REFERENCE
-from evenkeel.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import readiness
@@ -88,6 +88,12 @@ def releases(access: SystemAccess) -> tuple[str, str]:
 def settings_problems(access: SystemAccess, *wanted: str) -> list[str]:
     versions = releases(access)
     return [] if versions == wanted else [f"the clusters have settings {versions}"]
+
+
+def shutdown_problems(access: SystemAccess) -> list[str]:
+    """Return nothing once the second cluster has no pod, and does not respond."""
+    pods = access.rest.items(f"/api/v1/namespaces/{REFERENCE}/pods", Pod, {"labelSelector": f"{LABEL}={SECOND}"})
+    return [f"{pod.name} still exists" for pod in pods] or settings_problems(access, "v1", "")
 
 
 def delivery_problems(access: SystemAccess, release: str = "v1") -> list[str]:
@@ -176,9 +182,8 @@ def test_cluster_gets_its_settings_while_the_other_cluster_is_down(lab: Lab, clu
     servers = ("--namespace=reference", "deployment/second-cluster")
     kubectl(lab, "scale", "--replicas=0", *servers)
     try:
-        readiness.wait_for(
-            "the second cluster to be away", lambda: settings_problems(clusters, "v1", ""), DELIVERY_TIMEOUT_S
-        )
+        # Argo CD 3.2.11 panics, and never retries, if a sync's connection times out, as one to a terminating pod may.
+        readiness.wait_for("the second cluster to be down", lambda: shutdown_problems(clusters), DELIVERY_TIMEOUT_S)
         kubectl(lab, "apply", manifest=SETTINGS.read_text().replace("targetRevision: v1", "targetRevision: v2"))
         readiness.wait_for("release v2", lambda: settings_problems(clusters, "v2", ""), DELIVERY_TIMEOUT_S)
     finally:
