@@ -98,9 +98,9 @@ class PlanRun:
         ]
 
     def _check_probed_services(self) -> None:
-        """Reject a misspelled Service once, since it would otherwise be the reason for refusing every fault."""
+        """Raise `ProbeError` if the profile probes a Service that does not exist. Every fault would be refused."""
         namespace = self.scope.home_namespace
-        names = [each.name for each in self.estimates.snapshot.list_objects(Service) if each.namespace == namespace]
+        names = [service.name for service in self.estimates.snapshot.list_in_namespace(Service, namespace)]
         for key in self.settings.load_profile().probes:
             if key.startswith(f"{namespace}/"):
                 user_probes.require_service(key, names)

@@ -167,7 +167,7 @@ class ControlPlane:
             settle(self.state, self.check_programs, kubelets=kubelets, confirm=confirm)
 
     def check_programs(self) -> None:
-        """Raise `RehearsalError` if a program has exited. KWOK has no state, so it is restarted after its race."""
+        """Raise `RehearsalError` if a program has exited. If KWOK crashed in its startup race, restart it instead."""
         try:
             self.processes.check()
         except ProgramExitedError as error:

@@ -24,7 +24,7 @@ _CLEANER = f'{_WAIT}; sleep 1; rm -rf "$0"'  # a dying program may still create 
 
 
 class ProgramExitedError(RehearsalError):
-    """A program has exited. `reason` is the message of its crash, or else the end of its log."""
+    """A program has exited unexpectedly. `reason` is its crash message if it has one, or the end of its log."""
 
     def __init__(self, name: str, status: int, reason: str) -> None:
         super().__init__(f"the local {name} exited with status {status}: {reason}")

@@ -1,4 +1,4 @@
-"""What requests experienced during a fault, as a timeline shows it or as a cell estimates it."""
+"""The measured or estimated impact of a fault: which share of the requests failed, and for how long."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ def _classify(episode: Sequence[Bucket]) -> Impact:
 
 
 def request_rate(timeline: Sequence[Bucket]) -> float:
-    """Return the requests per second of a timeline that is not empty."""
+    """Return the average number of requests per second. The timeline must not be empty."""
     return _request_count(timeline) / _length_s(timeline)
 
 
@@ -108,7 +108,7 @@ def estimated_impact(cell: Cell) -> Impact:
 
 
 def worse_aspect(first: Impact, second: Impact) -> str:
-    """Return the aspect in which `first` is clearly worse than `second`, or an empty string."""
+    """Return what makes `first` clearly worse than `second`, such as "duration". Return "" if nothing does."""
     if _SEVERITY[first.effect] != _SEVERITY[second.effect]:
         return "state" if _SEVERITY[first.effect] > _SEVERITY[second.effect] else ""
     if first.effect is Effect.OK:

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.systems import LABEL, SystemAccess
 from evenkeel.clusters.systems import NAMESPACE as REFERENCE
+from evenkeel.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import readiness
@@ -92,8 +92,7 @@ def settings_problems(access: SystemAccess, *wanted: str) -> list[str]:
 
 def shutdown_problems(access: SystemAccess) -> list[str]:
     """Return nothing once the second cluster has no pod, and does not respond."""
-    pods = access.rest.items(f"/api/v1/namespaces/{REFERENCE}/pods", Pod, {"labelSelector": f"{LABEL}={SECOND}"})
-    return [f"{pod.name} still exists" for pod in pods] or settings_problems(access, "v1", "")
+    return [f"{pod.name} still exists" for pod in access.pods(SECOND)] or settings_problems(access, "v1", "")
 
 
 def delivery_problems(access: SystemAccess, release: str = "v1") -> list[str]:

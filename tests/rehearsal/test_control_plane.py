@@ -198,10 +198,10 @@ def test_it_runs_without_root_and_leaves_nothing_behind_when_it_is_killed() -> N
 
 
 def with_kwok_crashing_once(directory: Path, message: str) -> dict[str, Path]:
-    """Return the binaries with a KWOK whose first start ends as a Go program does after `message`."""
+    """Return the binaries with a KWOK that prints `message` and crashes on its first start."""
     binaries = rehearsal_binaries()
     wrapper = directory / "kwok"
-    crash = f"touch crashed; echo '{message}'; seq 1000; exit 2"
+    crash = f"touch crashed; echo '{message}'; seq 1000; exit 2"  # the numbers stand in for a long stack trace
     wrapper.write_text(f'#!/bin/sh\n[ -e crashed ] || {{ {crash}; }}\nexec {binaries["kwok"]} "$@"\n')
     wrapper.chmod(0o755)
     return {**binaries, "kwok": wrapper}
