@@ -1,18 +1,18 @@
 # Shows what a merge request makes worse, keeps the report as an artifact, and audits your cluster on a schedule.
+# A merge request can edit .gitlab-ci.yml. Keep the pipeline's configuration in another project, or give it a code owner.
 #
 #   include: {remote: "https://HOST/evenkeel/deploy/ci/gitlab.yml"}
 #   variables: {EVENKEEL_MANIFESTS: deploy/, EVENKEEL_PACKAGE: "https://HOST/evenkeel/archive/COMMIT.tar.gz"}
 #
-# Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or path of its wheel or source archive.
-# For the nightly job, create a pipeline schedule and a variable EVENKEEL_KUBECONFIG of type File.
+# Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or absolute path of its wheel or source archive.
+# For the nightly job, create a pipeline schedule and a protected variable EVENKEEL_KUBECONFIG of type File.
 .evenkeel:
   image: python:3.13-slim
   variables:
     EVENKEEL_RUNS: $CI_PROJECT_DIR/evenkeel
-    PIP_CACHE_DIR: $CI_PROJECT_DIR/.cache/pip
-  cache: {key: evenkeel, paths: [.cache/pip]}
   before_script:
-    - pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}"
+    # Install from outside the checkout, and keep no cache in it: a merge request could plant a package there.
+    - (cd / && pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}")
   artifacts:
     when: always
     expire_in: 30 days
@@ -26,14 +26,13 @@ evenkeel:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   script:
     # Fetch Helm and Kustomize, which are pinned by their hashes.
-    - conda install --quiet --yes micromamba
-    - python -I -m evenkeel.artifacts.renderers
-    # The first variable is set only if the pipeline runs on the merged result.
-    - base="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}"
+    - (cd / && conda install --quiet --yes micromamba && python -I -m evenkeel.artifacts.renderers)
+    # The profile and the waivers are those of the target branch as it is now, not as it was at the branch point.
+    - git fetch --quiet --no-recurse-submodules origin "refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
     # Write outside the checkout, where a report would be audited and a link could redirect it.
     - reports=$(mktemp -d)
     # The default path is here, because a variable of the job would override that of your pipeline.
-    - code=0; evenkeel audit --manifests="${EVENKEEL_MANIFESTS:-.}" --base="$base" --run-dir="$reports/evenkeel" --output=gitlab > "$reports/codequality.json" || code=$?
+    - code=0; evenkeel audit --manifests="${EVENKEEL_MANIFESTS:-.}" --base=FETCH_HEAD --run-dir="$reports/evenkeel" --output=gitlab > "$reports/codequality.json" || code=$?
     - rm -rf evenkeel codequality.json && mv "$reports"/* .
     # Print the summary, then exit with the audit's exit code.
     - if [ -f evenkeel/changes.md ]; then cat evenkeel/changes.md; fi

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from evenkeel.artifacts.conda import Package
 from evenkeel.artifacts.tools import ArtifactError, Progress
+from evenkeel.inputs import programs
 
 PACKAGES = {
     "helm": Package(
@@ -30,8 +31,8 @@ PACKAGES = {
 
 def find(program: str) -> Path | None:
     """Return the absolute path of a program on PATH, otherwise in the cache, otherwise None."""
-    if on_path := shutil.which(program):
-        return Path(on_path).absolute()
+    if on_path := programs.find(program):
+        return on_path
     if program not in PACKAGES:
         return None
     cached = PACKAGES[program].home / "bin" / program

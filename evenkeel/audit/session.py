@@ -100,6 +100,7 @@ class AuditSession:
         if self._has_manifests:
             self.environment = self.config.stash.get(ENVIRONMENT_KEY, None) or self._read_environment()
             self._load(self.environment.snapshot)
+            self.waivers.approved_annotations = self.environment.waiver_annotations
         elif self.option("snapshot"):
             from evenkeel.snapshot import saved  # imported late: only saved snapshots need its patterns
 
@@ -299,7 +300,7 @@ class AuditSession:
 
     def exit_status(self, status: int) -> int:
         """Return pytest's exit code `status`, but 4 if input could not be read, 1 for a gap in a strict run, and 5 if
-        there was no workload or no applicable control.
+        no service was evaluated or no control applied.
         """
         if status not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
             return status
@@ -308,7 +309,7 @@ class AuditSession:
         if self.coverage is not None and status == pytest.ExitCode.OK:
             if (self.coverage.gaps or self.coverage.unknown_workloads) and self.option("strict_verdicts"):
                 return int(pytest.ExitCode.TESTS_FAILED)
-            if not self.coverage.workloads:
+            if not self.coverage.services:
                 return int(pytest.ExitCode.NO_TESTS_COLLECTED)
         applicable = [o for o in self.outcomes if o.verdict != "not-applicable"]
         if self.outcomes and not applicable and status == pytest.ExitCode.OK:

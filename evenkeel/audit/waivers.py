@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime
 from fnmatch import fnmatchcase
@@ -83,6 +84,7 @@ class Waivers:
     today: date = field(default_factory=lambda: datetime.now(UTC).date())
     file: str = ""
     annotations: bool = False  # whether annotations on objects count
+    approved_annotations: Mapping[str, str] | None = None  # by object, in place of the objects' own
     matched_indexes: set[int] = field(default_factory=set)
     evaluated_controls: set[str] = field(default_factory=set)  # ids of the controls that reached a verdict
 
@@ -99,7 +101,10 @@ class Waivers:
 
     def _from_annotation(self, control: str, finding: Finding) -> Waiver | None:
         annotations = getattr(finding.subject, "annotations", None) or {}
-        for line in str(annotations.get(WAIVER_ANNOTATION, "")).splitlines():
+        text = str(annotations.get(WAIVER_ANNOTATION, ""))
+        if self.approved_annotations is not None:
+            text = self.approved_annotations.get(getattr(finding.subject, "reference", ""), "")
+        for line in text.splitlines():
             control_id, colon, justification = line.partition(":")
             if control_id.strip() == control and colon and justification.strip():
                 owner = f"annotation of {finding.object}"

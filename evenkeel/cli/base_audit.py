@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator, Sequence
-from fnmatch import fnmatchcase
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 import typer
-from msgspec.structs import replace
 
+from evenkeel.audit.waivers import WaiverError
 from evenkeel.cli import environment_audits
 from evenkeel.cli.annotations import Annotation, code_quality_report, workflow_commands
 from evenkeel.cli.audit_output import MAX_WIDTH
@@ -26,16 +26,18 @@ from evenkeel.cli.output import (
     print_stderr,
 )
 from evenkeel.inputs.limits import LimitError
-from evenkeel.profile import measurements
-from evenkeel.regressions import comparison
+from evenkeel.profile import ProfileError
+from evenkeel.regressions import comparison, settings
 from evenkeel.regressions.base_tree import export_merge_base
 from evenkeel.regressions.changed_lines import find_changed_lines
-from evenkeel.regressions.pairing import pair_environments
-from evenkeel.report import base_text
+from evenkeel.regressions.pairing import Audited, pair_environments
+from evenkeel.regressions.unaudited import Change
+from evenkeel.report import base_text, runs
 from evenkeel.result.base_comparison import BaseComparison, Direction, EnvironmentComparison
 from evenkeel.result.model import Verdict
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment, SourceError
+from evenkeel.sources.root import check_links
 from evenkeel.sources.selection import SelectionError, select_environments
 from evenkeel.wording import one_line, strip_backticks
 
@@ -50,11 +52,11 @@ def run(
     output: str,
 ) -> int:
     """Print the comparison, and return the exit code. `run_dir` gets it too, beside the audit of the work tree."""
-    with exit_on_error(OSError, LimitError, SourceError, SelectionError):
+    with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError, WaiverError):
         result = compare([Path(path) for path in paths], base, reader, arguments, run_dir, suites)
         if run_dir:
-            (run_dir / "changes.json").write_bytes(msgspec.json.format(msgspec.json.encode(result)))
-            (run_dir / "changes.md").write_text(base_text.markdown(result), encoding="utf-8")
+            runs.write_atomically(run_dir / "changes.json", msgspec.json.format(msgspec.json.encode(result)))
+            runs.write_atomically(run_dir / "changes.md", base_text.markdown(result).encode())
     _print(result, output)
     if result.verdict is Verdict.FAIL:
         return EXIT_FAILED
@@ -69,52 +71,63 @@ def compare(
     run_dir: Path | None = None,
     suites: Sequence[Path] = (),
 ) -> BaseComparison:
-    """Audit the paths as they are and as they were. Both audits use the current profile, waivers and suites.
+    """Audit the paths as they are and as they were. Both audits use the base's profile, waivers and suites.
 
     Raises:
-        SourceError: The merge base is not available.
+        SourceError: The paths are not in one checkout.
+        ProfileError: The change makes the profile invalid.
+        WaiverError: It makes the waivers invalid.
         SelectionError: `--environment` matches nothing.
-        OSError: A path can't be read.
+        OSError: A path can't be read, or the merge base is not available.
         LimitError: The input exceeds a limit.
     """
     options = reader.render_options()
+    check_links(paths, options)
     with export_merge_base(paths, base) as tree:
+        proposed = settings.Settings(arguments, suites, paths)
+        proposed.check(tree)
+        approved = proposed.of_base(tree)
         current = read_environments(paths, options)
-        selected = select_environments(current, reader.environment)
         earlier = tree.read(paths, options)
         pairs = pair_environments(current, earlier)
-        new_audits = _audit(selected, arguments, run_dir, suites)
-        old_audits = _audit([pairs[each.name] for each in selected if each.name in pairs], arguments, None, suites)
+        selected = select_environments(current, reader.environment)
+        selected = [settings.with_waivers_of(pairs.get(each.name), each) for each in selected]
+        continued = {pairs[each.name].name: pairs[each.name] for each in selected if each.name in pairs}
+        removed = [each for each in _selected_in_base(earlier, reader.environment) if each.name not in continued]
+        new_audits = _audit(selected, approved, run_dir)
+        old_audits = _audit([*continued.values(), *removed], approved, None)
+        change = Change(tree, current, pairs, new_audits)
         lines = find_changed_lines(tree)
         comparisons = [
-            comparison.compare(old_audits[pairs[name].name] if name in pairs else None, audited, tree, lines)
+            comparison.compare(old_audits[pairs[name].name] if name in pairs else None, audited, change, lines)
             for name, audited in new_audits.items()
         ]
-    settings = list(comparison.changed_settings(_settings_files(arguments, paths), lines))
-    comparisons = [replace(each, differences=[*settings, *each.differences]) for each in comparisons]
-    continued = {environment.name for environment in pairs.values()}
-    comparisons += [
-        EnvironmentComparison(name=None, base_name=each.name)
-        for each in earlier
-        if each.name not in continued and any(fnmatchcase(each.name, name) for name in reader.environment or "*")
-    ]
+        comparisons += [
+            EnvironmentComparison(name=None, base_name=each.name, differences=change.lost_from(old_audits[each.name]))
+            for each in removed
+        ]
+        comparisons = comparison.with_shared(
+            comparisons, [*change.unread_files(paths, earlier), *proposed.changes(tree)]
+        )
     verdict = comparison.verdict(comparisons)
     return BaseComparison(base=base, commit=tree.commit, verdict=verdict, environments=comparisons)
 
 
-def _settings_files(arguments: Sequence[str], paths: Sequence[Path]) -> set[Path]:
-    """Return the profile, the waivers, and every place of the measured dependencies, which may have been deleted."""
-    options = {name: value for name, _, value in (argument.partition("=") for argument in arguments)}
-    files = [Path(options[name]) for name in ("--profile", "--waivers") if name in options]
-    files += measurements.candidates(options.get("--dependencies", ""), options.get("--profile", ""), paths)
-    return {path for file in files for path in (file.resolve(), file.parent.resolve() / file.name)}
+def _selected_in_base(environments: Sequence[Environment], patterns: Sequence[str]) -> list[Environment]:
+    """Return what `--environment` selects in the base, where a pattern may match nothing."""
+    selected: dict[str, Environment] = {}
+    for pattern in patterns:
+        with suppress(SelectionError):
+            selected |= {each.name: each for each in select_environments(environments, [pattern])}
+    return list(selected.values() if patterns else environments)
 
 
 def _audit(
-    environments: Sequence[Environment], arguments: Sequence[str], run_dir: Path | None, suites: Sequence[Path]
-) -> dict[str, comparison.Audited]:
+    environments: Sequence[Environment], approved: settings.Settings, run_dir: Path | None
+) -> dict[str, Audited]:
     """Return the audits by the name of their environment, or end the command if one is incomplete."""
-    results = environment_audits.audit_all(environments, arguments, run_dir, suites, named=len(environments) > 1)
+    named = len(environments) > 1
+    results = environment_audits.audit_all(environments, approved.arguments, run_dir, approved.suites, named=named)
     audits = {}
     for environment, result in zip(environments, results, strict=False):
         # A manifest that can't be read is a gap here, which fails only if it is new.
@@ -123,7 +136,7 @@ def _audit(
             for error in result.errors:
                 print_stderr(f"ERROR: {error}")
             raise typer.Exit(result.exit_code or EXIT_INTERNAL_ERROR)
-        audits[environment.name] = comparison.Audited(environment, result.run)
+        audits[environment.name] = Audited(environment, result.run)
     return audits
 
 
@@ -139,7 +152,8 @@ def _print(result: BaseComparison, output: str) -> None:
 
 def _annotations(result: BaseComparison) -> Iterator[Annotation]:
     for difference, environments in base_text.distinct_differences(result):
-        if difference.source is None or difference.direction not in (Direction.WORSE, Direction.UNKNOWN):
+        needs_review = difference.direction in (Direction.WORSE, Direction.UNKNOWN) or difference.kind == "setting"
+        if difference.source is None or not needs_review:
             continue
         scope = "" if environments == ["."] else f"In {', '.join(environments)}"
         parts = (difference.message, difference.edit, scope, difference.remedy and f"Fix: {difference.remedy}")

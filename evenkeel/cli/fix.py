@@ -48,7 +48,7 @@ def fix(
     from evenkeel.cli import fix_text
     from evenkeel.fixing import diff, writing
     from evenkeel.fixing.model import FixError
-    from evenkeel.fixing.proposal import propose
+    from evenkeel.fixing.proposal import find_root, propose
     from evenkeel.inputs.limits import LimitError
     from evenkeel.sources.model import SourceError
     from evenkeel.sources.selection import SelectionError
@@ -57,6 +57,8 @@ def fix(
     arguments = [*evaluation_args, *options.to_arguments(manifests=list(paths))]
     audit = partial(run_audit, arguments=arguments, suites=suites or ())
     with exit_on_error(FixError, OSError, LimitError, SourceError, SelectionError):
+        if killed := writing.find_killed_write(find_root(paths, reader.render_options()), clean_up=write):
+            print_stderr(wrap_to_terminal(fix_text.describe_killed_write(killed, cleaned_up=write)))
         proposal = propose(paths, reader.render_options(), audit, reader.environment, DelayedProgress().show)
         if write:
             writing.write_changes(proposal.root, proposal.changes)

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from evenkeel.fixing import candidates, verification
 from evenkeel.fixing.model import FixKey, Subject
 from evenkeel.fixing.proposal import Proposal
+from evenkeel.fixing.writing import KilledWrite
 from evenkeel.inputs.limits import FIX_SEARCH_S
 from evenkeel.report.matrix import format_cell
 from evenkeel.result.matrix import NO_WORKLOAD
@@ -15,6 +16,18 @@ from evenkeel.wording import join_truncated
 
 MAX_ENTRIES = 12
 """The number of entries that a section shows."""
+
+
+def describe_killed_write(killed: KilledWrite, *, cleaned_up: bool) -> str:
+    """Return what an earlier `fix --write` left when it was killed, and what was or can be done about it."""
+    is_partial = bool(killed.changed and killed.unchanged)
+    changed = join_truncated(killed.changed) or "no file"
+    state = f"It had changed {changed}" + (f", but not {join_truncated(killed.unchanged)}" if is_partial else "")
+    if cleaned_up:
+        action = f"{'That was rolled back, and its' if is_partial else 'Its'} .evenkeel-* files were removed"
+    else:
+        action = f"Add --write to {'roll that back and ' if is_partial else ''}remove its .evenkeel-* files"
+    return f"An earlier `fix --write` was killed. {state}. {action}."
 
 
 def explain(proposal: Proposal, *, written: bool) -> str:

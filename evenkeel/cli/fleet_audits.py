@@ -143,6 +143,7 @@ def _audit_member(member: Member, options: Sequence[str], base: Path) -> Cluster
         directory = runs.new_run_directory(member.folder(base))
         command = [
             sys.executable,
+            "-P",
             "-m",
             "evenkeel",
             "audit",

@@ -11,6 +11,8 @@ import typer
 
 from evenkeel.cli.options import one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
+from evenkeel.confidentiality import private_files
+from evenkeel.inputs import work_tree
 from evenkeel.report import runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Render and find the reports of runs.")
@@ -61,7 +63,7 @@ def render(
         content = runs.read_run(file)
         digest = runs.digest(file)
         directory = out or file.parent
-        directory.mkdir(parents=True, exist_ok=True)
+        work_tree.make_directory(directory)
         for name in selected:
             report_path = writers[name](content, directory, digest)
             if out is not None:
@@ -143,10 +145,10 @@ def join(
         source_runs = [runs.read_run(file) for file in files]
         directory = out or runs.new_run_directory()
         run = merge.join(source_runs, runs.id_for_directory(directory))
-        directory.mkdir(mode=runs.DIRECTORY_MODE, parents=True, exist_ok=True)
+        private_files.make_directory(directory)
         for file, part in zip(files, source_runs, strict=True):
             for name in runs.sample_files(part, file.parent):
-                shutil.copy(file.parent / name, directory)
+                shutil.copy(file.parent / name, work_tree.resolve(directory / name))
         digest = runs.digest(runs.write_run(run, directory))
         pages = {name: write(run, directory, digest) for name, write in FORMATS.items()}
     typer.echo(f"{text.render(run, width=120, color=False)} Report: {pages['html']}")

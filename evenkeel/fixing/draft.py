@@ -12,6 +12,7 @@ from typing import Any
 from evenkeel.fixing import generated_files, yaml_edit, yaml_style
 from evenkeel.fixing.merging import FieldPath, value_at, with_value
 from evenkeel.fixing.model import EditError
+from evenkeel.fixing.workspace import read_if_present
 from evenkeel.kube.kubernetes_yaml import split_documents
 from evenkeel.sources.model import Document, Manifest
 from evenkeel.sources.repository import Repository
@@ -134,7 +135,7 @@ class Draft:
         if not self.repository.contains(file):
             raise EditError(f"{file.name} is outside the repository")
         try:
-            return file.read_bytes().decode() if file.exists() else ""
+            return (read_if_present(file) or b"").decode()
         except (OSError, UnicodeDecodeError) as error:
             raise EditError(f"{self.repository.label(file)} is not a UTF-8 file") from error
 

@@ -6,6 +6,8 @@ import re
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from evenkeel.inputs import bounded_file
+
 _HEADER = re.compile(r"(?:(?:#.*|---.*|[ \t\r]*)\n)*")
 _NOTICE = re.compile(
     r"^#.*(do(n't| not) (edit|modify)|auto-?generated|automatically generated|"
@@ -44,7 +46,7 @@ def _has_generated_attribute(file: Path, root: Path) -> bool:
         attributes_file = directory / ".gitattributes"
         if not attributes_file.is_file() or attributes_file.is_symlink():
             continue
-        for line in reversed(attributes_file.read_text(errors="replace").splitlines()):
+        for line in reversed(bounded_file.read_text(attributes_file).splitlines()):
             pattern, *attributes = line.split() or [""]
             subject = file.relative_to(directory).as_posix() if "/" in pattern else file.name
             values = [_GENERATED_ATTRIBUTE[each] for each in attributes if each in _GENERATED_ATTRIBUTE]

@@ -12,6 +12,7 @@ from evenkeel.fixing import helm_values, merging
 from evenkeel.fixing.helm_values import ChartValues
 from evenkeel.fixing.merging import FieldPath, value_at, with_value
 from evenkeel.fixing.model import EditError, Fix
+from evenkeel.inputs import bounded_file
 from evenkeel.sources import helm, subcharts
 from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
 from evenkeel.sources.repository import Repository
@@ -93,7 +94,7 @@ class _Proof:
         self.key = max(named, key=lambda key: (len(key[2]), key[1] == document.namespace))
         self.target = self.before[self.key]
         template = document.location.file
-        self.template = template.read_text(errors="replace") if template.is_file() else ""
+        self.template = bounded_file.read_text(template) if template.is_file() else ""
         self.side_effect = ""
         self.repeated_keys: Collection[FieldPath] = ()  # of the target, in the last attempt
 

@@ -12,12 +12,13 @@ from evenkeel.fixing.evaluation import Audit, Evaluator
 from evenkeel.fixing.model import FixError, FixKey, State
 from evenkeel.fixing.search import Search
 from evenkeel.fixing.workspace import FileChange
+from evenkeel.inputs import bounded_file
 from evenkeel.snapshot import manifests
 from evenkeel.sources import archives
 from evenkeel.sources.kustomize import kustomization
 from evenkeel.sources.rendering import mentions_installer
 from evenkeel.sources.repository import RenderOptions, Repository
-from evenkeel.sources.root import open_repository
+from evenkeel.sources.root import check_links, open_repository
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,23 @@ class Proposal:
     timed_out: bool = False
 
 
+def find_root(paths: Sequence[Path], options: RenderOptions) -> Path:
+    """Return the directory below which the files of `paths` are edited.
+
+    Raises:
+        FixError: The input has no source that could be edited.
+        OSError: A path can't be read, or contradicts the options.
+    """
+    if manifests.STDIN_PATH in map(str, paths):
+        raise FixError("standard input has no source to edit; name the manifests, the chart or the overlay")
+    check_links(paths, options)
+    for path in paths:
+        path.stat()
+        if archives.is_archive(path) or path.name.endswith(".gz"):
+            raise FixError(f"{path} is an archive or a saved snapshot, which has no source to edit; name the manifests")
+    return Path(os.path.commonpath([open_repository(path, options).root for path in paths]))
+
+
 def propose(
     paths: Sequence[Path],
     options: RenderOptions,
@@ -56,13 +74,7 @@ def propose(
         SelectionError: A pattern matches no environment.
         LimitError: The input exceeds a limit.
     """
-    if manifests.STDIN_PATH in map(str, paths):
-        raise FixError("standard input has no source to edit; name the manifests, the chart or the overlay")
-    for path in paths:
-        path.stat()
-        if archives.is_archive(path) or path.name.endswith(".gz"):
-            raise FixError(f"{path} is an archive or a saved snapshot, which has no source to edit; name the manifests")
-    root = Path(os.path.commonpath([open_repository(path, options).root for path in paths]))
+    root = find_root(paths, options)
     audited = [path.resolve() for path in paths]
     copied = audited if all(map(_stands_alone, paths)) else [root]
     with workspace.copy_repository(root, copied, audited) as copy:
@@ -94,8 +106,7 @@ def _stands_alone(path: Path) -> bool:
         return False
     if kustomization.find_file(path.parent):
         return False
-    with path.open(errors="replace") as lines:
-        return not any(map(mentions_installer, lines))
+    return not mentions_installer(bounded_file.read_text(path.resolve()))
 
 
 def _selected(state: State) -> State:

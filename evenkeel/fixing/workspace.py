@@ -10,6 +10,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from evenkeel.inputs import bounded_file, work_tree
 from evenkeel.inputs.limits import MIB
 from evenkeel.sources import origins
 from evenkeel.sources.repository import Repository
@@ -46,12 +47,12 @@ class Workspace:
         """Make the copy differ from the repository by exactly these files."""
         for file in {*self.edits, *edits}:
             if file not in self._unedited:
-                self._unedited[file] = file.read_bytes() if file.exists() else None
+                self._unedited[file] = read_if_present(file)
             content = edits.get(file, self._unedited[file])
             if content is None:
                 file.unlink()
             else:
-                file.write_bytes(content)
+                work_tree.resolve(file).write_bytes(content)
         self.edits = dict(edits)
 
     def changes(self) -> list[FileChange]:
@@ -61,6 +62,17 @@ class Workspace:
             for file, content in sorted(self.edits.items())
             if content != self._unedited[file]
         ]
+
+
+def read_if_present(file: Path) -> bytes | None:
+    """Return the content of a file that may be edited, or None if it does not exist.
+
+    Raises:
+        OSError: The file can't be read.
+    """
+    with suppress(FileNotFoundError), bounded_file.open_regular_file(file) as content:
+        return content.read()
+    return None
 
 
 @contextmanager

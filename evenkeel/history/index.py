@@ -17,6 +17,7 @@ from msgspec import msgpack
 
 from evenkeel.confidentiality import private_files
 from evenkeel.history.stores import Store
+from evenkeel.inputs import work_tree
 from evenkeel.report import points
 from evenkeel.report.points import SubjectResult
 from evenkeel.report.runs import NoRunError, decode_run
@@ -114,8 +115,10 @@ def open_index(store: Store) -> Iterator[Index]:
 
 def _connect_and_update(store: Store, path: Path | None) -> sqlite3.Connection:
     if path is not None:
-        path.parent.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
-        os.close(os.open(path, os.O_RDWR | os.O_CREAT, private_files.FILE_MODE))  # owner-only, like the reports
+        private_files.make_directory(path.parent)
+        os.close(
+            work_tree.open_file(path, os.O_RDWR | os.O_CREAT, private_files.FILE_MODE)
+        )  # owner-only, like the reports
     connection = sqlite3.connect(path or ":memory:", timeout=LOCK_TIMEOUT_S, isolation_level=None)
     try:
         with connection:

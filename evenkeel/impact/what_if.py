@@ -67,7 +67,8 @@ def parse_changes(text: str) -> list[Change]:
 
 def _read_patches(file: Path) -> list[Change]:
     try:
-        patches: list[Change] = [raw for raw, _ in load_documents(file.read_text(), 1) if isinstance(raw, dict)]
+        text = bounded_yaml.read_file(file)
+        patches: list[Change] = [raw for raw, _ in load_documents(text, 1) if isinstance(raw, dict)]
     except OSError as error:
         raise WhatIfError(
             f"{file}: neither a change such as 'shop/web replicas=3' nor a file that can be read ({error.strerror})"

@@ -7,6 +7,7 @@ Length and depth are checked before parsing, because tens of thousands of levels
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -87,30 +88,39 @@ def check_aliases(node: Any) -> None:
     Raises:
         YamlLimitError: Aliases enlarge the document too much, or are recursive.
     """
-    sizes: dict[int, int] = {}
-    expanded_size = _expanded_size(node, sizes)
-    if expanded_size > MAX_ALIAS_EXPANSION * len(sizes):
-        raise YamlLimitError(
-            f"YAML aliases make the document more than {MAX_ALIAS_EXPANSION} times as large as it is written"
-        )
+    for own_size in (_one_value, _characters):  # many small values cost as much memory as one long string
+        sizes: dict[int, tuple[int, int]] = {}
+        if _expanded_size(node, own_size, sizes) > MAX_ALIAS_EXPANSION * sum(own for own, _ in sizes.values()):
+            raise YamlLimitError(
+                f"YAML aliases make the document more than {MAX_ALIAS_EXPANSION} times as large as it is written"
+            )
 
 
-def _expanded_size(node: Any, sizes: dict[int, int]) -> int:
-    """Count the values in a node with all aliases expanded. `sizes` caches by node; 0 marks one in progress."""
-    cached_size = sizes.get(id(node))
-    if cached_size is not None:
-        if not cached_size:
+def _one_value(node: Any) -> int:
+    return 1
+
+
+def _characters(node: Any) -> int:
+    return 1 + (len(node.value) if isinstance(node, yaml.ScalarNode) else 0)
+
+
+def _expanded_size(node: Any, own_size: Callable[[Any], int], sizes: dict[int, tuple[int, int]]) -> int:
+    """Return the size of a node with all aliases expanded.
+
+    `sizes` has the own and the expanded size of each node that was seen. The latter is 0 for one in progress.
+    """
+    if id(node) in sizes:
+        if not sizes[id(node)][1]:
             raise YamlLimitError("a YAML anchor contains itself")
-        return cached_size
-    sizes[id(node)] = 0
+        return sizes[id(node)][1]
+    own = own_size(node)
+    sizes[id(node)] = own, 0
     if isinstance(node, yaml.MappingNode):
-        children_size = sum(_expanded_size(key, sizes) + _expanded_size(value, sizes) for key, value in node.value)
-    elif isinstance(node, yaml.SequenceNode):
-        children_size = sum(_expanded_size(item, sizes) for item in node.value)
+        children = [child for pair in node.value for child in pair]
     else:
-        children_size = 0
-    sizes[id(node)] = children_size + 1
-    return children_size + 1
+        children = node.value if isinstance(node, yaml.SequenceNode) else []
+    sizes[id(node)] = own, own + sum(_expanded_size(child, own_size, sizes) for child in children)
+    return sizes[id(node)][1]
 
 
 def load_file(path: Path) -> Any:
@@ -120,11 +130,16 @@ def load_file(path: Path) -> Any:
         yaml.YAMLError: The file is too large, is not UTF-8, or is rejected by `load`.
         OSError: The file can't be read.
     """
+    return load(read_file(path))
+
+
+def read_file(path: Path) -> str:
+    """Return the text of a YAML file that the user named. It raises like `load_file`."""
     content = bounded_file.read(path, MAX_MANIFESTS_MIB.value * MIB)
     if content is None:
         raise YamlLimitError(str(MAX_MANIFESTS_MIB.exceeded("the file is larger than")))
     try:
-        return load(content.decode())
+        return content.decode()
     except UnicodeDecodeError as error:
         raise yaml.YAMLError(str(error)) from error
 
@@ -141,6 +156,8 @@ def describe_error(error: yaml.YAMLError) -> str:
     message = str(getattr(error, "problem", None) or error)
     if message.startswith("could not determine a constructor"):
         return "a value begins with `!`; put it in quotes"
+    if message.startswith("found undefined alias"):
+        return "a value begins with `*`, but there is no such anchor; put it in quotes"
     if message.startswith(("invalid literal for", "could not convert string")):
         return "a value does not match its tag; remove the tag"
     return message

@@ -10,7 +10,7 @@ import msgspec
 
 from evenkeel.kube import unstructured
 from evenkeel.kube.last_applied import LAST_APPLIED, compare_with_last_applied
-from evenkeel.kube.objects.base import Kind, Object
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Kind, Object
 from evenkeel.kube.placeholders import is_placeholder
 
 T = TypeVar("T", bound=Object)
@@ -63,12 +63,10 @@ def _without_nulls(value: Any) -> Any:
 def normalize(kind: Kind, obj: Object) -> Object:
     """Fill in the object's kind, API version and namespace, and replace its last-applied annotation by a diff.
 
-    The object is changed in place and returned. `file` is cleared, because only the manifest reader may set it: a path
-    supplied by the object itself would be opened to find the line of a finding.
+    The object is changed in place and returned, without what `drop_internal_fields` removes.
     """
     obj.kind = kind.name
-    if obj.file:
-        obj.file = ""
+    drop_internal_fields(obj)
     if not obj.api_version:
         obj.api_version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
     metadata = obj.metadata
@@ -80,6 +78,18 @@ def normalize(kind: Kind, obj: Object) -> Object:
     else:
         metadata.namespace = ""
     return obj
+
+
+def drop_internal_fields(obj: Object) -> None:
+    """Remove what only Evenkeel may set from an object of the input.
+
+    A forged annotation would pass for a derived fact, and a forged `file` would be opened to find a finding's line.
+    """
+    obj.file = ""
+    obj.unplaced = False
+    for entries in filter(None, (obj.metadata.labels, obj.metadata.annotations)):
+        for key in [key for key in entries if key.startswith(INTERNAL_PREFIX)]:
+            del entries[key]
 
 
 def validation_problem(

@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 
 _VARIABLE = re.compile(r"\$\{[A-Za-z_]\w*[}:=^,#%/]")
+ENCRYPTED_PREFIX = "ENC[AES256_GCM,"
+"""The start of a value that SOPS has encrypted."""
 
 
 def is_encrypted(value: object) -> bool:
     """Return whether `value` is a string that SOPS has encrypted."""
-    return isinstance(value, str) and value.startswith("ENC[AES256_GCM,")
+    return isinstance(value, str) and value.startswith(ENCRYPTED_PREFIX)
 
 
 def is_placeholder(value: object) -> bool:

@@ -14,7 +14,7 @@ from typing import Literal
 import msgspec
 import yaml
 
-from evenkeel.inputs import bounded_file, bounded_yaml
+from evenkeel.inputs import bounded_file, bounded_yaml, work_tree
 from evenkeel.inputs.limits import MIB
 from evenkeel.profile.fields import MeasuredDependency, Profile, Section
 from evenkeel.profile.reading import ProfileError, built_in_names
@@ -22,7 +22,7 @@ from evenkeel.result.dependency_outcomes import DependencyOutcome
 from evenkeel.wording import printable
 
 FILE_NAME = "evenkeel-dependencies.yaml"
-MAX_FILE_MIB = 1  # thousands of entries; `--base` would not see an edit of a larger file
+MAX_FILE_MIB = 1  # thousands of entries
 HEADER = "# Measured by Evenkeel's fault dependency-block. Commit this file: audits read it.\n"
 ADVICE = "correct the file, or delete it and measure again"
 
@@ -57,15 +57,23 @@ def apply(profile: Profile, option: str, profile_name: str, roots: Iterable[Path
     Raises:
         ProfileError: The file is invalid, or `option` names one that does not exist.
     """
+    return _with_entries(profile, load(option, profile_name, roots))
+
+
+def load(option: str, profile_name: str, roots: Iterable[Path] = ()) -> tuple[MeasuredDependency, ...]:
+    """Return the entries of the file that `locate` finds. Raises `ProfileError` like `apply`."""
     path = locate(option, profile_name, roots)
     if option and not path.exists():
         raise ProfileError(f"--dependencies {path}: no such file; check the path")
-    return add_to_profile(profile, path)
+    return read(path)
 
 
 def add_to_profile(profile: Profile, path: Path) -> Profile:
     """Return the profile with the measurements in `path`, if that file exists. Raises `ProfileError` like `read`."""
-    entries = read(path)
+    return _with_entries(profile, read(path))
+
+
+def _with_entries(profile: Profile, entries: tuple[MeasuredDependency, ...]) -> Profile:
     return msgspec.structs.replace(profile, measured_dependencies=entries) if entries else profile
 
 
@@ -135,7 +143,9 @@ def record(path: Path, outcomes: Sequence[DependencyOutcome], date: datetime.dat
     document = msgspec.json.decode(msgspec.json.encode(_Document(1, tuple(entries))))
     staged = path.with_name(f".{path.name}.{os.getpid()}")
     try:
-        with staged.open("x", encoding="utf-8") as file:
+        with os.fdopen(
+            work_tree.open_file(staged, os.O_WRONLY | os.O_CREAT | os.O_EXCL), "w", encoding="utf-8"
+        ) as file:
             file.write(HEADER + yaml.safe_dump(document, sort_keys=False, width=120))
         staged.replace(path)  # atomic, and it does not follow a link
     except OSError as error:

@@ -9,6 +9,7 @@ import msgspec
 
 from evenkeel.audit.session import profile_header
 from evenkeel.chaos.settings import Settings
+from evenkeel.confidentiality import private_files
 from evenkeel.installation.version import own_version
 from evenkeel.report import formats, origin, runs
 from evenkeel.result import model
@@ -34,7 +35,7 @@ def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
 def start_run(snapshot: Snapshot, settings: Settings) -> tuple[model.Run, Path]:
     """Return an empty run and its directory. Raises `OSError` if that can't be created."""
     directory = Path(settings.run_directory).absolute() if settings.run_directory else runs.new_run_directory()
-    directory.mkdir(mode=runs.DIRECTORY_MODE, parents=True, exist_ok=True)
+    private_files.make_directory(directory)
     run = model.Run(
         id=runs.id_for_directory(directory),
         started=model.timestamp(),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from difflib import SequenceMatcher
@@ -48,17 +47,11 @@ class ChangedLine:
 def find_changed_lines(tree: BaseTree) -> list[ChangedLine]:
     """Return the changed lines of the files that may hold manifests, templates or values, without comments."""
     changed: list[ChangedLine] = []
-    for name in sorted({*_file_names(tree.root), *_file_names(tree.work_tree)}):
+    for name in (file.relative_to(tree.work_tree) for file in tree.changed_files if file.name.endswith(_SUFFIXES)):
         old, new = _read_lines(tree.root, name), _read_lines(tree.work_tree, name)
         if old != new:
             changed += [line for line in _compare(tree.work_tree / name, old, new) if line.text.strip(" -")]
     return changed
-
-
-def _file_names(root: Path) -> Iterator[Path]:
-    for parent, folders, names in os.walk(root):
-        folders[:] = [name for name in folders if not name.startswith(".") and name != "node_modules"]
-        yield from (Path(parent, name).relative_to(root) for name in names if name.endswith(_SUFFIXES))
 
 
 def _read_lines(root: Path, name: Path) -> list[str]:

@@ -2,35 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.regressions import findings, gaps, services
+from evenkeel.regressions import findings, gaps, services, settings
 from evenkeel.regressions.attribution import attribute
-from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.changed_lines import ChangedLine
 from evenkeel.regressions.object_edits import ObjectEdits
-from evenkeel.regressions.pairing import objects_by_reference
+from evenkeel.regressions.pairing import Audited, objects_by_reference
+from evenkeel.regressions.unaudited import Change
 from evenkeel.result.base_comparison import Difference, Direction, EnvironmentComparison
 from evenkeel.result.coverage import Coverage
 from evenkeel.result.matrix import Cell
 from evenkeel.result.model import Run, Verdict
-from evenkeel.sources.model import Environment
 
 
-@dataclass(frozen=True)
-class Audited:
-    """An environment and its audit."""
-
-    environment: Environment
-    run: Run
-
-
-def compare(old: Audited | None, new: Audited, tree: BaseTree, lines: Sequence[ChangedLine]) -> EnvironmentComparison:
+def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[ChangedLine]) -> EnvironmentComparison:
     """Return the differences in one environment, those that fail first. `old` is None if it is new."""
+    tree = change.tree
     old_environment, old_run = (old.environment, old.run) if old else (None, None)
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
@@ -52,34 +42,48 @@ def compare(old: Audited | None, new: Audited, tree: BaseTree, lines: Sequence[C
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
     new_failures = sum(each.fails for each in of_findings) + sum(map(_failing_cells, of_services))
     coverage = new.run.coverage or Coverage()
-    counted = new.environment.counted or (old is not None and old.environment.counted)  # a rename can't hide a failure
-    all_differences = sorted([*new_gaps, *edited_gaps, *located], key=_worst_first)
+    counted = new.counts_after(old_environment)
+    all_differences = [*new_gaps, *edited_gaps, *located]
+    if not counted:  # Such an environment may get worse, but must still be rendered.
+        has_lost_rows = bool(services.rows_by_name(old_run).keys() - {row.name for row in rows})
+        all_differences = [replace(each, fails=has_lost_rows and each in new_gaps) for each in all_differences]
+    if old and not new_gaps:
+        lost = change.lost_from(old)
+        explained = {each.subject for each in all_differences if each.fails}
+        lost = [each for each in lost if each.subject not in explained]
+        subjects = {each.subject for each in lost}
+        all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
+    if new.run.profile.values.get("annotation_waivers"):
+        all_differences += settings.changed_waiver_annotations(old_environment, new.environment)
     return EnvironmentComparison(
         name=new.environment.name,
         base_name=old_environment.name if old_environment else None,
-        workloads=coverage.workloads - coverage.unknown_workloads,
-        differences=all_differences if counted else [replace(each, fails=False) for each in all_differences],
+        workloads=coverage.workloads - coverage.unknown_workloads if coverage.services else 0,
+        differences=sorted(all_differences, key=_worst_first),
         counted=counted,
-        known_failures=failures - new_failures,
+        known_failures=max(0, failures - new_failures),
         known_gaps=len(current_gaps) - len(new_gaps) + (0 if new_gaps else coverage.unknown_workloads),
     )
 
 
-def changed_settings(files: Collection[Path], lines: Sequence[ChangedLine]) -> Iterator[Difference]:
-    """Yield the profile, waivers and measurements that the change edits. They may hide a failure in both audits."""
-    first_lines = {line.file: line for line in reversed(lines) if line.file in files}
-    for line in first_lines.values():
-        name = line.source.file
-        message = f"{name} was changed, and decides what fails here; review it"
-        yield Difference(kind="gap", direction=Direction.UNKNOWN, subject=name, message=message, source=line.source)
+def with_shared(
+    comparisons: Sequence[EnvironmentComparison], shared: Sequence[Difference]
+) -> list[EnvironmentComparison]:
+    """Add the differences that belong to no environment to each one, unless a failure names their file already."""
+    named = {each.source.file for one in comparisons for each in one.differences if each.fails and each.source}
+    added = [each for each in shared if each.kind == "setting" or each.subject not in named]
+    return [
+        replace(each, differences=sorted([*each.differences, *added], key=_worst_first)) if each.name else each
+        for each in comparisons
+    ]
 
 
 def verdict(comparisons: Sequence[EnvironmentComparison]) -> Verdict:
     """Return `fail` if something new fails. Otherwise it is `pass` only if workloads were evaluated, with no gaps."""
+    if any(difference.fails for comparison in comparisons for difference in comparison.differences):
+        return Verdict.FAIL
     comparisons = [comparison for comparison in comparisons if comparison.counted]
     differences = [difference for comparison in comparisons for difference in comparison.differences]
-    if any(difference.fails for difference in differences):
-        return Verdict.FAIL
     has_gaps = any(comparison.known_gaps for comparison in comparisons)
     is_unknown = has_gaps or any(difference.direction is Direction.UNKNOWN for difference in differences)
     return Verdict.UNKNOWN if is_unknown or not any(each.workloads for each in comparisons) else Verdict.PASS

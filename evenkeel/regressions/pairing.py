@@ -3,11 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from evenkeel.kube.objects.base import Object
+from evenkeel.result.model import Run
 from evenkeel.sources.model import Environment
 
 _MIN_SHARED_FRACTION = 0.5
+
+
+@dataclass(frozen=True)
+class Audited:
+    """An environment and its audit."""
+
+    environment: Environment
+    run: Run
+
+    def counts_after(self, earlier: Environment | None) -> bool:
+        """Return whether it decides the verdict, given what it was in the base. A rename can't hide a failure."""
+        return self.environment.counted or (earlier is not None and earlier.counted)
 
 
 def objects_by_reference(environment: Environment) -> dict[str, Object]:

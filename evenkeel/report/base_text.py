@@ -28,7 +28,9 @@ def distinct_differences(comparison: BaseComparison) -> list[tuple[Difference, l
             message = _NAMESPACE.sub("", difference.message)  # environments often differ only in it
             key = (difference.direction, difference.fails, message, difference.source, transitions(difference))
             occurrences[key] += 1
-            grouped.setdefault((key, occurrences[key]), (difference, []))[1].append(environment.name or "")
+            grouped.setdefault((key, occurrences[key]), (difference, []))[1].append(
+                environment.name or environment.base_name or ""
+            )
     return sorted(grouped.values(), key=lambda pair: (not pair[0].fails, list(Direction).index(pair[0].direction)))
 
 
@@ -100,7 +102,7 @@ def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[st
 
 
 def _describe(difference: Difference, environments: list[str], width: int) -> Iterator[str]:
-    label = "FAIL" if difference.fails else _LABELS[difference.direction]
+    label = "FAIL" if difference.fails else "review" if difference.kind == "setting" else _LABELS[difference.direction]
     control = f" ({difference.control})" if difference.control and difference.objects else ""
     yield _wrap(difference.message + control, width, label.ljust(_LABEL_WIDTH))
     details = (

@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+from evenkeel.confidentiality import private_files
 from evenkeel.report import allure, html, junit, markdown, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
-from evenkeel.report.runs import DIRECTORY_MODE, write_atomically
+from evenkeel.report.runs import write_atomically
 from evenkeel.result.model import Run
 
 Writer = Callable[[Run, Path, str], Path]
@@ -32,7 +33,7 @@ def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], stal
     def write(run: Run, directory: Path, _: str) -> Path:
         target = directory / name
         files = render(run)
-        target.mkdir(mode=DIRECTORY_MODE, exist_ok=True)
+        private_files.make_directory(target)
         for old in target.glob(stale):
             if old.name not in files:
                 old.unlink()

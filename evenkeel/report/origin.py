@@ -3,25 +3,27 @@
 from __future__ import annotations
 
 import getpass
+import hashlib
 import os
 import platform
 import re
 import shlex
-import subprocess
 import sys
 from collections.abc import Sequence
-from itertools import pairwise, zip_longest
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
 
 from evenkeel.confidentiality import redact
+from evenkeel.inputs import bounded_file, git_history
+from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
 from evenkeel.result.model import Origin
 
 CI_USER_VARIABLES = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
 """Environment variables that name who started a CI job. The job's system user is the same for everyone."""
 MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
-GIT_TIMEOUT_S = 10
+SHA256_LENGTH = 64
 
 
 def collect(config: pytest.Config) -> Origin:
@@ -65,35 +67,34 @@ def redacted_command(arguments: Sequence[str]) -> str:
 
 
 def git_state(folder: Path) -> tuple[str, bool]:
-    """Return the commit of the work tree that contains `folder`, and whether its manifests differ from it.
-
-    The comparison uses object hashes, because Git's own would run programs named in the work tree's configuration.
-    """
-    commit = _git(folder, "rev-parse", "HEAD").strip()
-    if not commit:
+    """Return the commit of the checkout that contains `folder`, and whether the manifests in it differ from that."""
+    checkout = git_history.find_checkout(folder)
+    if checkout is None:
         return "", False
-    committed_hashes = {}
-    for line in _git(folder, "ls-tree", "-r", "-z", "HEAD").split("\0"):
-        metadata, _, name = line.partition("\t")
-        if name.endswith(MANIFEST_SUFFIXES):
-            committed_hashes[name] = metadata.rpartition(" ")[2]
-    top = folder.absolute()
-    files = [file for file in top.rglob("*") if file.suffix in MANIFEST_SUFFIXES and file.is_file()]
-    hashes = _git(folder, "hash-object", "--no-filters", "--stdin-paths", stdin="\n".join(map(str, files))).split()
-    names = [file.relative_to(top).as_posix() for file in files]
-    return commit, dict(zip_longest(names, hashes)) != committed_hashes  # also when one could not be read
-
-
-def _git(folder: Path, *arguments: str, stdin: str = "") -> str:
     try:
-        process = subprocess.run(
-            ["git", "-C", folder, *arguments],
-            input=stdin,
-            capture_output=True,
-            text=True,
-            errors="replace",
-            timeout=GIT_TIMEOUT_S,
-        )
-    except (OSError, subprocess.TimeoutExpired):
+        with git_history.open_history(checkout) as history:
+            commit = history.commit("HEAD")
+            entries = history.entries(commit)
+    except OSError:
+        return "", False
+    top = folder.resolve()
+    committed = {checkout / entry.path: entry.object_id for entry in entries if entry.path.endswith(MANIFEST_SUFFIXES)}
+    files = (Path(parent, name) for parent, _, names in os.walk(top) for name in names)
+    algorithm = "sha256" if len(commit) == SHA256_LENGTH else "sha1"
+    current = {file: _object_id(file, algorithm) for file in files if file.name.endswith(MANIFEST_SUFFIXES)}
+    return commit, current != {file: object_id for file, object_id in committed.items() if file.is_relative_to(top)}
+
+
+def _object_id(file: Path, algorithm: str) -> str:
+    """Return the id that Git would give a file or a link, or an empty string if it can't be read.
+
+    Source: Git documentation, "Git Internals: Git Objects".
+    """
+    try:
+        max_bytes = MAX_MANIFESTS_MIB.value * MIB
+        content = bytes(file.readlink()) if file.is_symlink() else bounded_file.read_regular_file(file, max_bytes)
+    except OSError:
         return ""
-    return process.stdout if process.returncode == 0 else ""
+    if content is None:
+        return ""
+    return hashlib.new(algorithm, b"blob %d\0%b" % (len(content), content), usedforsecurity=False).hexdigest()

@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 import msgspec
 import pytest
 
+from evenkeel.confidentiality import private_files
 from evenkeel.installation.version import own_version
 from evenkeel.report import changes, origin, runs
 from evenkeel.result.model import (
@@ -93,7 +94,7 @@ class Recorder:
         self.errors: list[str] = []  # errors in recording or rendering
         self.earlier = self._load_earlier(config.getoption("evenkeel_since", default=None))
         if self.directory is not None:
-            self.directory.mkdir(mode=runs.DIRECTORY_MODE, parents=True, exist_ok=True)
+            private_files.make_directory(self.directory)
         self.run = Run(
             id=runs.new_id() if self.directory is None else runs.id_for_directory(self.directory),
             started=timestamp(),

@@ -20,9 +20,8 @@ from urllib.parse import quote
 
 import msgspec
 
-from evenkeel.confidentiality.private_files import DIRECTORY_MODE as DIRECTORY_MODE
-from evenkeel.confidentiality.private_files import FILE_MODE
-from evenkeel.inputs import bounded_file
+from evenkeel.confidentiality.private_files import DIRECTORY_MODE, FILE_MODE
+from evenkeel.inputs import bounded_file, work_tree
 from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.result.model import Cluster, Matrix, Run, State, Summary, encode
 from evenkeel.result.plan import PlanResult
@@ -60,10 +59,11 @@ def new_run_directory(base: Path | None = None) -> Path:
         OSError: The base directory is not writable.
     """
     base = base or base_directory()
+    work_tree.make_directory(base)
     while True:
         directory = base / new_id()
         with suppress(FileExistsError):
-            directory.mkdir(mode=DIRECTORY_MODE, parents=True)
+            directory.mkdir(mode=DIRECTORY_MODE)
             return directory
 
 
@@ -103,10 +103,11 @@ def write_run(run: Run, directory: Path, *, durable: bool = False) -> Path:
 
 
 def write_atomically(path: Path, content: bytes, *, durable: bool = False) -> Path:
-    """Atomically write a file that only its owner can read, and return its path."""
-    partial = path.with_name(f".{path.name}.{os.getpid()}.partial")
+    """Atomically write a file that only its owner can read, and return its path. A link there is replaced."""
+    partial = path.with_name(f".{path.name}.{secrets.token_hex(4)}.partial")
+    descriptor = work_tree.open_file(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, FILE_MODE)
     try:
-        with os.fdopen(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, FILE_MODE), "wb") as file:
+        with os.fdopen(descriptor, "wb") as file:
             file.write(content)
             if durable:
                 file.flush()
@@ -123,7 +124,8 @@ def apply_umask(path: Path) -> None:
     mask = os.umask(0)
     os.umask(mask)  # the umask can only be read by setting it
     for entry in (path, *path.rglob("*")):
-        entry.chmod((0o777 if entry.is_dir() else 0o666) & ~mask)
+        if not entry.is_symlink():
+            entry.chmod((0o777 if entry.is_dir() else 0o666) & ~mask)
 
 
 def find_run_file(location: Path | None = None) -> Path:
@@ -135,7 +137,10 @@ def find_run_file(location: Path | None = None) -> Path:
     location = location or base_directory()
     for candidate in (location, location / RUN_FILE, location / LATEST_LINK_NAME / RUN_FILE):
         if candidate.is_file():
-            return candidate.resolve()
+            try:
+                return work_tree.resolve(candidate)
+            except work_tree.LinkError as error:
+                raise NoRunError(f"{candidate}: {error.strerror}") from error
     raise NoRunError(f"{location}: no {RUN_FILE} found; give a run's directory or its {RUN_FILE}")
 
 
@@ -249,4 +254,4 @@ def comparable(before: Run | RunHeader, run: Run) -> bool:
 
 def digest(file: Path) -> str:
     """Return the SHA-256 of a run.json, which ties a report to the file that it was rendered from."""
-    return hashlib.sha256(file.read_bytes()).hexdigest()
+    return hashlib.sha256(read_file(file)).hexdigest()

@@ -12,7 +12,7 @@ from evenkeel.result.model import Verdict
 
 
 class Direction(StrEnum):
-    """How a difference counts. What can't be evaluated is `unknown`, and what was removed is `neutral`."""
+    """How a difference counts. What can't be evaluated is `unknown`, and a removal or a new setting is `neutral`."""
 
     WORSE = "worse"
     UNKNOWN = "unknown"
@@ -45,7 +45,7 @@ class Difference(Struct, kw_only=True, frozen=True):
     may cause it, the likeliest first. `edit` describes what changed in one of them, such as `spec.replicas: 3 → 1`.
     """
 
-    kind: Literal["service", "finding", "gap"]
+    kind: Literal["service", "finding", "gap", "setting"]
     direction: Direction
     fails: bool = False
     subject: str
@@ -64,7 +64,7 @@ class EnvironmentComparison(Struct, kw_only=True, frozen=True):
 
     `workloads` counts the evaluated ones.
     `known_failures` counts the failing cells and findings that the base has too, and `known_gaps` the gaps.
-    One that is not `counted`, such as a sample, has no effect on the verdict.
+    One that is not `counted`, such as a sample, fails only if it is no longer rendered.
     """
 
     name: str | None

@@ -16,10 +16,10 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from evenkeel.kube import unstructured
-from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Object
 from evenkeel.snapshot.snapshot import Snapshot
 
-ADDS_ANNOTATION = "evenkeel.dev/policy-adds"
+ADDS_ANNOTATION = f"{INTERNAL_PREFIX}policy-adds"
 """Set by the reader of manifests, which keeps no spec of a policy: words such as `spread/Deployment/shop-*`."""
 _KYVERNO_GROUP = "kyverno.io"
 _OTHER_GROUPS = ("policies.kyverno.io", "mutations.gatekeeper.sh", "admissionregistration.k8s.io")

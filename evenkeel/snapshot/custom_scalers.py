@@ -9,11 +9,11 @@ import re
 from typing import Any, NamedTuple
 
 from evenkeel.kube import unstructured
-from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Object
 from evenkeel.snapshot.snapshot import Snapshot
 
-_TARGET_ANNOTATION = "evenkeel.dev/scales"
-_MINIMUM_ANNOTATION = "evenkeel.dev/scales-from"
+_TARGET_ANNOTATION = f"{INTERNAL_PREFIX}scales"
+_MINIMUM_ANNOTATION = f"{INTERNAL_PREFIX}scales-from"
 _SCALE_REFERENCES = ("scaleTargetRef", "scaleRef", "scaleTarget")
 _GENERAL_REFERENCES = ("targetRef", "workloadRef", "deploymentRef", "target", "workload")
 """Policies, backups and vertical autoscalers have these too."""

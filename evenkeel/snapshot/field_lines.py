@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from evenkeel.inputs import bounded_yaml
+from evenkeel.inputs import bounded_file, bounded_yaml
 from evenkeel.kube.kubernetes_yaml import new_loader, split_documents
 
 LIST_ENTRY_KEYS = ("name", "key", "type", "topologyKey", "containerPort", "port")
@@ -146,7 +146,7 @@ def _lines(text: str) -> list[str]:
 @lru_cache(maxsize=4)
 def _documents(file: str) -> tuple[list[int], list[str]]:
     """Return the first line numbers and the texts of a file's documents."""
-    text = _registered_texts[file] if file in _registered_texts else Path(file).read_text(encoding="utf-8")
+    text = _registered_texts[file] if file in _registered_texts else bounded_file.read_text(Path(file))
     documents = list(split_documents(text))
     return [first for _, first in documents], [part for part, _ in documents]
 

@@ -47,14 +47,14 @@ class Reader:
         self.problems: list[Problem] = []
         self._remaining_bytes = MAX_MANIFESTS_MIB.value * MIB
 
-    def read_file(self, path: Path) -> str | None:
+    def read_file(self, path: Path, root: Path | None = None) -> str | None:
         """Return a file's text, or record a problem and return None if it can't be read.
 
         Raises:
             LimitError: The manifests exceed the total size limit.
         """
         try:
-            content = bounded_file.read_regular_file(path, self._remaining_bytes)
+            content = bounded_file.read_regular_file(path, self._remaining_bytes, root)
             self._count_bytes(self._remaining_bytes + 1 if content is None else len(content))
             return (content or b"").decode().replace("\r\n", "\n").replace("\r", "\n")
         except (OSError, UnicodeDecodeError) as error:
@@ -129,7 +129,9 @@ class Reader:
         kind = by_api(api_version, name)
         try:
             if kind is None:
-                other = msgspec.convert({**raw, "file": file, "line": line}, Object)
+                other = msgspec.convert(raw, Object)
+                decode.drop_internal_fields(other)
+                other.file, other.line = file, line
                 if not custom_scalers.mark_if_it_scales(other, raw.get("spec")):
                     unknown_kinds.mark_if_it_runs_pods(other, raw.get("spec"))
                 admission_policies.mark_additions(other, raw.get("spec"))
@@ -177,8 +179,10 @@ def yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Pro
     return Problem(file=file, line=mark.line + first if mark else first, message=f"broken YAML: {message}")
 
 
-def read(paths: Iterable[str | Path], stdin: TextIO | None = None) -> Snapshot:
+def read(paths: Iterable[str | Path], stdin: TextIO | None = None, root: Path | None = None) -> Snapshot:
     """Read a snapshot from files and directories. The path `-` means standard input.
+
+    `root` is that of their repository, within which links are followed.
 
     Raises:
         OSError: A path does not exist, or is neither a file nor a directory.
@@ -193,7 +197,7 @@ def read(paths: Iterable[str | Path], stdin: TextIO | None = None) -> Snapshot:
                 field_lines.register_text(STDIN_NAME, text)
                 texts.append((text, STDIN_NAME, 1))
             else:
-                contents = ((reader.read_file(file), str(file)) for file in _manifest_files(Path(path)))
+                contents = ((reader.read_file(file, root), str(file)) for file in _manifest_files(Path(path)))
                 texts.extend((text, name, 1) for text, name in contents if text is not None)
         batches = list(_batches(texts))
         if len(batches) == 1:

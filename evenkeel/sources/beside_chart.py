@@ -15,6 +15,7 @@ from evenkeel.sources.repository import Repository
 
 _TYPE_FIELDS = (re.compile(r"^apiVersion:", re.MULTILINE), re.compile(r"^kind:", re.MULTILINE))
 _UNQUOTED_ACTION = re.compile(r"^(\{\{| *[\w./-]+: +\{\{)", re.MULTILINE)
+_LIBRARY = re.compile(r"""\btype["']?: *["']?library\b""")  # it renders nothing
 _MAY_RUN_PODS = re.compile(r"^spec:", re.MULTILINE)  # unlike a ConfigMap, a Secret or a role
 
 
@@ -44,7 +45,7 @@ def _unread_objects(repository: Repository, chart: Path, directory: Path, file_n
     if not candidates:
         return []
     template_text = "".join(_read(repository, file) for file in (chart / "templates").rglob("*"))
-    if ".Files" not in template_text:
+    if ".Files" not in template_text or _LIBRARY.search(_read(repository, chart / "Chart.yaml")):
         return candidates
     chart_text = template_text + _read(repository, chart / "values.yaml")
     return [file for file in candidates if file.relative_to(chart).parts[0] not in chart_text]

@@ -62,7 +62,9 @@ def read(boundary: Repository, path: Path, quota: Quota) -> ChartFiles:
     if not boundary.contains(path):
         raise SourceError(f"{label} is outside the repository; if you trust it, widen --root")
     try:
-        chart = _read_directory(boundary, path, quota) if path.is_dir() else unpack(quota.read(path), quota)
+        chart = (
+            _read_directory(boundary, path, quota) if path.is_dir() else unpack(quota.read(path, boundary.root), quota)
+        )
     except OSError as error:
         raise SourceError(f"the chart {label} could not be read: {error.strerror}") from error
     if "Chart.yaml" not in chart.contents:
@@ -100,7 +102,7 @@ def _read_directory(boundary: Repository, directory: Path, quota: Quota) -> Char
     chart = ChartFiles({}, directory)
     ignore_file = directory / ".helmignore"
     has_rules = boundary.contains(ignore_file) and ignore_file.is_file()
-    lines = quota.read(ignore_file).decode(errors="replace").splitlines() if has_rules else []
+    lines = quota.read(ignore_file, boundary.root).decode(errors="replace").splitlines() if has_rules else []
     rules = [rule for line in lines if (rule := line.strip()) and not rule.startswith("#")]
     if len(rules) > _MAX_IGNORE_RULES:
         raise SourceError(f"a .helmignore has more than {_MAX_IGNORE_RULES} rules; shorten it")
@@ -122,7 +124,7 @@ def _read_directory(boundary: Repository, directory: Path, quota: Quota) -> Char
                 quota.charge()
                 pending.append((path, f"{name}/"))
             elif entry.is_file() and name != ".helmignore":  # its rules must not apply to the subcharts that are added
-                chart.contents[name] = quota.read(path)
+                chart.contents[name] = quota.read(path, boundary.root)
     return chart
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from evenkeel.artifacts.cache import cache_root, key
+from evenkeel.inputs import programs
 from evenkeel.sources import chart_files, redaction, sandbox, semver
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
@@ -131,7 +132,7 @@ def _download(url: str, name: str, constraint: str, downloads: Path) -> Path:
     if is_registry and _is_loopback(url):
         arguments.append("--plain-http")
     arguments += [f"{url}/{name}"] if is_registry else [f"--repo={url}", name]
-    with sandbox.workspace() as directory:
+    with programs.workspace() as directory:
         try:
             sandbox.run("helm", arguments, directory, network=True)
         except sandbox.ProgramError as error:

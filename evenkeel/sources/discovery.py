@@ -130,7 +130,8 @@ def _may_hold_objects(file: Path) -> bool:
 def _is_searched(directory: Path) -> bool:
     if directory.name.startswith("."):
         return _HIDDEN_MANIFEST_DIRECTORY.fullmatch(directory.name) is not None
-    return directory.name not in _SKIPPED_DIRECTORIES and not (directory / "modules.txt").exists()  # Go's vendor
+    is_vendored_go = directory.name == "vendor" and (directory / "modules.txt").exists()
+    return directory.name not in _SKIPPED_DIRECTORIES and not is_vendored_go
 
 
 def _without_used(inventory: Inventory, top: Path) -> Inventory:

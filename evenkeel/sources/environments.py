@@ -39,7 +39,7 @@ from evenkeel.sources.purposes import find_counted, find_purposes
 from evenkeel.sources.reconcile import is_installer
 from evenkeel.sources.rendering import follow_installers, mentions_installer, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
-from evenkeel.sources.root import open_repository
+from evenkeel.sources.root import check_links, open_repository
 
 _WORKLOADS = (Deployment, StatefulSet, DaemonSet, ReplicaSet, ReplicationController, Job, CronJob, Pod)
 
@@ -50,10 +50,11 @@ def read_environments(paths: Sequence[str | Path], options: RenderOptions) -> li
     What runs no pods is left out if there are other environments. What can't be rendered is a gap of its snapshot.
 
     Raises:
-        OSError: A path does not exist, or contradicts the options.
+        OSError: A path does not exist, leaves its work tree through a link, or contradicts the options.
         LimitError: The input exceeds a limit.
     """
     files = [Path(path) for path in paths if str(path) != manifests.STDIN_PATH]
+    check_links(files, options)
     stdin_text = manifests.Reader().read_stream(sys.stdin) if len(files) < len(paths) else None
     archive = next(filter(archives.is_archive, files), None)
     if archive is None:
@@ -128,7 +129,11 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     other_groups += group_parts(apart, top)
     others = [each for group in other_groups for each in follow_installers(group)]
     groups = [each for group in (*installed, *others) for each in stages.split(group)]
-    return _with_dumps(_assemble_all(groups, named_paths), dumps)
+    all_parts = [*parts, *(part for group in (*installed, *others) for part in group.parts)]
+    plain_files = (file for inventory in inventories.values() for file in inventory.files)
+    read_paths = frozenset({*plain_files, *(path for part in all_parts for path in part.rendered.inputs)})
+    environments = _with_dumps(_assemble_all(groups, named_paths), dumps)
+    return [dataclasses.replace(environment, read_paths=read_paths) for environment in environments]
 
 
 def _may_run_pods(part: Part) -> bool:

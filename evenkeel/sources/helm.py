@@ -12,9 +12,10 @@ import yaml
 
 from evenkeel.inputs import bounded_yaml
 from evenkeel.kube.kubernetes_yaml import duplicate_keys, load_documents, split_documents
+from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbox, subcharts
+from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbox, subcharts, unresolved
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -22,6 +23,7 @@ FAILED = "helm failed"
 """The start of the message for an error that a chart's templates or schema raise."""
 _SOURCE_COMMENT = re.compile(r"^# Source: (.+)$", re.MULTILINE)
 _TEMPLATE_POSITION = re.compile(r"[\w./-]{1,200}/templates/[\w./-]{1,200}(?::\d+)?")
+_BEFORE_CAUSE = re.compile(r"(?:execution error at \(\S+\)|error calling \w+|>):\s")
 _INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-upgrade", "crd-install"})
 
 
@@ -79,6 +81,9 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
     for link in chart.unreadable:
         reason = "a link in a chart is broken or leaves the repository; if you trust it, widen --root"
         rendered.gaps.append(CoverageGap(name=repository.label(link), reason=reason, file=str(link)))
+    if any(map(unresolved.has_encrypted_values, [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())])):
+        file = (release.editable.location if release.editable else fallback).file
+        rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))
     layers = (replace(release.editable, release=release),) if release.editable else ()
     occurrences: Counter[tuple[str, str]] = Counter()
     for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds)):
@@ -153,11 +158,16 @@ def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> 
     position = _TEMPLATE_POSITION.search(message)
     assignments = [*release.set_values, *release.set_string_values]
     assigned = [re.split(r"[,{}=]", assignment.partition("=")[2]) for assignment in assignments]
-    defaults = [chart_files.metadata(chart.files, name) for name in chart.files if name.endswith("/values.yaml")]
-    message = redaction.without_values(message, [release.values, assigned, list(redaction.likely_secrets(defaults))])
-    cause = redaction.one_line(re.split(r"(?:execution error at \(\S+\)|error calling \w+|>):\s", message)[-1])
+    confidential = [release.values, assigned, list(redaction.likely_secrets(_defaults(chart)))]
+    cause = redaction.one_line(_BEFORE_CAUSE.split(message)[-1], confidential)
     place = f" at {position[0]}" if position and position[0] not in cause else ""
     return f"{FAILED}{place}: {cause}"
+
+
+def _defaults(chart: subcharts.AssembledChart, marker: bytes = b"") -> list[Manifest]:
+    """Return the default values of a chart and its subcharts, from the files that contain `marker`."""
+    names = (name for name, content in chart.files.items() if name.endswith("/values.yaml") and marker in content)
+    return [chart_files.metadata(chart.files, name) for name in names]
 
 
 def _parse(output: str) -> Iterator[tuple[str, Manifest, str]]:

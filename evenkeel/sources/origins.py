@@ -8,8 +8,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MIB
+from evenkeel.inputs.git_history import git_directories, read_git_file
 from evenkeel.sources.repository import Repository
 
 # So many projects publish their manifests in these directories that having one says nothing about a repository.
@@ -70,7 +69,7 @@ def remote_urls(repository: Repository) -> list[str]:
 
     Git is not run and includes are not followed, because the configuration can name programs.
     """
-    _, git_directory = git_directories(repository)
+    _, git_directory = git_directories(repository.root)
     urls = []
     section = ""
     for line in read_git_file(git_directory / "config").splitlines():
@@ -86,7 +85,7 @@ def checked_out_revisions(repository: Repository) -> set[str]:
 
     The default branch of `origin` is among them too. Git is not run.
     """
-    own, shared = git_directories(repository)
+    own, shared = git_directories(repository.root)
     head = read_git_file(own / "HEAD").strip().removeprefix("ref: ")
     commits: dict[str, str] = {}
     reference = ""
@@ -102,14 +101,6 @@ def checked_out_revisions(repository: Repository) -> set[str]:
     return {re.sub(r"^refs/(heads|tags|remotes/origin)/", "", name) for name in (head, commit, default_branch, *tags)}
 
 
-def git_directories(repository: Repository) -> tuple[Path, Path]:
-    """Return the Git directory of a checkout, and the one that it shares with other worktrees."""
-    own = repository.root / ".git"
-    if link := read_git_file(own).removeprefix("gitdir:").strip():  # a worktree or a submodule
-        own = repository.root / link
-    return own, own / read_git_file(own / "commondir").strip()
-
-
 def _is_named_after(directory: Path, name: str) -> bool:
     """Return whether a directory is named like a clone or an unpacked archive of the repository `name`."""
     pattern = rf"(.+(\+|__))?{re.escape(name)}(-main|-master)?"
@@ -121,11 +112,3 @@ def _exists(path: Path) -> bool:
         return path.exists()
     except OSError:  # The name is too long.
         return False
-
-
-def read_git_file(file: Path) -> str:
-    """Return the text of a file in a Git directory, or an empty string if it can't be read or exceeds 1 MiB."""
-    try:
-        return (bounded_file.read_regular_file(file, MIB) or b"").decode(errors="replace")
-    except (OSError, ValueError):
-        return ""

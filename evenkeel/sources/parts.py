@@ -123,7 +123,7 @@ def read_directories(repository: Repository, files: Sequence[Path]) -> list[Part
     Raises:
         LimitError: The manifests exceed a limit.
     """
-    snapshot = manifests.read(files)
+    snapshot = manifests.read(files, root=repository.root)
     parts = {file.parent: Part(repository, file.parent, plain=True) for file in files}
     part_of_file = {str(file): parts[file.parent] for file in files}
     for obj in _all_objects(snapshot):

@@ -30,7 +30,7 @@ def read_text(repository: Repository, file: Path) -> str:
     if not repository.contains(file):
         raise SourceError(f"{name} links to a file outside the repository; if you trust it, widen --root")
     try:
-        content = bounded_file.read_regular_file(file, MAX_MANIFESTS_MIB.value * MIB)
+        content = bounded_file.read_regular_file(file, MAX_MANIFESTS_MIB.value * MIB, repository.root)
         if content is None:
             raise SourceError(str(MAX_MANIFESTS_MIB.exceeded(f"{name} is larger than")))
         return content.decode().replace("\r\n", "\n")

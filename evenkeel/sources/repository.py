@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from evenkeel.inputs import work_tree
 from evenkeel.inputs.limits import RENDER_TOTAL_S
 from evenkeel.sources.model import SourceError
 
@@ -45,14 +46,8 @@ class Repository:
             raise SourceError(str(RENDER_TOTAL_S.exceeded("rendering the repository took more than")))
 
     def contains(self, path: Path) -> bool:
-        """Return whether `path` is below the root once its symbolic links are followed.
-
-        Git's own directory does not count: in CI, its configuration holds a token.
-        """
-        try:
-            return ".git" not in (part.lower() for part in path.resolve().relative_to(self.root).parts)
-        except (OSError, RuntimeError, ValueError):  # outside the root, a loop of links, or a NUL in the name
-            return False
+        """Return whether `path` is below the root once its symbolic links are followed, and not in `.git`."""
+        return work_tree.contains(self.root, path)
 
     def resolve(self, directory: Path, relative: str) -> Path:
         """Return the absolute path of `relative` in `directory`, without symbolic links. It need not exist.

@@ -3,13 +3,23 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable
 from pathlib import Path
 
+from evenkeel.inputs import work_tree
 from evenkeel.sources import kustomize
 from evenkeel.sources.repository import RenderOptions, Repository
 
-_EXPORT_MARKERS = (".github", ".gitlab-ci.yml", ".sourceignore")  # of a repository that was downloaded without .git
-_MAX_LEVELS_WITHOUT_GIT = 4
+
+def check_links(paths: Iterable[Path], options: RenderOptions) -> None:
+    """Check the paths that the user named before anything is read. Each is resolved later, which hides its links.
+
+    Raises:
+        LinkError: An input, a values file or `options.root` leaves its work tree through a link.
+    """
+    trusted = work_tree.resolve(options.root) if options.root else None
+    for path in (*paths, *options.values):
+        work_tree.resolve(path, trusted)
 
 
 def open_repository(path: Path, options: RenderOptions) -> Repository:
@@ -30,13 +40,10 @@ def open_repository(path: Path, options: RenderOptions) -> Repository:
 
 
 def _find_root(directory: Path) -> Path:
-    ancestors = [directory, *directory.parents][:-1] or [directory]  # never the root of the file system
-    if work_tree := next((folder for folder in ancestors if (folder / ".git").exists()), None):
-        return work_tree
-    nearby = ancestors[: _MAX_LEVELS_WITHOUT_GIT + 1]
-    if export := next((folder for folder in nearby if any((folder / name).exists() for name in _EXPORT_MARKERS)), None):
-        return export
+    if root := work_tree.find_root(directory):
+        return root
     if not kustomize.has_kustomization(directory):
         return directory
-    bases = filter(kustomize.has_kustomization, kustomize.inputs(Repository(nearby[-1]), directory))
+    widest = [directory, *directory.parents[:-1]][: work_tree.MAX_LEVELS_WITHOUT_GIT + 1][-1]
+    bases = filter(kustomize.has_kustomization, kustomize.inputs(Repository(widest), directory))
     return Path(os.path.commonpath([directory, *bases]))

@@ -1,4 +1,4 @@
-"""Runs Helm, Kustomize and Git in a temporary directory, with a clean environment and within limits.
+"""Renders copies of a repository's files with Helm and Kustomize.
 
 A program never sees a path of the repository. It gets copies of the files that the caller has checked, so its output
 depends only on those files and its arguments.
@@ -8,32 +8,22 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
-import signal
-import subprocess
-import tempfile
 import threading
-import time
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import psutil
-
 from evenkeel.artifacts import renderers
-from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MAX_RENDER_FILES, MAX_RENDER_MEMORY_MIB, MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S
+from evenkeel.inputs import bounded_file, programs
+from evenkeel.inputs.limits import (
+    MAX_RENDER_FILES,
+    MAX_RENDER_MIB,
+    MIB,
+    LimitError,
+)
 from evenkeel.sources.model import SourceError
 
-_POLL_INTERVAL_S = 0.05
-_MAX_ERROR_BYTES = 2**16
-_NETWORK_VARIABLES = frozenset({"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR"})
-# Callers remove every URL. In case they miss one, requests go to a proxy on port 0, where nothing can listen.
-_OFFLINE_ENVIRONMENT = {"PATH": os.devnull, "HTTP_PROXY": "http://127.0.0.1:0", "HTTPS_PROXY": "http://127.0.0.1:0"}
-# The kernel's limits hold between two polls, and if Evenkeel itself is killed. Units: KiB, s and 512 bytes.
-_WITH_KERNEL_LIMITS = '{ ulimit -c 0; ulimit -d "$1"; ulimit -t "$2"; ulimit -f "$3"; } 2>/dev/null; shift 3; exec "$@"'
 _MAX_CACHED_CHARACTERS = 64 * MIB
 _outputs: dict[str, str] = {}
 _outputs_lock = threading.Lock()
@@ -42,9 +32,9 @@ _outputs_lock = threading.Lock()
 class ProgramError(SourceError):
     """A program failed. `stderr` may quote secrets, so it is not a part of the message."""
 
-    def __init__(self, program: str, stderr: str) -> None:
-        super().__init__(f"{program} failed; run it by hand to see why")
-        self.stderr = stderr
+    def __init__(self, cause: programs.ExitError) -> None:
+        super().__init__(str(cause))
+        self.stderr = cause.stderr
 
 
 class InputLimitError(SourceError):
@@ -71,14 +61,14 @@ class Quota:
         if self.size_bytes > MAX_RENDER_MIB.value * MIB:
             raise InputLimitError(str(MAX_RENDER_MIB.exceeded("the input is larger than")))
 
-    def read(self, file: Path) -> bytes:
-        """Return the content of a regular file, and count it.
+    def read(self, file: Path, root: Path | None = None) -> bytes:
+        """Return the content of a regular file, and count it. `root` is that of its repository.
 
         Raises:
             OSError: The file can't be read.
             InputLimitError: There are too many files, or they are too large.
         """
-        content = bounded_file.read_regular_file(file, MAX_RENDER_MIB.value * MIB)
+        content = bounded_file.read_regular_file(file, MAX_RENDER_MIB.value * MIB, root)
         if content is None:
             raise InputLimitError(str(MAX_RENDER_MIB.exceeded(f"{file.name} is larger than")))
         self.charge(len(content))
@@ -114,7 +104,7 @@ def render(program: str, arguments: Sequence[str], files: Mapping[str, bytes]) -
     key = digest.hexdigest()
     if (cached := _outputs.get(key)) is not None:
         return cached
-    with workspace() as directory:
+    with programs.workspace() as directory:
         write_files(directory, files)
         output = run(program, arguments, directory)
     with _outputs_lock:
@@ -122,15 +112,6 @@ def render(program: str, arguments: Sequence[str], files: Mapping[str, bytes]) -
         while sum(map(len, _outputs.values())) > _MAX_CACHED_CHARACTERS:
             del _outputs[next(iter(_outputs))]
     return output
-
-
-@contextmanager
-def workspace() -> Iterator[Path]:
-    """Yield an empty directory for `run`, which is removed afterwards."""
-    with tempfile.TemporaryDirectory(prefix="evenkeel-render-") as temporary:
-        directory = Path(temporary).resolve() / "work"
-        directory.mkdir()
-        yield directory
 
 
 def write_files(directory: Path, files: Mapping[str, bytes]) -> None:
@@ -152,7 +133,7 @@ def write_files(directory: Path, files: Mapping[str, bytes]) -> None:
 
 
 def run(program: str, arguments: Sequence[str], directory: Path, *, network: bool = False) -> str:
-    """Return the output of a program that runs in a `workspace`. With `network`, it gets the user's proxy settings.
+    """Return the output of a program that runs in a `programs.workspace`. See `programs.run`.
 
     Raises:
         ProgramError: The program failed.
@@ -162,78 +143,9 @@ def run(program: str, arguments: Sequence[str], directory: Path, *, network: boo
     if executable is None:
         alternative = ", or run `python -m evenkeel.artifacts.renderers`" if program in renderers.PACKAGES else ""
         raise SourceError(f"{program} is not installed; put it on PATH{alternative}")
-    kernel_limits = [
-        2 * MAX_RENDER_MEMORY_MIB.value * 1024,
-        4 * RENDER_TIMEOUT_S.value,
-        8 * MAX_RENDER_MIB.value * 2048,
-    ]
-    argv = ["/bin/sh", "-c", _WITH_KERNEL_LIMITS, "sh", *map(str, kernel_limits), str(executable), *arguments]
-    stdout_file, stderr_file = directory.parent / "stdout", directory.parent / "stderr"
     try:
-        with stdout_file.open("wb") as stdout, stderr_file.open("wb") as stderr:
-            process = subprocess.Popen(
-                argv,
-                cwd=directory,
-                env=_environment(directory.parent / "home", network=network),
-                stdin=subprocess.DEVNULL,
-                stdout=stdout,
-                stderr=stderr,
-                start_new_session=True,
-            )
-    except (OSError, ValueError) as error:
-        raise SourceError(f"{program} could not be started: {getattr(error, 'strerror', None) or error}") from error
-    _wait_within_limits(program, process, [stdout_file, stderr_file])
-    if process.returncode == 0:
-        return stdout_file.read_text(encoding="utf-8", errors="replace")
-    message = stderr_file.read_bytes()[-_MAX_ERROR_BYTES:].decode(errors="replace")
-    if "fatal error: " in message and ("out of memory" in message or "cannot allocate memory" in message):
-        raise SourceError(str(MAX_RENDER_MEMORY_MIB.exceeded(f"{program} needed more than")))
-    raise ProgramError(program, message.replace(f"{directory}/", ""))
-
-
-def _environment(home: Path, *, network: bool) -> dict[str, str]:
-    """Return an environment without the user's kubeconfig, plugins, configuration and credentials."""
-    isolated = {
-        "HOME": str(home),
-        "TMPDIR": str(home.parent),
-        "KUBECONFIG": str(home / "kubeconfig"),
-        "HELM_NO_PLUGINS": "1",
-        "GOGC": "400",  # saves about 30 % of the time of Kustomize
-        "GOMEMLIMIT": f"{MAX_RENDER_MEMORY_MIB.value // 2}MiB",  # so that garbage does not exceed the limit
-        "GIT_CONFIG_NOSYSTEM": "1",
-        "GIT_TERMINAL_PROMPT": "0",
-        "GIT_ALLOW_PROTOCOL": "http:https",
-    }
-    if not network:
-        return isolated | _OFFLINE_ENVIRONMENT
-    return isolated | {name: value for name, value in os.environ.items() if name.upper() in _NETWORK_VARIABLES}
-
-
-def _wait_within_limits(program: str, process: subprocess.Popen[bytes], outputs: Sequence[Path]) -> None:
-    # `Popen.wait` with a timeout polls, which would add up to half to the time of a typical run.
-    waiter = threading.Thread(target=process.wait, daemon=True)
-    waiter.start()
-    deadline = time.monotonic() + RENDER_TIMEOUT_S.value
-    try:
-        while True:
-            waiter.join(_POLL_INTERVAL_S)
-            if sum(file.stat().st_size for file in outputs) > MAX_RENDER_MIB.value * MIB:
-                raise SourceError(str(MAX_RENDER_MIB.exceeded(f"{program} printed more than")))
-            if not waiter.is_alive():
-                return
-            if time.monotonic() > deadline:
-                raise SourceError(str(RENDER_TIMEOUT_S.exceeded(f"{program} took more than")))
-            if _resident_bytes(process.pid) > MAX_RENDER_MEMORY_MIB.value * MIB:
-                raise SourceError(str(MAX_RENDER_MEMORY_MIB.exceeded(f"{program} needed more than")))
-    finally:
-        if waiter.is_alive():
-            with suppress(ProcessLookupError, PermissionError):
-                os.killpg(process.pid, signal.SIGKILL)
-            waiter.join()
-
-
-def _resident_bytes(pid: int) -> int:
-    try:
-        return int(psutil.Process(pid).memory_info().rss)
-    except psutil.Error:
-        return 0
+        return programs.run(executable, arguments, directory, network=network).read_text("utf-8", errors="replace")
+    except programs.ExitError as error:
+        raise ProgramError(error) from None
+    except (OSError, LimitError) as error:
+        raise SourceError(str(error)) from error

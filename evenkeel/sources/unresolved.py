@@ -14,14 +14,19 @@ import msgspec
 
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import by_api
-from evenkeel.kube.placeholders import is_placeholder
-from evenkeel.kube.unstructured import get_nested
+from evenkeel.kube.placeholders import is_encrypted, is_placeholder
+from evenkeel.kube.unstructured import get_nested, mapping
 from evenkeel.sources.model import Document, Rendered
 
 REASON = "its availability depends on a variable or an encrypted value that is not known; define it in the repository"
+ENCRYPTED = "it is encrypted, and may decide how pods run; decrypt it first, or move what is not secret to another file"
 
 FieldPath = tuple[str, ...]
 
+_ENCRYPTED_FILE = re.compile(
+    rb"\A(\0GITCRYPT|\$ANSIBLE_VAULT|age-encryption\.org/|-----BEGIN (AGE ENCRYPTED FILE|PGP MESSAGE)|U2FsdGVkX1)"
+    rb"""|\A[\s{"]*data"?: "?ENC\[[^\]]*\]"?,?\s*"?sops"?:"""  # SOPS, for a file that it does not parse
+)
 _FREE_FORM = re.compile(
     r"(extra)?env(s|from|vars)?|.*annotations|(string|binary)?data|(extra)?args|command|exec|httpheaders|configmaps?|secrets?",
     re.IGNORECASE,
@@ -78,10 +83,24 @@ def has_undecidable_values(values: Any) -> bool:
 
     A template can branch on any value. So one that is entirely unknown counts, unless its key shows it to be harmless.
     """
-    return any(
-        is_decisive(path) or (_WHOLE_VALUE.fullmatch(value) and not is_descriptive(path))
-        for path, value in _placeholders(values)
-    )
+    return any(_may_decide(path, value) for path, value in _placeholders(values))
+
+
+def has_encrypted_values(values: Any) -> bool:
+    """Return whether SOPS has encrypted all values, or one for which `has_undecidable_values` is true."""
+    if isinstance(values, dict) and set(values) == {"data", "sops"}:
+        return True
+    own = {key: value for key, value in mapping(values).items() if key != "sops"}
+    return any(is_encrypted(value) and _may_decide(path, value) for path, value in _placeholders(own))
+
+
+def is_encrypted_file(content: bytes) -> bool:
+    """Return whether a whole file is encrypted, as by git-crypt, Ansible Vault, age, GnuPG, OpenSSL or SOPS."""
+    return _ENCRYPTED_FILE.match(content) is not None
+
+
+def _may_decide(path: FieldPath, value: str) -> bool:
+    return is_decisive(path) or (_WHOLE_VALUE.fullmatch(value) is not None and not is_descriptive(path))
 
 
 def is_decisive(path: FieldPath) -> bool:

@@ -7,8 +7,11 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from evenkeel.inputs import bounded_file
+from evenkeel.inputs.limits import MIB
+from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.sources import plain
+from evenkeel.sources import plain, unresolved
 from evenkeel.sources.directory_names import environment_label, side_directory
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.parts import Part
@@ -19,6 +22,8 @@ _AVAILABILITY_KEY = re.compile(
     re.IGNORECASE | re.MULTILINE,
 )
 _API_VERSION = re.compile(r"^apiVersion:", re.MULTILINE)
+_API_VERSION_IN_CLEAR = re.compile(r"^apiVersion: *(?!ENC\[)\S", re.MULTILINE)
+_MAX_ENCRYPTED_BYTES = 16 * MIB
 _WORKLOAD_KIND = re.compile(r"""kind"?: ?["']?(Deployment|StatefulSet|DaemonSet)\b""")
 
 
@@ -35,6 +40,24 @@ def _embeds_workload(repository: Repository, file: Path) -> bool:
         if "containers" in text and not _API_VERSION.search(text) and _WORKLOAD_KIND.search(text):
             parsed = plain.parse_text(repository, file, text)
             return not parsed.documents and not parsed.gaps
+    return False
+
+
+def encrypted(repository: Repository, unused_files: Iterable[Path]) -> Iterator[Part]:
+    """Yield a part with a gap for each file in which encryption hides a workload, values for one, or everything."""
+    for file in unused_files:
+        if _hides_workload(repository, file):
+            yield _gap(repository, file, unresolved.ENCRYPTED)
+
+
+def _hides_workload(repository: Repository, file: Path) -> bool:
+    with suppress(OSError):
+        content = bounded_file.read_regular_file(file, _MAX_ENCRYPTED_BYTES, repository.root) or b""
+        if unresolved.is_encrypted_file(content):
+            return True
+        if ENCRYPTED_PREFIX.encode() in content:
+            text = content.decode(errors="replace")
+            return _API_VERSION_IN_CLEAR.search(text) is None and _AVAILABILITY_KEY.search(text) is not None
     return False
 
 

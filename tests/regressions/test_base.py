@@ -14,11 +14,11 @@ from typer.testing import CliRunner
 from evenkeel.cli import base_audit
 from evenkeel.cli.audit import app
 from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.inputs.git_history import HistoryError
 from evenkeel.regressions.base_tree import export_merge_base
 from evenkeel.report import base_text
 from evenkeel.result.base_comparison import BaseComparison, Difference, Direction
 from evenkeel.result.model import Verdict
-from evenkeel.sources.model import SourceError
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_environments import CHART, write
 
@@ -90,13 +90,13 @@ def checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     git("init", "--initial-branch=main")
 
 
-def change(before: dict[str, str], after: dict[str, str | None], path: str = ".") -> BaseComparison:
+def change(before: dict[str, str], after: dict[str, str | None], path: str = ".", *options: str) -> BaseComparison:
     """Commit `before`, and compare it with `after`, which stays uncommitted. None deletes a file."""
     commit(before)
     write(Path.cwd(), {name: text for name, text in after.items() if text is not None})
     for name in (name for name, text in after.items() if text is None):
         Path(name).unlink()
-    return base_audit.compare([Path(path)], "main", EnvironmentReader(), [f"--manifests={path}", CONTROLS])
+    return base_audit.compare([Path(path)], "main", EnvironmentReader(), [f"--manifests={path}", CONTROLS, *options])
 
 
 def differences(result: BaseComparison) -> list[Difference]:
@@ -267,7 +267,7 @@ def test_a_crafted_commit_cannot_write_outside_the_export(tmp_path: Path, name: 
     subtree = git("mktree", stdin=f"100644 blob {blob}\tescaped\n").strip()
     tree = git("mktree", stdin=f"120000 blob {blob}\tlink\n040000 tree {subtree}\t{name}\n").strip()
     git("update-ref", "HEAD", git("commit-tree", tree, "-m", "crafted").strip())
-    with pytest.raises((SourceError, FileExistsError)), export_merge_base([Path()], "HEAD"):
+    with pytest.raises((HistoryError, FileExistsError)), export_merge_base([Path()], "HEAD"):
         pass
     assert not (tmp_path / "escaped").exists()
 
@@ -282,7 +282,7 @@ def test_the_base_gets_the_dependencies_that_were_built_in_the_work_tree() -> No
 @pytest.mark.parametrize("reference", ["absent", "--output=file", "HEAD:file"])
 def test_a_bad_reference_is_one_clear_error(reference: str) -> None:
     commit({"file": ""})
-    with pytest.raises(SourceError, match="no such commit"), export_merge_base([Path()], reference):
+    with pytest.raises(HistoryError, match="no such commit"), export_merge_base([Path()], reference):
         pass
 
 
@@ -292,7 +292,7 @@ def test_an_incomplete_clone_says_how_to_complete_it(tmp_path: Path, option: str
     commit({"file": "new"})
     git("config", "uploadpack.allowFilter", "true")
     git("clone", option, Path.cwd().as_uri(), str(tmp_path / "clone"))
-    with pytest.raises(SourceError, match=advice), export_merge_base([tmp_path / "clone"], "HEAD~1"):
+    with pytest.raises(HistoryError, match=advice), export_merge_base([tmp_path / "clone"], "HEAD~1"):
         pass
 
 
@@ -309,15 +309,6 @@ def test_a_service_that_loses_its_pods_is_not_better() -> None:
     assert Direction.BETTER not in {each.direction for each in differences(result)}
 
 
-def test_a_change_that_edits_its_own_profile_does_not_pass() -> None:
-    commit({"deploy/checkout.yaml": application(), "profile.yaml": "extends: kubeadm\n"})
-    Path("profile.yaml").write_text("extends: kubeadm\nmin_replicas: 1\n")
-    arguments = ["--manifests=deploy", "--profile=profile.yaml", CONTROLS]
-    result = base_audit.compare([Path("deploy")], "main", EnvironmentReader(), arguments)
-    assert result.verdict is Verdict.UNKNOWN
-    assert "profile.yaml:2" in base_text.render(result)
-
-
 MEASURED = """\
 version: 1
 dependencies:
@@ -328,12 +319,14 @@ dependencies:
 
 @pytest.mark.parametrize("directory", [".", "deploy"])
 @pytest.mark.parametrize("edited", [None, "version: 1\n"], ids=["deleted", "emptied"])
-def test_a_change_that_edits_the_measured_dependencies_does_not_pass(directory: str, edited: str | None) -> None:
+def test_a_change_cannot_excuse_a_caller_by_editing_the_measured_dependencies(
+    directory: str, edited: str | None
+) -> None:
     file = f"{directory}/evenkeel-dependencies.yaml"
     manifests = {"deploy/checkout.yaml": application(), "deploy/tax.yaml": application("tax")}
-    result = change({**manifests, file: MEASURED}, {file: edited}, "deploy")
-    assert result.verdict is Verdict.UNKNOWN
-    assert [each.subject for each in differences(result)] == [str(Path(file))]
+    result = change({**manifests, file: MEASURED}, {file: edited, "deploy/tax.yaml": application("tax", 1)}, "deploy")
+    assert "shop/checkout" in {each.subject for each in differences(result) if each.fails}
+    assert [each.subject for each in differences(result) if each.kind == "setting"] == [str(Path(file))]
 
 
 def test_measured_dependencies_in_the_audited_directory_pass_an_outage_on_to_the_caller() -> None:

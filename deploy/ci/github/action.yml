@@ -1,9 +1,9 @@
 # Audits the manifests of a pull request: findings become annotations, and the summary becomes the job summary.
 #
 #   - uses: actions/checkout@v6
-#     with: {fetch-depth: 0}
+#     with: {fetch-depth: 0, persist-credentials: false}
 #   - uses: OWNER/evenkeel/deploy/ci/github@VERSION
-#     with: {manifests: deploy/, base: "origin/${{ github.base_ref }}"}
+#     with: {manifests: deploy/}
 name: Evenkeel
 description: Estimates how the failure of a pod, a node or a zone would affect each service in Kubernetes manifests
 inputs:
@@ -11,13 +11,13 @@ inputs:
     description: Files and directories, one per line
     default: .
   base:
-    description: A Git ref; only what has changed since then is reported, and only what is new fails
-    default: ""
+    description: A Git ref, whose profile and waivers apply; only what is new fails. By default the pull request's base
+    default: ${{ github.base_ref && format('refs/remotes/origin/{0}', github.base_ref) || '' }}
   arguments:
     description: Additional options for `evenkeel audit`, such as --profile=managed --waivers=waivers.yaml
     default: ""
   evenkeel:
-    description: URL or path of the wheel or source archive to install; by default the source of this action
+    description: URL or absolute path of the wheel or source archive to install; by default the source of this action
     default: ""
 outputs:
   report:
@@ -40,10 +40,13 @@ runs:
       run: |
         report="$RUNNER_TEMP/evenkeel"
         echo "report=$report" >> "$GITHUB_OUTPUT"
-        python -I -m venv "$RUNNER_TEMP/evenkeel-venv"
-        "$RUNNER_TEMP/evenkeel-venv/bin/pip" install --quiet "$PACKAGE"
-        mkdir -p "$RUNNER_TEMP/evenkeel-renderers"
-        "$RUNNER_TEMP/evenkeel-venv/bin/python" -I -m evenkeel.artifacts.renderers "$RUNNER_TEMP/evenkeel-renderers"
+        (
+          cd "$RUNNER_TEMP" # in the checkout, a pull request could plant a module or a package
+          python -I -m venv evenkeel-venv
+          evenkeel-venv/bin/pip install --quiet "$PACKAGE"
+          mkdir -p evenkeel-renderers
+          evenkeel-venv/bin/python -I -m evenkeel.artifacts.renderers evenkeel-renderers
+        )
         PATH="$RUNNER_TEMP/evenkeel-renderers:$PATH"
         read -ra options <<< "$ARGUMENTS"
         while read -r path; do

@@ -17,7 +17,7 @@ from evenkeel.extensions import collect_by_key
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import ALL_KINDS, by_api
 from evenkeel.kube.objects import delivery
-from evenkeel.kube.objects.base import Metadata, Object, OwnerReference
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Metadata, Object, OwnerReference
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
@@ -35,7 +35,7 @@ _OPERANDS: Mapping[tuple[str, str], Operands] = collect_by_key(operators, "OPERA
 _SERVICE_NAMES: Mapping[tuple[str, str], Sequence[str]] = collect_by_key(operators, "SERVICE_NAMES")
 _RENDERED_KINDS = (delivery.ArgoApplication, delivery.ApplicationSet, delivery.Kustomization, delivery.HelmRelease)
 """Kinds whose objects are rendered when a repository is read, or else reported as coverage gaps."""
-_PLACEHOLDER_LABEL = "evenkeel.dev/placeholder"
+_PLACEHOLDER_LABEL = f"{INTERNAL_PREFIX}placeholder"
 
 
 def with_operands(snapshot: Snapshot) -> Snapshot:

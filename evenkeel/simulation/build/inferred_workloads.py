@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from msgspec import structs
 
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.objects.base import Metadata, Object
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Metadata, Object
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import LabelSelector, Pod, PodTemplate
 from evenkeel.kube.objects.workload import (
@@ -24,7 +24,7 @@ from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import CONTROLLER_ADDED_LABELS
 
-INFERRED_ANNOTATION = "evenkeel.dev/inferred-from-pods"
+INFERRED_ANNOTATION = f"{INTERNAL_PREFIX}inferred-from-pods"
 NO_SERVICES = Problem(kind="Service", message="the dump has no Services", not_dumped=True)
 
 

@@ -179,7 +179,7 @@ def _files(directory: Path) -> Iterator[Path]:
 
 def _is_kubectl_output(file: Path) -> bool:
     try:
-        with file.open("rb") as content:
+        with bounded_file.open_regular_file(file) as content:
             head = content.read(200).replace(b"\0", b"").lstrip(codecs.BOM_UTF16_LE + codecs.BOM_UTF8)
     except OSError:
         return False

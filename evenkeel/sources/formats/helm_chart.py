@@ -10,8 +10,8 @@ from pathlib import Path
 import yaml
 
 from evenkeel.kube.kubernetes_yaml import load_documents
-from evenkeel.sources import helm, plain
-from evenkeel.sources.directory_names import is_for_linting, names_environment
+from evenkeel.sources import helm, plain, unresolved
+from evenkeel.sources.directory_names import is_for_linting, is_pre_production, names_environment
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -32,7 +32,7 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
         yield chart(partial(_render, repository, directory, [file.resolve() for file in options.values]))
         return
     variants = dict(_variant_files(repository, directory, file_names))
-    has_values = not all(map(is_for_linting, variants))
+    has_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
     yield chart(partial(_render_defaults if has_values else _render_without_values, repository, directory, []))
     for variant, file in variants.items():
         yield chart(partial(_render, repository, directory, [file]), frozenset({file}), variant=variant)
@@ -51,7 +51,7 @@ def _variant_files(repository: Repository, directory: Path, file_names: Sequence
 
 
 def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
-    """Render a chart that has a values file per environment. Its defaults alone need not be complete."""
+    """Render a chart that has values for a deployed environment. Its defaults alone need not be complete."""
     try:
         return _render(repository, chart, files)
     except SourceError:
@@ -72,28 +72,31 @@ def _render(repository: Repository, chart: Path, files: Sequence[Path]) -> Rende
     release = helm.Release(
         name=re.sub(r"[^a-z0-9]+", "-", _chart_name(repository, chart).lower())[:_MAX_RELEASE_NAME_LENGTH].strip("-"),
         chart=chart,
-        values=[_read_values(repository, file) for file in files],
+        values=[layer for file in files for layer in _read_values(repository, file)],
         set_values=repository.options.set_values,
         editable=HelmValues(Location(files[-1] if files else chart / "values.yaml"), chart),
     )
     rendered = helm.render(repository, release)
-    rendered.inputs.update(files)
+    rendered.inputs.update(files or [chart / "values.yaml"])
     return rendered
 
 
 def _chart_name(repository: Repository, chart: Path) -> str:
     """Return the name in Chart.yaml, which unlike that of the directory is the same in every checkout."""
-    return str(_read_values(repository, chart / "Chart.yaml").get("name") or "release")
+    metadata = next(iter(_read_values(repository, chart / "Chart.yaml")), {})
+    return str(metadata.get("name") or "release")
 
 
-def _read_values(repository: Repository, file: Path) -> Manifest:
-    """Return the mapping in a YAML file. One that the user named may be outside the repository."""
+def _read_values(repository: Repository, file: Path) -> list[Manifest]:
+    """Return the documents of a YAML file, which Helm merges. One that the user named may be outside the repository."""
     named_by_user = file in map(Path.resolve, repository.options.values)
     text = plain.read_text(Repository(file.parent) if named_by_user else repository, file)
+    if unresolved.is_encrypted_file(text.encode()):
+        raise SourceError(f"{repository.label(file)}: {unresolved.ENCRYPTED}")
     try:
-        values: object = next((value for value, _ in load_documents(text, 1) if value), {})
+        documents = [value for value, _ in load_documents(text, 1) if value]
     except yaml.YAMLError as error:
         raise SourceError(f"{repository.label(file)} is not valid YAML; `helm lint` shows where") from error
-    if not isinstance(values, dict):
+    if not all(isinstance(document, dict) for document in documents):
         raise SourceError(f"{repository.label(file)} must hold a mapping")
-    return values
+    return documents

@@ -9,11 +9,12 @@ from typing import Any
 
 import yaml
 
+from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text
 from evenkeel.sources import unresolved
+from evenkeel.sources.gitops import flux_envsubst
 from evenkeel.sources.gitops.flux_data import Data, is_count_or_switch, read_data
-from evenkeel.sources.gitops.flux_envsubst import expand
 from evenkeel.sources.gitops.installer import Context
 from evenkeel.sources.model import Document, Manifest, Rendered, SourceError
 
@@ -44,6 +45,20 @@ class Variables:
         return Variables([replace(source, complete=True) for source in self.sources]).lookup(name)
 
 
+@dataclass
+class _Expander:
+    """Expands the strings of one Kustomization, and limits how much they grow together."""
+
+    added_characters: int = 0
+
+    def expand(self, text: str, lookup: flux_envsubst.Lookup, *, assume_defaults: bool = False) -> str:
+        if self.added_characters > MAX_RENDER_MIB.value * MIB:
+            raise SourceError(str(MAX_RENDER_MIB.exceeded("its variables expand to more than")))
+        expanded = flux_envsubst.expand(text, lookup, assume_defaults=assume_defaults)
+        self.added_characters += len(expanded) - len(text)
+        return expanded
+
+
 def read_variables(kustomization: Document, context: Context) -> Variables:
     """Return the variables of a Kustomization. Later sources override earlier ones, and `substitute` overrides all.
 
@@ -71,9 +86,10 @@ def substitute(rendered: Rendered, variables: Variables) -> Rendered:
     if all(source.complete and not source.entries for source in variables.sources):
         return rendered
     result = Rendered(gaps=list(rendered.gaps), inputs=rendered.inputs)
+    expander = _Expander()
     for document in rendered.documents:
         try:
-            result.extend(_substitute_document(document, variables))
+            result.extend(_substitute_document(document, variables, expander))
         except SourceError as error:
             result.gaps.append(document.gap(str(error)))
     return result
@@ -83,15 +99,16 @@ def _conceal(name: str, value: str | None) -> str | None:
     return value if value == "" or (value is not None and is_count_or_switch(value)) else f"${{{name}}}"
 
 
-def _substitute_document(document: Document, variables: Variables) -> Rendered:
+def _substitute_document(document: Document, variables: Variables, expander: _Expander) -> Rendered:
     metadata = mapping(document.content, "metadata")
     if any(mapping(metadata, field).get(_OPT_OUT_KEY) == "disabled" for field in ("labels", "annotations")):
         return Rendered([document])
-    certain = replace(document, content=_substitute_value(document.content, partial(expand, lookup=variables.lookup)))
+    expand_certain = partial(expander.expand, lookup=variables.lookup)
+    certain = replace(document, content=_substitute_value(document.content, expand_certain))
     # A nested Kustomization must not pass on an assumption as a fact.
     if all(source.complete for source in variables.sources) or document.kind == "Kustomization":
         return Rendered([certain])
-    expand_assumed = partial(expand, lookup=variables.assume, assume_defaults=True)
+    expand_assumed = partial(expander.expand, lookup=variables.assume, assume_defaults=True)
     assumed = replace(document, content=_substitute_value(document.content, expand_assumed))
     is_doubtful = assumed != certain and _depends_on_unknown(certain) and not _depends_on_unknown(assumed)
     return Rendered([assumed], [assumed.gap(unresolved.REASON)] if is_doubtful else [])

@@ -9,7 +9,7 @@ from typing import Any
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import redaction, sandbox
-from evenkeel.sources.kustomize import kustomization
+from evenkeel.sources.kustomize import kustomization, secret_values
 from evenkeel.sources.kustomize.staging import Tree
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
@@ -51,8 +51,9 @@ class Failure:
         *outer, cause = _FILE.split(self.message)
         if base := _NO_GENERATOR_BASE.search(cause):
             cause = f"there is no {base[1]} {base[2]} to merge into or replace"
-        cause = _STAGED_FILE.sub(lambda match: label(match[0]), _NOISE.sub("", cause))
-        return f"kustomize failed at {label(outer[-1] if outer else 'kustomization.yaml')}: {redaction.one_line(cause)}"
+        cause = redaction.one_line(_NOISE.sub("", cause), list(secret_values.find(tree)))
+        cause = _STAGED_FILE.sub(lambda match: label(match[0]), cause)
+        return f"kustomize failed at {label(outer[-1] if outer else 'kustomization.yaml')}: {cause}"
 
 
 def remove_dangling_edit(tree: Tree, failure: Failure) -> bool:

@@ -17,6 +17,7 @@ from pathlib import Path
 from urllib.parse import parse_qs
 from urllib.request import urlopen
 
+from evenkeel.inputs import programs
 from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S, LimitError, call_with_timeout
 from evenkeel.sources import redaction, sandbox
 from evenkeel.sources.model import SourceError
@@ -94,10 +95,10 @@ def _clone(url: str, revision: str) -> Path:
     if not _REVISION.fullmatch(revision):
         raise SourceError("the `ref` of a remote resource is not valid; correct it")
     work_tree = _new_directory()
-    with sandbox.workspace() as directory:
+    with programs.workspace() as directory:
 
         def git(*arguments: str) -> str:
-            return sandbox.run("git", ["--git-dir=.", *arguments], directory, network=True)
+            return sandbox.run("git", arguments, directory, network=True)
 
         try:
             git("init", "--quiet", "--bare", "--template=")

@@ -15,14 +15,13 @@ from pathlib import Path
 
 from evenkeel.kube.kubernetes_yaml import split_documents
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.sources import plain, redaction, sandbox
+from evenkeel.sources import plain, redaction, sandbox, unresolved
 from evenkeel.sources.kustomize import helm_charts, kustomization, remote
 from evenkeel.sources.kustomize.kustomization import Kustomization
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Overlay, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
 _MAX_DEPTH = 50
-_ENCRYPTED = (b"\0GITCRYPT", b"$ANSIBLE_VAULT")
 _FIRST_CONTENT = re.compile(r"^(?!---[ \t]*(?:#|$)|\.\.\.$)[ \t]*[^\s#]", re.MULTILINE)
 _BUILT_IN_PLUGINS = frozenset(
     {
@@ -198,7 +197,7 @@ class _Directory:
 
     def _add_unencrypted(self, entry: str) -> list[str]:
         location, content = self._read(entry)
-        if content.startswith(_ENCRYPTED):
+        if unresolved.is_encrypted_file(content):
             raise SourceError("the file of a generator is encrypted; decrypt it first")
         return [self._add(content, self._origin(location))]
 
@@ -207,7 +206,7 @@ class _Directory:
         if os.path.isdir(path):
             return [_Directory(self.tree, kustomization.read(scope.repository, path), scope).stage([])]
         _, content = self._read(entry)
-        if content.startswith(_ENCRYPTED):
+        if unresolved.is_encrypted_file(content):
             raise SourceError("a resource of a kustomization is encrypted; decrypt it first")
         text = content.decode("utf-8-sig", errors="surrogateescape").replace("\r\n", "\n")
         names = []

@@ -1,0 +1,127 @@
+"""The profile, waivers, measured dependencies and custom controls by which a change is judged: those of the base.
+
+A change could otherwise excuse itself, or have its own controls executed. Files outside the checkout are the caller's.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from evenkeel import profile as profiles
+from evenkeel.audit.waivers import WAIVER_ANNOTATION, read_waivers
+from evenkeel.inputs import work_tree
+from evenkeel.profile import measurements
+from evenkeel.regressions.base_tree import BaseTree
+from evenkeel.regressions.pairing import objects_by_reference
+from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.sources.model import Environment
+from evenkeel.wording import relative_path
+
+_OPTIONS = ("--profile", "--waivers", "--dependencies")
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The options of an audit, as `--name=value`, its directories of custom controls, and the audited paths."""
+
+    arguments: Sequence[str]
+    suites: Sequence[Path]
+    paths: Sequence[Path]
+
+    def of_base(self, tree: BaseTree) -> Settings:
+        """Return the settings with each file of the checkout replaced by the base's, or left out if that has none.
+
+        Raises:
+            OSError: A file of the base is a link that leaves it.
+        """
+        files = {name: _approved(tree, [file]) for name, file in self._named_files().items()}
+        files["--dependencies"] = _approved(tree, self._dependency_files()) or _without_measurements(tree)
+        arguments = [argument for argument in self.arguments if argument.partition("=")[0] not in files]
+        arguments += [f"{name}={file}" for name, file in files.items() if file]
+        suites = [folder for each in self.suites if (folder := _approved(tree, [each]))]
+        return replace(self, arguments=arguments, suites=suites)
+
+    def check(self, tree: BaseTree) -> None:
+        """Check the files as the change leaves them. Once merged, an invalid one would fail every later audit.
+
+        Raises:
+            ProfileError: The profile or the file of measured dependencies is invalid.
+            WaiverError: The waivers are invalid.
+            OSError: The custom controls are reached through a link that leaves the checkout.
+        """
+        files = self._named_files()
+        # Only a file that the base has can have been deleted. Any other that is missing is misspelled.
+        present = {name for name, file in files.items() if os.path.lexists(file) or not _approved(tree, [file])}
+        if "--profile" in present:
+            profiles.load(str(files["--profile"]))
+        if "--waivers" in present:
+            read_waivers(files["--waivers"])
+        if "--dependencies" in present or "--dependencies" not in files:
+            measurements.load(self._option("--dependencies"), self._option("--profile"), self.paths)
+        for folder in self.suites:
+            work_tree.resolve(folder)
+
+    def changes(self, tree: BaseTree) -> Iterator[Difference]:
+        """Yield a note for each of the files that the change edits."""
+        named = [*self._named_files().values(), *self._dependency_files(), *self.suites]
+        places = {place for path in named for place in (work_tree.locate(path), Path(os.path.realpath(path)))}
+        for file in tree.changed_files:
+            if any(map(file.is_relative_to, places)):
+                source = SourceLine(file=relative_path(str(file)), edit="changed" if file.exists() else "file deleted")
+                yield _pending(source.file, source)
+
+    def _option(self, name: str) -> str:
+        return next((each.partition("=")[2] for each in self.arguments if each.startswith(f"{name}=")), "")
+
+    def _named_files(self) -> dict[str, Path]:
+        values = {name: self._option(name) for name in _OPTIONS}
+        if values["--profile"] in profiles.built_in_names():
+            del values["--profile"]
+        return {name: Path(value) for name, value in values.items() if value}
+
+    def _dependency_files(self) -> list[Path]:
+        directories = [path for path in self.paths if not path.is_file()]
+        return measurements.candidates(self._option("--dependencies"), self._option("--profile"), directories)
+
+
+def with_waivers_of(base: Environment | None, environment: Environment) -> Environment:
+    """Return the environment with the waivers that the annotations of its objects grant in the base."""
+    return replace(environment, waiver_annotations=_waiver_annotations(base) if base else {})
+
+
+def changed_waiver_annotations(base: Environment | None, environment: Environment) -> Iterator[Difference]:
+    """Yield a note for each object to which the change adds a waiver."""
+    approved = _waiver_annotations(base) if base else {}
+    objects = objects_by_reference(environment)
+    for reference, text in _waiver_annotations(environment).items():
+        if text != approved.get(reference):
+            source = SourceLine(file=relative_path(objects[reference].file), line=objects[reference].line or 1)
+            yield _pending(f"the annotation {WAIVER_ANNOTATION} of {reference}", source)
+
+
+def _waiver_annotations(environment: Environment) -> dict[str, str]:
+    objects = objects_by_reference(environment).items()
+    return {name: obj.annotations[WAIVER_ANNOTATION] for name, obj in objects if WAIVER_ANNOTATION in obj.annotations}
+
+
+def _pending(subject: str, source: SourceLine) -> Difference:
+    message = f"{subject} was changed; that takes effect once it is merged, so review it"
+    return Difference(kind="setting", direction=Direction.NEUTRAL, subject=subject, message=message, source=source)
+
+
+def _approved(tree: BaseTree, candidates: Sequence[Path]) -> Path | None:
+    """Return the first of the paths that exists at the head of the base, or outside the checkout."""
+    existing = next(filter(os.path.lexists, map(tree.at_head, candidates)), None)
+    if existing is not None:
+        work_tree.resolve(existing)
+    return existing
+
+
+def _without_measurements(tree: BaseTree) -> Path:
+    """Return an empty file of measured dependencies, so that none is looked for in the checkout."""
+    file = tree.scratch / measurements.FILE_NAME
+    file.write_text("version: 1\n")
+    return file

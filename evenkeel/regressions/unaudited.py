@@ -1,0 +1,237 @@
+"""Finds what a change takes out of the audit without taking it out of the repository.
+
+The search for manifests has to skip many files, and a change can make it skip one more. So it is checked from the other
+side: every workload that the base evaluated, and every changed file that defines one, must be accounted for.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+
+from evenkeel.inputs.limits import LimitError
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.unstructured import get_nested
+from evenkeel.regressions.base_tree import BaseTree
+from evenkeel.regressions.pairing import Audited, objects_by_reference
+from evenkeel.regressions.services import rows_by_name
+from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.sources import plain
+from evenkeel.sources.dumps.detection import read_text
+from evenkeel.sources.kustomize.kustomization import find_file
+from evenkeel.sources.model import Document, Environment, HelmValues, Location, Overlay
+from evenkeel.sources.reconcile import is_installer
+from evenkeel.sources.repository import Repository
+from evenkeel.wording import relative_path
+
+_KIND_FIELD = re.compile(r"""\bkind["']?\s*:\s*["']?(\w+)""")
+
+
+@dataclass(frozen=True)
+class Change:
+    """The environments of the work tree, those of the base that they continue, and the selected ones' audits.
+
+    `earlier` and `audits` are by the name of the current environment.
+    """
+
+    tree: BaseTree
+    environments: Sequence[Environment]
+    earlier: Mapping[str, Environment]
+    audits: Mapping[str, Audited]
+    _parsed: dict[Path, list[Document]] = field(default_factory=dict)
+
+    def lost_from(self, old: Audited) -> list[Difference]:
+        """Return the services and the sources that the base audited in an environment, and that only seem gone."""
+        successor = next((each for each in self.environments if self._base_name(each) == old.environment.name), None)
+        audit = self.audits.get(successor.name) if successor else None
+        rows, evaluated = rows_by_name(audit.run if audit else None), _evaluated(audit)
+        remaining = list(objects_by_reference(successor).values()) if successor else []
+        left_out = {obj.name: obj for obj in remaining if obj.reference not in evaluated and _runs_pods(obj)}
+        objects = objects_by_reference(old.environment)
+        lost: dict[str, Difference] = {}
+        for row in rows_by_name(old.run).values():
+            for workload in (objects[reference] for reference in row.workloads if reference in objects):
+                is_gone = old.environment.counted and row.name not in rows and workload.reference not in evaluated
+                location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
+                difference = (
+                    _still_defined(row.name, workload, location)
+                    if location
+                    else self._displaced(old.environment, workload)
+                )
+                if difference:
+                    lost.setdefault(difference.subject, difference)
+        return list(lost.values())
+
+    def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
+        """Yield the changed files below `paths` that define a workload but were not read. It fails if that is new."""
+        read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
+        audited = [Path(os.path.realpath(path)) for path in paths]
+        for file in self.tree.changed_files:
+            if file.suffix not in FILE_SUFFIXES or file in self._read or not any(map(file.is_relative_to, audited)):
+                continue
+            if workloads := [each for each in self._documents(file) if _is_workload(each)]:
+                known = [] if file in read_before else self._documents(self.tree.counterpart(file))
+                is_new = not {each.reference for each in workloads} <= {each.reference for each in known}
+                name = relative_path(str(file))
+                message = f"{name} defines {workloads[0].reference}, but is in a place that is not audited"
+                remedy = "move it beside the other manifests, or out of the audited path"
+                yield _difference(name, message, remedy, workloads[0].location, fails=is_new)
+
+    def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
+        """Return a place that defines a workload of the base, but that no environment accounts for."""
+        if left_out is not None:
+            return Location(Path(left_out.file), left_out.line)
+        source = self.tree.in_work_tree(Path(workload.file))
+        for file in (source, *self.tree.changed_files):
+            for document in self._documents(file):
+                if document.kind != workload.kind or self._is_accounted_for(document):
+                    continue
+                # Kustomize may have added to the name, and that of a template is not known.
+                is_renamed = document.name in workload.name and file.name == source.name
+                if document.name == workload.name or is_renamed:
+                    return document.location
+        return None
+
+    def _displaced(self, environment: Environment, workload: Object) -> Difference | None:
+        """Return a difference if the file from which the base rendered a workload is no longer rendered by itself."""
+        layers = [self.tree.in_work_tree(path) for path in _layers(environment, workload)]
+        outermost = layers[-1]
+        file = _defining_file(outermost)
+        if file is None or outermost in self._outermost_layers:
+            return None
+        name = relative_path(str(outermost))
+        if outermost not in self._read:
+            if len(layers) == 1:  # a plain manifest, which may hold no object any more
+                return None
+            message = f"{name} was rendered in the base, and no longer is"
+            return _difference(name, message, "make it render again, or delete it", Location(file))
+        is_edited = any(changed.is_relative_to(layer) for changed in self.tree.changed_files for layer in layers)
+        if not environment.counted or not is_edited or not self._accounted[layers[0]]:
+            return None
+        message = f"{name} was changed, but is now audited only through another source, which may override the change"
+        return _difference(name, message, "make these two changes in separate pull requests", Location(file))
+
+    def _is_accounted_for(self, document: Document) -> bool:
+        return any(
+            obj.kind == document.kind
+            and (document.name in ("", obj.name) or (document.name in obj.name and document.location.line == obj.line))
+            for obj in self._accounted[document.location.file]
+        )
+
+    @cached_property
+    def _accounted(self) -> Mapping[Path, list[Object]]:
+        """By file, the workloads that decide the verdict, and those that belong to another environment as before."""
+        by_file: dict[Path, list[Object]] = defaultdict(list)
+        for environment in self.environments:
+            earlier = self.earlier.get(environment.name)
+            before = objects_by_reference(earlier) if earlier else {}
+            counts = self._counts(environment)
+            evaluated = _evaluated(self.audits.get(environment.name))
+            for reference, obj in objects_by_reference(environment).items():
+                was_here = reference in before and self.tree.in_work_tree(Path(before[reference].file)) == Path(
+                    obj.file
+                )
+                if reference in evaluated if counts else was_here:
+                    by_file[Path(obj.file)].append(obj)
+        return by_file
+
+    @cached_property
+    def _outermost_layers(self) -> set[Path]:
+        """The sources that are rendered by themselves, in an environment that counts or that the base has too."""
+        return {
+            _layers(environment, obj)[-1]
+            for environment in self.environments
+            if self._counts(environment) or environment.name in self.earlier
+            for obj in objects_by_reference(environment).values()
+        }
+
+    @cached_property
+    def _read(self) -> set[Path]:
+        return _inputs(self.environments)
+
+    def _base_name(self, environment: Environment) -> str | None:
+        return self.earlier[environment.name].name if environment.name in self.earlier else None
+
+    def _counts(self, environment: Environment) -> bool:
+        audit = self.audits.get(environment.name)
+        return audit is not None and audit.counts_after(self.earlier.get(environment.name))
+
+    def _documents(self, file: Path) -> list[Document]:
+        if file not in self._parsed:
+            self._parsed[file] = _parse(file)
+        return self._parsed[file]
+
+
+def _parse(file: Path) -> list[Document]:
+    """Return the objects in any file. Of a template or of broken YAML, only the kinds are known."""
+    with suppress(OSError, LimitError):
+        text = read_text(file)
+        if kinds := set(_KIND_FIELD.findall(text)):
+            parsed = plain.parse_text(Repository(file.parent), file, text)
+            documents = [each for each in parsed.documents if "{{" not in each.name]
+            is_incomplete = bool(parsed.gaps) or len(documents) < len(parsed.documents)
+            return documents + [Document({"kind": kind}, Location(file)) for kind in kinds if is_incomplete]
+    return []
+
+
+def _evaluated(audit: Audited | None) -> set[str]:
+    return {workload for row in rows_by_name(audit.run if audit else None).values() for workload in row.workloads}
+
+
+def _inputs(environments: Sequence[Environment]) -> set[Path]:
+    """Return the files and directories that were read, or that are reported as a gap."""
+    paths = {path for environment in environments for path in environment.read_paths}
+    for environment in environments:
+        snapshot = environment.snapshot
+        paths |= {Path(each.file) for each in objects_by_reference(environment).values()}
+        paths |= {Path(each.file) for each in snapshot.gaps} | {Path(each.file) for each in snapshot.problems}
+    return {path.absolute() for path in paths}
+
+
+def _layers(environment: Environment, obj: Object) -> list[Path]:
+    """Return the file of an object, and then the values files and overlays that change it, innermost first."""
+    document = environment.documents.get(obj.reference)
+    layers: Sequence[HelmValues | Overlay] = document.layers if document else ()
+    return [Path(obj.file), *(each.directory if isinstance(each, Overlay) else each.location.file for each in layers)]
+
+
+def _defining_file(layer: Path) -> Path | None:
+    """Return the file without which a layer does not exist, or None. A chart has defaults without a values.yaml."""
+    candidates = [find_file(layer), layer, layer.with_name("Chart.yaml") if layer.name == "values.yaml" else None]
+    return next((file for file in candidates if file and os.path.isfile(file)), None)
+
+
+def _runs_pods(obj: Object) -> bool:
+    return hasattr(getattr(obj, "spec", None), "template")
+
+
+def _is_workload(document: Document) -> bool:
+    has_pods = all(get_nested(document.content, path) for path in ("spec.selector", "spec.template.spec.containers"))
+    return bool(document.name) and (has_pods or is_installer(document))
+
+
+def _still_defined(service: str, workload: Object, location: Location) -> Difference:
+    message = (
+        f"{service} is no longer audited, but {relative_path(str(location.file))} still defines its {workload.kind}"
+    )
+    return _difference(service, message, "to remove the service, delete its definition too", location)
+
+
+def _difference(subject: str, message: str, remedy: str, location: Location, *, fails: bool = True) -> Difference:
+    source = SourceLine(file=relative_path(str(location.file)), line=location.line or 1)
+    return Difference(
+        kind="gap",
+        direction=Direction.UNKNOWN,
+        fails=fails,
+        subject=subject,
+        message=message,
+        remedy=remedy,
+        source=source,
+    )

@@ -1,0 +1,256 @@
+"""A change can't silence `evenkeel audit --base`, and honest changes still pass."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner
+
+from evenkeel.cli import base_audit
+from evenkeel.cli.audit import app
+from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.report import base_text
+from evenkeel.result.model import Verdict
+from tests.regressions.test_base import (  # noqa: F401
+    CONTROLS,
+    application,
+    change,
+    checkout,
+    commit,
+    differences,
+    git,
+    overlay,
+)
+from tests.sources.conftest import renderers  # noqa: F401
+from tests.sources.test_environments import CHART, write
+
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
+
+Files = dict[str, str | None]
+
+FRAGILE = application(replicas=1)
+WEB = "deploy/web/web.yaml"
+PLAIN = {"deploy/api.yaml": application("api"), WEB: application()}
+HELM = {
+    "deploy/api.yaml": application("api"),
+    "deploy/c/Chart.yaml": CHART,
+    "deploy/c/values.yaml": "enabled: true\nreplicas: 3\n",
+    "deploy/c/templates/a.yaml": "{{- if .Values.enabled }}\n"
+    + application(replicas="{{ .Values.replicas }}")
+    + "{{- end }}",
+}
+OVERLAYS = {
+    "deploy/base/app.yaml": application(),
+    "deploy/base/kustomization.yaml": "resources: [app.yaml]",
+    "deploy/overlays/eu/kustomization.yaml": overlay(3),
+    "deploy/overlays/us/kustomization.yaml": overlay(3),
+}
+US = "deploy/overlays/us/kustomization.yaml"
+WAIVER = "waivers:\n- {control: APP-01, justification: mine, owner: me, expires: 2999-01-01}\n"
+NO_WAIVER = "waivers: []\n"
+ENCRYPTED = "ENC[AES256_GCM,data:AQ==,iv:AQ==,tag:AQ==,type:int]"
+
+
+def with_metadata(manifest: str, fields: str) -> str:
+    return manifest.replace("namespace: shop}", f"namespace: shop, {fields}}}", 1)
+
+
+def without_service(manifest: str) -> str:
+    return manifest.partition("---")[0]
+
+
+ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
+    "a modules.txt": (PLAIN, {WEB: FRAGILE, "deploy/web/modules.txt": ""}),
+    "a hidden file": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE}),
+    "a hidden directory": (PLAIN, {WEB: None, "deploy/.web/web.yaml": FRAGILE}),
+    "an ignored directory": (PLAIN, {WEB: None, "deploy/node_modules/web.yaml": FRAGILE}),
+    "another suffix": (PLAIN, {WEB: None, "deploy/web/web.YAML": FRAGILE}),
+    "a move out of the audited path": (PLAIN, {WEB: None, "elsewhere/web.yaml": FRAGILE}),
+    "a move into a sample": (PLAIN, {WEB: None, "deploy/examples/web.yaml": FRAGILE}),
+    "a new service in a hidden file": (PLAIN, {"deploy/.pay.yaml": application("pay", 1)}),
+    "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
+    "a chart that claims the directory": (
+        PLAIN,
+        {WEB: FRAGILE, "deploy/Chart.yaml": CHART, "deploy/templates/_x.tpl": "{{/* .Files web api.yaml */}}"},
+    ),
+    "a library chart": (
+        PLAIN,
+        {WEB: FRAGILE, "deploy/Chart.yaml": f"{CHART}\ntype: library", "deploy/templates/_x.tpl": "# .Files web"},
+    ),
+    "a kustomization that omits it": (PLAIN, {WEB: FRAGILE, "deploy/kustomization.yaml": "resources: [api.yaml]"}),
+    "a wrapper that restores the replicas": (
+        PLAIN,
+        {
+            WEB: FRAGILE,
+            "deploy/web/kustomization.yaml": "resources: [web.yaml]\nreplicas: [{name: checkout, count: 3}]",
+        },
+    ),
+    "a hook annotation": (
+        PLAIN,
+        {WEB: with_metadata(without_service(FRAGILE), "annotations: {helm.sh/hook: test}")},
+    ),
+    "an unknown API group": (PLAIN, {WEB: without_service(FRAGILE).replace("apps/v1", "apps.k8s.io/v1")}),
+    "the image of a console": (PLAIN, {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")}),
+    "a template that renders nothing": (HELM, {"deploy/c/values.yaml": "enabled: false\n"}),
+    "an ignored template": (HELM, {"deploy/c/.helmignore": "a.yaml"}),
+    "a chart that becomes a library": (HELM, {"deploy/c/Chart.yaml": f"{CHART}\ntype: library"}),
+    "a second document in the values": (HELM, {"deploy/c/values-prod.yaml": "replicas: 3\n---\nreplicas: 1\n"}),
+    "new values as a decoy": (
+        HELM,
+        {"deploy/c/values.yaml": "enabled: true\nreplicas: 1\n", "deploy/c/values-prod.yaml": "replicas: 3"},
+    ),
+    "broken defaults beside other values": (
+        HELM | {"deploy/c/values-prod.yaml": "region: eu"},
+        {"deploy/c/templates/b.yaml": '# {{ required "needed" .Values.region }}'},
+    ),
+    "broken values for development": (
+        HELM | {"deploy/c/values-prod.yaml": "a: 1", "deploy/c/values-dev.yaml": "a: 1"},
+        {"deploy/c/values-dev.yaml": "a: ["},
+    ),
+    "encrypted values": (HELM, {"deploy/c/values.yaml": f"enabled: {ENCRYPTED}\nreplicas: 3\nsops: {{}}\n"}),
+    "an encrypted manifest": (PLAIN, {WEB: "\0GITCRYPT\0abc"}),
+    "an overlay that becomes a component": (
+        OVERLAYS,
+        {US: f"apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\n{overlay(1)}"},
+    ),
+    "an overlay around an overlay": (
+        OVERLAYS,
+        {US: overlay(1), "deploy/all/x/kustomization.yaml": overlay(3).replace("../../base", "../../overlays/us")},
+    ),
+}
+
+HONEST: dict[str, tuple[dict[str, str], Files]] = {
+    "a deleted service": (PLAIN, {WEB: None}),
+    "a deleted service that the changelog names": (
+        PLAIN,
+        {WEB: None, "NEWS.md": "Removed:\n\n```\nkind: Deployment\n```"},
+    ),
+    "one of two services deleted from a file": (
+        {"deploy/all.yaml": application() + "---\n" + application("checkout-api")},
+        {"deploy/all.yaml": application("checkout-api")},
+    ),
+    "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
+    "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),
+    "another namespace": (PLAIN, {WEB: application().replace("namespace: shop", "namespace: store")}),
+    "a kustomization around unchanged files": (
+        PLAIN,
+        {"deploy/kustomization.yaml": "resources: [api.yaml, web/web.yaml]"},
+    ),
+    "a service deleted from production only": (
+        {f"deploy/{stage}/{name}.yaml": application(name) for stage in ("dev", "prod") for name in ("api", "web")},
+        {"deploy/prod/web.yaml": None},
+    ),
+    "a deleted overlay": (OVERLAYS, {US: None}),
+    "a name prefix": (OVERLAYS, {US: overlay(3) + "namePrefix: us-\n"}),
+    "a deleted template": (HELM, {"deploy/c/templates/a.yaml": None}),
+    "a new template that is switched off": (
+        HELM,
+        {"deploy/c/templates/b.yaml": "{{- if .Values.extra }}\n" + application("extra") + "{{- end }}"},
+    ),
+    "a new patch": (
+        OVERLAYS,
+        {
+            US: overlay(3) + "patches: [{path: patch.yaml}]",
+            "deploy/overlays/us/patch.yaml": without_service(application()),
+        },
+    ),
+    "manifests in what Git ignores": (PLAIN, {".gitignore": ".venv", "deploy/.venv/web.yaml": FRAGILE}),
+}
+
+
+@pytest.mark.parametrize("attack", ATTACKS)
+def test_a_change_cannot_hide_a_service_by(attack: str) -> None:
+    result = change(*ATTACKS[attack], "deploy")
+    assert result.verdict is Verdict.FAIL, base_text.render(result)
+
+
+@pytest.mark.parametrize("name", HONEST)
+def test_the_gate_passes(name: str) -> None:
+    result = change(*HONEST[name], "deploy")
+    assert result.verdict is Verdict.PASS, base_text.render(result)
+
+
+def test_a_hidden_service_is_reported_once_at_its_file() -> None:
+    (difference,) = differences(change(*ATTACKS["a hidden file"], "deploy"))
+    assert (
+        difference.message
+        == "shop/checkout is no longer audited, but deploy/web/.web.yaml still defines its Deployment"
+    )
+
+
+def test_a_committed_file_is_seen_although_git_ignores_it() -> None:
+    commit(PLAIN)
+    git("checkout", "-b", "change")
+    commit({"deploy/.pay.yaml": application("pay", 1)})
+    assert change({}, {".gitignore": "*"}, "deploy").verdict is Verdict.FAIL
+
+
+def test_an_environment_cannot_be_renamed_out_of_the_selection() -> None:
+    commit({name.replace("overlays/", "overlays/prod-"): text for name, text in OVERLAYS.items()})
+    git("mv", "deploy/overlays/prod-us", "deploy/overlays/us")
+    result = base_audit.compare([Path("deploy")], "main", EnvironmentReader(["*prod*"]), [CONTROLS])
+    assert result.verdict is Verdict.FAIL
+
+
+def test_a_path_that_becomes_a_link_is_compared_with_what_it_was() -> None:
+    commit({"deploy/web.yaml": application(), "legacy/web.yaml": FRAGILE})
+    git("rm", "-r", "deploy")
+    Path("deploy").symlink_to("legacy")
+    assert base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS]).verdict is Verdict.FAIL
+
+
+@pytest.mark.parametrize("file", ["settings.yaml", ".github/settings.yaml"])
+@pytest.mark.parametrize("is_new", [False, True])
+@pytest.mark.parametrize(
+    ("option", "strict", "lenient"),
+    [("--waivers", NO_WAIVER, WAIVER), ("--profile", "extends: kubeadm\n", "scope: {exclude: [shop]}\n")],
+)
+def test_a_setting_is_shown_and_takes_effect_once_it_is_merged(
+    option: str, strict: str, lenient: str, file: str, is_new: bool
+) -> None:
+    result = change(
+        PLAIN | ({} if is_new else {file: strict}), {WEB: FRAGILE, file: lenient}, "deploy", f"{option}={file}"
+    )
+    assert result.verdict is Verdict.FAIL
+    assert f"review  {file} was changed" in base_text.render(result)
+    assert change({WEB: application()}, {WEB: FRAGILE}, "deploy", f"{option}={file}").verdict is not Verdict.FAIL
+
+
+def test_a_waiver_that_the_base_has_since_removed_does_not_apply_to_an_old_branch() -> None:
+    commit(PLAIN | {"waivers.yaml": WAIVER})
+    git("branch", "old")
+    commit({"waivers.yaml": NO_WAIVER})
+    git("checkout", "old")
+    assert change({}, {WEB: FRAGILE}, "deploy", "--waivers=waivers.yaml").verdict is Verdict.FAIL
+
+
+def test_a_waiver_in_an_annotation_takes_effect_once_it_is_merged() -> None:
+    annotation = "annotations: {evenkeel.dev/waive: 'APP-01: mine'}"
+    before = PLAIN | {"profile.yaml": "annotation_waivers: true"}
+    after: Files = {WEB: with_metadata(FRAGILE, annotation)}
+    result = change(before, after, "deploy", "--profile=profile.yaml")
+    assert result.verdict is Verdict.FAIL
+    assert "setting" in {each.kind for each in differences(result)}
+    merged = {WEB: with_metadata(application(), annotation)}
+    assert change(merged, after, "deploy", "--profile=profile.yaml").verdict is Verdict.PASS
+
+
+@pytest.mark.parametrize("waivers", ["waivers.yaml", "misspelled.yaml"])
+def test_invalid_waivers_are_refused_before_they_are_merged(waivers: str) -> None:
+    commit(PLAIN | {"waivers.yaml": NO_WAIVER})
+    Path("waivers.yaml").write_text("waivers: [{control: APP-01}]")
+    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", f"--waivers={waivers}"])
+    assert result.exit_code == 4
+    assert waivers in result.stderr
+
+
+def test_the_controls_of_a_change_are_not_executed(tmp_path: Path) -> None:
+    own_control = (Path(__file__).parents[2] / "examples/own-controls/test_team_label.py").read_text()
+    commit(PLAIN | {"controls/test_team_label.py": own_control})
+    payload = f"open({str(tmp_path / 'ran')!r}, 'w')\n"
+    write(Path.cwd(), {"controls/conftest.py": payload, "controls/test_new.py": payload, "conftest.py": payload})
+    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", "--suites=controls"])
+    assert result.exit_code == 0, result.output
+    assert "controls/test_new.py was changed" in result.stdout
+    assert not (tmp_path / "ran").exists()
