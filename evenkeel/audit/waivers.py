@@ -16,6 +16,7 @@ from evenkeel.audit.expect import Finding
 from evenkeel.inputs import bounded_yaml
 from evenkeel.kube.decode import format_validation_error
 from evenkeel.kube.unstructured import mapping
+from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.wording import did_you_mean
 
 WAIVER_ANNOTATION = "evenkeel.dev/waive"
@@ -131,6 +132,14 @@ class Waivers:
 NO_WAIVERS = Waivers()
 
 _WAIVER_KEYS = ("control", "selector", "justification", "owner", "expires", "ticket")
+
+
+def annotations_by_object(snapshot: Snapshot) -> dict[str, str]:
+    """Return the text of each `WAIVER_ANNOTATION`, by the reference of its object."""
+    objects = (obj for group in (*snapshot.objects.values(), snapshot.other_objects) for obj in group)
+    return {
+        obj.reference: obj.annotations[WAIVER_ANNOTATION] for obj in objects if WAIVER_ANNOTATION in obj.annotations
+    }
 
 
 def read_waivers(path: Path, *, today: date | None = None) -> Waivers:

@@ -91,7 +91,7 @@ def compare(
         earlier = tree.read(paths, options)
         pairs = pair_environments(current, earlier)
         selected = select_environments(current, reader.environment)
-        selected = [settings.with_waivers_of(pairs.get(each.name), each) for each in selected]
+        selected = [settings.under_review(each, pairs.get(each.name)) for each in selected]
         continued = {pairs[each.name].name: pairs[each.name] for each in selected if each.name in pairs}
         removed = [each for each in _selected_in_base(earlier, reader.environment) if each.name not in continued]
         new_audits = _audit(selected, approved, run_dir)

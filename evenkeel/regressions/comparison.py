@@ -42,7 +42,7 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
     new_failures = sum(each.fails for each in of_findings) + sum(map(_failing_cells, of_services))
     coverage = new.run.coverage or Coverage()
-    counted = new.counts_after(old_environment)
+    counted = new.environment.counted
     all_differences = [*new_gaps, *edited_gaps, *located]
     if not counted:  # Such an environment may get worse, but must still be rendered.
         has_lost_rows = bool(services.rows_by_name(old_run).keys() - {row.name for row in rows})

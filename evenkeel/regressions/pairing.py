@@ -19,10 +19,6 @@ class Audited:
     environment: Environment
     run: Run
 
-    def counts_after(self, earlier: Environment | None) -> bool:
-        """Return whether it decides the verdict, given what it was in the base. A rename can't hide a failure."""
-        return self.environment.counted or (earlier is not None and earlier.counted)
-
 
 def objects_by_reference(environment: Environment) -> dict[str, Object]:
     """Return all objects of an environment."""

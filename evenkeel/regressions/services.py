@@ -6,8 +6,6 @@ import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
-from msgspec.structs import replace
-
 from evenkeel.report.changes import cell_change_kind
 from evenkeel.report.matrix import describe_cell
 from evenkeel.result.base_comparison import CellChange, Difference, Direction
@@ -31,11 +29,8 @@ def service_differences(old_run: Run | None, new_run: Run, remaining: Collection
     """
     old_rows, new_rows = rows_by_name(old_run), rows_by_name(new_run)
     counts = new_run.matrix is not None and new_run.matrix.evaluated
-    by_workload = {workload: row for row in old_rows.values() for workload in row.workloads}
-    for name, audited_row in new_rows.items():
+    for name, row in new_rows.items():
         old = old_rows.get(name)
-        renamed = next((by_workload[each] for each in audited_row.workloads if each in by_workload), None)
-        row = _with_limits_of(old or renamed, audited_row)
         was_down = old is not None and bool(old.down_reason)
         if row.down_reason and not (old and was_down and (row.waived or not old.waived)):
             message = f"{name} is down: {row.down_reason}"
@@ -58,16 +53,6 @@ def service_differences(old_run: Run | None, new_run: Run, remaining: Collection
             yield _about_row(old, Direction.WORSE, message, fails=counts)
         else:
             yield _about_row(old, Direction.NEUTRAL, f"{name} was removed")
-
-
-def _with_limits_of(old: Row | None, new: Row) -> Row:
-    """Return the row with the base's limit for each outage that has none, because a change must not lift its own."""
-    limits = {cell.scenario: cell.allowed_s for cell in old.cells} if old else {}
-    cells = [
-        replace(cell, allowed_s=limits.get(cell.scenario)) if cell.is_outage and cell.allowed_s is None else cell
-        for cell in new.cells
-    ]
-    return replace(new, cells=cells)
 
 
 def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]]:

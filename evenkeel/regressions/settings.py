@@ -11,12 +11,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from evenkeel import profile as profiles
-from evenkeel.audit.waivers import WAIVER_ANNOTATION, read_waivers
+from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object, read_waivers
 from evenkeel.inputs import work_tree
 from evenkeel.profile import measurements
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import objects_by_reference
 from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment
 from evenkeel.wording import relative_path
 
@@ -87,24 +88,21 @@ class Settings:
         return measurements.candidates(self._option("--dependencies"), self._option("--profile"), directories)
 
 
-def with_waivers_of(base: Environment | None, environment: Environment) -> Environment:
-    """Return the environment with the waivers that the annotations of its objects grant in the base."""
-    return replace(environment, waiver_annotations=_waiver_annotations(base) if base else {})
+def under_review(environment: Environment, base: Environment | None) -> Environment:
+    """Return the environment to audit for a change. A new one counts, because the change has chosen its name."""
+    if base is None:
+        return replace(environment, base=Snapshot({}, source="manifests"), counted=True)
+    return replace(environment, base=base.snapshot, counted=environment.counted or base.counted)
 
 
 def changed_waiver_annotations(base: Environment | None, environment: Environment) -> Iterator[Difference]:
     """Yield a note for each object to which the change adds a waiver."""
-    approved = _waiver_annotations(base) if base else {}
+    approved = annotations_by_object(base.snapshot) if base else {}
     objects = objects_by_reference(environment)
-    for reference, text in _waiver_annotations(environment).items():
+    for reference, text in annotations_by_object(environment.snapshot).items():
         if text != approved.get(reference):
             source = SourceLine(file=relative_path(objects[reference].file), line=objects[reference].line or 1)
             yield _pending(f"the annotation {WAIVER_ANNOTATION} of {reference}", source)
-
-
-def _waiver_annotations(environment: Environment) -> dict[str, str]:
-    objects = objects_by_reference(environment).items()
-    return {name: obj.annotations[WAIVER_ANNOTATION] for name, obj in objects if WAIVER_ANNOTATION in obj.annotations}
 
 
 def _pending(subject: str, source: SourceLine) -> Difference:

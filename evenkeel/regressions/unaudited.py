@@ -161,7 +161,7 @@ class Change:
 
     def _counts(self, environment: Environment) -> bool:
         audit = self.audits.get(environment.name)
-        return audit is not None and audit.counts_after(self.earlier.get(environment.name))
+        return audit is not None and audit.environment.counted
 
     def _documents(self, file: Path) -> list[Document]:
         if file not in self._parsed:

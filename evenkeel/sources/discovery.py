@@ -27,6 +27,7 @@ _SKIPPED_DIRECTORIES = ("node_modules", "site-packages", "cue.mod")
 _HIDDEN_MANIFEST_DIRECTORY = re.compile(
     r"\.(k8s|kube(rnetes)?|helm|charts?|kustomize|manifests|deploy(ments?)?|argo(cd)?|flux|gitops|openshift|infra|ci)"
 )
+_HELM_SECRETS = re.compile(r".*(secret|sops|enc).*\.ya?ml")  # values that no variant of the chart is named after
 _CHART_DIRECTORIES = ("templates", "charts", "crds", "files", "ci", "tests", "unittests", "examples")
 
 
@@ -91,6 +92,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
             inventory.files += beside_chart.manifests(repository, Path(parent), Path(parent), file_names)
             inventory.sources += beside_chart.templates(repository, Path(parent), Path(parent), file_names)
             chart_data[Path(parent)] = Path(parent)
+            inventory.other_files += [Path(parent, name) for name in file_names if _HELM_SECRETS.fullmatch(name)]
             file_names = []
             is_chart_data = not os.path.exists(Path(parent, ".git"))  # the root also holds the rest of the repository
         if is_chart_data:

@@ -123,8 +123,8 @@ class Environment:
     `declared_as` is the environment that the repository itself assigns the objects to, if any; several may share it.
     One that is not `counted` is evaluated, but is not a part of the headline, the verdict or the exit code.
     `rendered_from` says what its sources are, and `has_destination` whether the repository shows where they run.
-    `read_paths` are the files and directories that were read for any environment of the input. `waiver_annotations`
-    replace those of the objects, by reference, when a change is judged by the waivers of its base.
+    `read_paths` are the files and directories that were read for any environment of the input. `base` is the
+    environment before a change that is under review: only its annotations waive, and only its workloads are auxiliary.
     """
 
     name: str
@@ -136,4 +136,4 @@ class Environment:
     rendered_from: str = ""
     has_destination: bool = False
     read_paths: frozenset[Path] = frozenset()
-    waiver_annotations: Mapping[str, str] | None = None
+    base: Snapshot | None = None

@@ -81,11 +81,13 @@ def test_owners_are_kept_and_a_new_file_belongs_with_its_directory(tmp_path: Pat
 
 
 SIGNALLED_WRITE = """
-import itertools, os, pathlib, pickle, sys
+import itertools, os, pathlib, pickle, signal, sys
 from evenkeel.fixing.writing import write_changes
 
 root, changes, number, step = pickle.load(sys.stdin.buffer)
 steps = itertools.count()
+if number != signal.SIGKILL:
+    signal.signal(number, signal.SIG_DFL)  # a background job ignores some
 
 def signal_at_step(event, arguments):
     if event in ("open", "os.rename", "os.remove") and ".evenkeel-" in str(arguments[0]) and next(steps) == step:

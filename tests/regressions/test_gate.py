@@ -92,6 +92,8 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     ),
     "an unknown API group": (PLAIN, {WEB: without_service(FRAGILE).replace("apps/v1", "apps.k8s.io/v1")}),
     "the image of a console": (PLAIN, {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")}),
+    "the name of a staging copy": (PLAIN, {WEB: application("api-preview", 1)}),
+    "a new service among the samples": (PLAIN, {"deploy/lab-tests/pay.yaml": application("pay", 1)}),
     "a template that renders nothing": (HELM, {"deploy/c/values.yaml": "enabled: false\n"}),
     "an ignored template": (HELM, {"deploy/c/.helmignore": "a.yaml"}),
     "a chart that becomes a library": (HELM, {"deploy/c/Chart.yaml": f"{CHART}\ntype: library"}),
@@ -129,6 +131,10 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
     "one of two services deleted from a file": (
         {"deploy/all.yaml": application() + "---\n" + application("checkout-api")},
         {"deploy/all.yaml": application("checkout-api")},
+    ),
+    "a new version of a console": (
+        PLAIN | {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")},
+        {WEB: FRAGILE.replace("web:1", "grafana/grafana:12")},
     ),
     "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
     "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),

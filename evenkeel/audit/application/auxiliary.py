@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
+
+from msgspec.structs import replace
 
 from evenkeel.audit.application import controllers, singletons, stage_copies
 from evenkeel.audit.application.spread import uses_host_port
@@ -10,13 +13,14 @@ from evenkeel.audit.lifecycle import argocd
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.profile import Profile, matches_any_glob
 from evenkeel.simulation.build import roles
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.simulation.build.custom_resources import with_operands
+from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.snapshot.views.ports import is_metrics_port, serving_containers
 from evenkeel.snapshot.views.replication import names_data_store, state_sign
 from evenkeel.snapshot.views.routes import routed_services
 from evenkeel.snapshot.views.single_instance import runs_background_tasks
 from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
 _RECOVERY_RESOURCES = frozenset({"nodes", "volumeattachments", "bindings", "pods/binding"})
 """A controller that changes one of these takes part in replacing other pods, so its outage prolongs theirs."""
@@ -54,7 +58,8 @@ def is_auxiliary(workload: Workload, profile: Profile) -> bool:
     `application.critical`, and if the evidence could not be read. A service that needs such a workload still has a
     limit for the outage that it inherits.
     """
-    if matches_any_glob("/".join(workload.key), profile.application.critical):
+    name, candidates = "/".join(workload.key), profile.application.may_be_auxiliary
+    if matches_any_glob(name, profile.application.critical) or (candidates is not None and name not in candidates):
         return False
     if roles.is_tool(workload) or roles.is_flux_controller(workload):
         return True
@@ -81,6 +86,18 @@ def is_auxiliary(workload: Workload, profile: Profile) -> bool:
         return _works_in_background(workload)
     except Unreadable:
         return False
+
+
+def limited_to_base(profile: Profile, base: Snapshot) -> Profile:
+    """Return a profile with which only the auxiliary workloads of `base` are auxiliary.
+
+    They are recognized by names and labels, with which a change could otherwise lift its own limits.
+    """
+    names: set[str] = set()
+    with suppress(Unreadable):
+        workloads = base.derive(with_operands).derive(all_workloads)
+        names = {"/".join(workload.key) for workload in workloads if is_auxiliary(workload, profile)}
+    return replace(profile, application=replace(profile.application, may_be_auxiliary=frozenset(names)))
 
 
 def _is_console(image: str) -> bool:

@@ -18,7 +18,8 @@ from evenkeel.kube.objects.base import INTERNAL_PREFIX
 from evenkeel.snapshot import manifests
 from tests.regressions.test_base import application, git
 from tests.sources.conftest import renderers  # noqa: F401
-from tests.sources.test_environments import CHART, write
+from tests.sources.files import write
+from tests.sources.test_environments import CHART
 
 ROOT = Path(__file__).parents[3]
 FRAGILE = application(replicas=1)
@@ -163,7 +164,7 @@ def generator(field: str) -> str:
     return f"secretGenerator: [{{name: s, {field}}}]"
 
 
-def template(action: str) -> dict[str, str]:
+def template(action: str) -> dict[str, str | bytes]:
     return {"Chart.yaml": CHART, "values.yaml": f"db: {{login: {SECRET}}}", "templates/a.yaml": action}
 
 
@@ -179,10 +180,10 @@ LEAKS: dict[str, dict[str, str | bytes]] = {
         "kustomization.yaml": "resources: [s.yaml]",
         "s.yaml": f"apiVersion: v1\nkind: Secret\nmetadata: {{name: s}}\nstringData:\n  a: *{SECRET}",
     },
-    "a default under a harmless key": {**template("{{ fail .Values.db.login }}")},
-    "base64": {**template("{{ fail (b64enc .Values.db.login) }}")},
-    "upper case": {**template("{{ fail (upper .Values.db.login) }}")},
-    "a part": {**template("{{ fail (trunc 9 .Values.db.login) }}")},
+    "a default under a harmless key": template("{{ fail .Values.db.login }}"),
+    "base64": template("{{ fail (b64enc .Values.db.login) }}"),
+    "upper case": template("{{ fail (upper .Values.db.login) }}"),
+    "a part": template("{{ fail (trunc 9 .Values.db.login) }}"),
 }
 
 
