@@ -28,6 +28,7 @@ from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.decode import Problem
 from evenkeel.profile import Profile, measurements
 from evenkeel.result.coverage import Coverage
+from evenkeel.result.matrix import MATRIX_CONTROL
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.wording import did_you_mean, one_line, relative_path
@@ -45,6 +46,7 @@ class AuditSession:
         self.cluster: Cluster | None = None
         self.environment: Environment | None = None  # if manifests or a dump are audited
         self.coverage: Coverage | None = None  # of the environment, once the failure matrix has been estimated
+        self.has_evaluated_service = False  # until then
         self.loaded_snapshot: Snapshot | None = None
         self.profile = Profile(name="kubeadm")  # until the options are read
         self.waivers = Waivers()
@@ -309,11 +311,13 @@ class AuditSession:
             return status
         if self.input_problems():
             return int(pytest.ExitCode.USAGE_ERROR)
-        if self.coverage is not None and status == pytest.ExitCode.OK:
-            if (self.coverage.gaps or self.coverage.unknown_workloads) and self.option("strict_verdicts"):
-                return int(pytest.ExitCode.TESTS_FAILED)
-            if not self.coverage.services:
-                return int(pytest.ExitCode.NO_TESTS_COLLECTED)
+        has_gaps = self.coverage is not None and (self.coverage.gaps or self.coverage.unknown_workloads)
+        if has_gaps and self.option("strict_verdicts"):
+            return int(pytest.ExitCode.TESTS_FAILED)
+        # In a cluster, selected controls may be about something else than services, such as etcd.
+        is_about_services = self.coverage is not None or any(o.control.id == MATRIX_CONTROL for o in self.outcomes)
+        if status == pytest.ExitCode.OK and is_about_services and not self.has_evaluated_service:
+            return int(pytest.ExitCode.NO_TESTS_COLLECTED)
         applicable = [o for o in self.outcomes if o.verdict != "not-applicable"]
         if self.outcomes and not applicable and status == pytest.ExitCode.OK:
             return int(pytest.ExitCode.NO_TESTS_COLLECTED)

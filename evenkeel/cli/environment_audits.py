@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.cli import suite_runner
-from evenkeel.cli.output import EXIT_INTERRUPTED, DelayedProgress, worst_exit_code
+from evenkeel.cli.output import EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, DelayedProgress, worst_exit_code
 from evenkeel.cli.suite_runner import AuditResult
 from evenkeel.report import recorder, runs
 from evenkeel.result.model import Origin
@@ -56,5 +56,13 @@ def audit_all(
 
 
 def exit_code(results: Sequence[AuditResult]) -> int:
-    """Return the worst exit code of the environments that are counted."""
-    return worst_exit_code(result.exit_code for result in results if result.matters)
+    """Return the worst exit code of the environments that are counted. One may have no service if another has."""
+    counted = [result for result in results if result.matters]
+    if any(result.exit_code == 0 for result in counted):
+        counted = [result for result in counted if not _has_only_other_workloads(result)]
+    return worst_exit_code(result.exit_code for result in counted)
+
+
+def _has_only_other_workloads(result: AuditResult) -> bool:
+    coverage = result.run.coverage if result.run else None
+    return result.exit_code == EXIT_NOTHING_EVALUATED and coverage is not None and coverage.workloads > 0

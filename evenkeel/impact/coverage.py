@@ -35,7 +35,6 @@ def measure_coverage(snapshot: Snapshot, profile: Profile, matrix: Matrix, probl
     return Coverage(
         workloads=len(workloads) or len(services),
         unknown_workloads=len(workloads if estimate_failed else unknown),
-        services=sum(not _is_unknown(row) for row in services),
         scaled_to_zero=_count_scaled_to_zero(snapshot, profile),
         chart_defaults=len(workloads & snapshot.chart_defaults),
         out_of_scope=_count_out_of_scope(snapshot, profile),

@@ -106,6 +106,7 @@ def _estimate_once(config: pytest.Config) -> None:
     except Exception as error:
         failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
     audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.namespace))
+    audit.has_evaluated_service = failure_matrix.has_evaluated_service
     if audit.environment is not None:
         problems = audit.input_problems()
         audit.coverage = coverage.measure_coverage(audit.loaded_snapshot, audit.profile, failure_matrix, problems)

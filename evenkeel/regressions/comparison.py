@@ -58,7 +58,9 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     return EnvironmentComparison(
         name=new.environment.name,
         base_name=old_environment.name if old_environment else None,
-        workloads=coverage.workloads - coverage.unknown_workloads if coverage.services else 0,
+        workloads=coverage.workloads - coverage.unknown_workloads
+        if new.run.matrix and new.run.matrix.has_evaluated_service
+        else 0,
         differences=sorted(all_differences, key=_worst_first),
         counted=counted,
         known_failures=max(0, failures - new_failures),

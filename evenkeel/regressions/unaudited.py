@@ -1,7 +1,7 @@
 """Finds what a change takes out of the audit without taking it out of the repository.
 
 The search for manifests has to skip many files, and a change can make it skip one more. So it is checked from the other
-side: every workload that the base evaluated, and every changed file that defines one, must be accounted for.
+side: every workload that the base evaluated, and every changed manifest, must be accounted for.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ from functools import cached_property
 from pathlib import Path
 
 from evenkeel.inputs.limits import LimitError
+from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.unstructured import get_nested
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.regressions.services import rows_by_name
@@ -70,19 +70,19 @@ class Change:
         return list(lost.values())
 
     def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
-        """Yield the changed files below `paths` that define a workload but were not read. It fails if that is new."""
+        """Yield the changed files below `paths` that hold manifests but were not read. A new object fails."""
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
         for file in self.tree.changed_files:
             if file.suffix not in FILE_SUFFIXES or file in self._read or not any(map(file.is_relative_to, audited)):
                 continue
-            if workloads := [each for each in self._documents(file) if _is_workload(each)]:
+            if objects := list(filter(_affects_services, self._documents(file))):
                 known = [] if file in read_before else self._documents(self.tree.counterpart(file))
-                is_new = not {each.reference for each in workloads} <= {each.reference for each in known}
+                is_new = not {each.reference for each in objects} <= {each.reference for each in known}
                 name = relative_path(str(file))
-                message = f"{name} defines {workloads[0].reference}, but is in a place that is not audited"
+                message = f"{name} defines {objects[0].reference}, but is in a place that is not audited"
                 remedy = "move it beside the other manifests, or out of the audited path"
-                yield _difference(name, message, remedy, workloads[0].location, fails=is_new)
+                yield _difference(name, message, remedy, objects[0].location, fails=is_new)
 
     def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
         """Return a place that defines a workload of the base, but that no environment accounts for."""
@@ -173,7 +173,8 @@ def _parse(file: Path) -> list[Document]:
     """Return the objects in any file. Of a template or of broken YAML, only the kinds are known."""
     with suppress(OSError, LimitError):
         text = read_text(file)
-        if kinds := set(_KIND_FIELD.findall(text)):
+        kinds = set(_KIND_FIELD.findall(text))
+        if kinds or file.suffix.lower() in FILE_SUFFIXES:
             parsed = plain.parse_text(Repository(file.parent), file, text)
             documents = [each for each in parsed.documents if "{{" not in each.name]
             is_incomplete = bool(parsed.gaps) or len(documents) < len(parsed.documents)
@@ -212,9 +213,11 @@ def _runs_pods(obj: Object) -> bool:
     return hasattr(getattr(obj, "spec", None), "template")
 
 
-def _is_workload(document: Document) -> bool:
-    has_pods = all(get_nested(document.content, path) for path in ("spec.selector", "spec.template.spec.containers"))
-    return bool(document.name) and (has_pods or is_installer(document))
+def _affects_services(document: Document) -> bool:
+    """Return whether an audit would evaluate the object. Charts hold the exceptions without installing them."""
+    is_modelled = by_api(str(document.content.get("apiVersion")), document.kind) is not None
+    is_exception = document.kind in ("Pod", "Job", "CustomResourceDefinition")
+    return "spec" in document.content and not is_exception and (is_modelled or is_installer(document))
 
 
 def _still_defined(service: str, workload: Object, location: Location) -> Difference:

@@ -25,7 +25,6 @@ class Coverage(Struct, kw_only=True, frozen=True):
 
     workloads: Annotated[int, Meta(ge=0, description="the workloads in scope that were found")] = 0
     unknown_workloads: Annotated[int, Meta(ge=0, description="those of them whose impact is entirely unknown")] = 0
-    services: Annotated[int, Meta(ge=0, description="the services whose impact is known, at least in part")] = 0
     scaled_to_zero: Annotated[
         int, Meta(ge=0, description="those of them that have `replicas: 0` and no autoscaler that starts pods")
     ] = 0
@@ -39,5 +38,5 @@ class Coverage(Struct, kw_only=True, frozen=True):
 
     @property
     def complete(self) -> bool:
-        """Whether there is a service, each workload was evaluated, and no gap could hide another."""
-        return self.services > 0 and not self.unknown_workloads and not self.gaps
+        """Whether there is a workload, each one was evaluated, and no gap could hide another."""
+        return self.workloads > 0 and not self.unknown_workloads and not self.gaps

@@ -254,3 +254,8 @@ class Matrix(Struct, kw_only=True, frozen=True):
     what_if: Annotated[WhatIf | None, Meta(description="the what-if matrix, if a change was given")] = field(
         default=None, name="supposed"
     )
+
+    @property
+    def has_evaluated_service(self) -> bool:
+        """Whether the impact on any service is known, at least in part. A run without one does not exit with 0."""
+        return any(row.down_reason or any(cell.effect is not Effect.UNKNOWN for cell in row.cells) for row in self.rows)

@@ -36,6 +36,8 @@ NEEDS_CLUSTER = "needs access beyond one namespace"
 """The suffix of the reason for an `unknown` verdict that is caused by confining the run to a namespace."""
 NOT_REACHED = "not evaluated: the run ended before this control"
 """The reason of every control until it has been evaluated."""
+EXIT_NOTHING_EVALUATED = 5
+"""The exit code of a run that evaluated no service, or to which no control applied."""
 
 BUCKET_S = 0.25
 EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
@@ -514,10 +516,13 @@ class Run(Struct, kw_only=True):
         experiments = VerdictCounts.from_verdicts(e.verdict for e in self.experiments)
         covered = (self.coverage is None or self.coverage.complete) and (self.plan is None or self.plan.complete)
         complete = self.state is State.FINISHED and not self.problems and covered
+        verdict = _overall_verdict(controls, experiments, complete=complete)
         self.summary = Summary(
             controls=controls,
             experiments=experiments,
-            verdict=_overall_verdict(controls, experiments, complete=complete),
+            verdict=Verdict.NOT_APPLICABLE
+            if verdict is Verdict.PASS and exit_code == EXIT_NOTHING_EVALUATED
+            else verdict,
             exit_code=exit_code,
         )
 

@@ -120,7 +120,7 @@ class Reader:
             if is_untyped_workload(raw):
                 self.problems.append(Problem(file=file, line=line, message="a workload lacks `apiVersion` or `kind`"))
             return
-        if name.endswith("List") and isinstance(raw.get("items"), list):
+        if isinstance(raw.get("items"), list):  # kubectl takes this for a List, whatever its kind
             type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
             for entry in raw["items"]:
                 if isinstance(entry, dict):

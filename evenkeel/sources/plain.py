@@ -63,12 +63,12 @@ def parse_text(repository: Repository, file: Path, text: str) -> Rendered:
 
 
 def manifests_in(value: Any) -> Iterator[Manifest]:
-    """Yield a parsed document if it is an object, or its items if it is a List."""
+    """Yield a parsed document if it is an object, or its items if it has any: kubectl takes that for a List."""
     if not isinstance(value, dict) or not all(isinstance(value.get(key), str) for key in ("apiVersion", "kind")):
         if is_untyped_workload(value) and isinstance(value.get("kind"), str):
             yield value  # which is reported when it is decoded
         return
-    if not value["kind"].endswith("List") or not isinstance(value.get("items"), list):
+    if not isinstance(value.get("items"), list):
         yield value
         return
     item_kind = value["kind"].removesuffix("List")

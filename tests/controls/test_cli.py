@@ -165,7 +165,7 @@ def test_unknown_fails_only_when_strict(run: Run, tmp_path: Path) -> None:
     """The result is unknown for a Service whose pods an operator may create."""
     service = "apiVersion: v1\nkind: Service\nmetadata: {name: s}\nspec: {selector: {a: b}, ports: [{port: 1}]}\n"
     kafka = "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: k}\n"
-    (tmp_path / "both.yaml").write_text(f"{service}---\n{kafka}")
+    (tmp_path / "both.yaml").write_text(f"{service}---\n{kafka}---\n{ONE_REPLICA}")
     arguments = ("audit", "--manifests", "both.yaml", "--controls", "ACC-01")
     assert run(*arguments).code == 0
     assert run(*arguments, "--strict").code == 1

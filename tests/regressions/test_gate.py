@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+import yaml
 from typer.testing import CliRunner
 
 from evenkeel.cli import base_audit
@@ -48,6 +49,12 @@ OVERLAYS = {
 }
 US = "deploy/overlays/us/kustomization.yaml"
 WAIVER = "waivers:\n- {control: APP-01, justification: mine, owner: me, expires: 2999-01-01}\n"
+AUTOSCALER = """\
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: checkout, namespace: shop}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: checkout}, minReplicas: 1, maxReplicas: 1}
+"""
 NO_WAIVER = "waivers: []\n"
 ENCRYPTED = "ENC[AES256_GCM,data:AQ==,iv:AQ==,tag:AQ==,type:int]"
 
@@ -69,6 +76,12 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a move out of the audited path": (PLAIN, {WEB: None, "elsewhere/web.yaml": FRAGILE}),
     "a move into a sample": (PLAIN, {WEB: None, "deploy/examples/web.yaml": FRAGILE}),
     "a new service in a hidden file": (PLAIN, {"deploy/.pay.yaml": application("pay", 1)}),
+    "an autoscaler in a hidden file": (PLAIN, {"deploy/web/.hpa.yaml": AUTOSCALER}),
+    "escaped keys": (PLAIN, {WEB: FRAGILE.replace("apiVersion", '"api\\x56ersion"').replace("kind", '"\\x6bind"')}),
+    "a list of another kind": (
+        PLAIN,
+        {WEB: yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "items": list(yaml.safe_load_all(FRAGILE))})},
+    ),
     "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
     "a chart that claims the directory": (
         PLAIN,

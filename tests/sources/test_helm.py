@@ -159,7 +159,7 @@ def test_a_chart_that_rejects_its_defaults_asks_for_values(tmp_path: Path) -> No
 def test_an_error_names_the_template_and_quotes_no_secret(tmp_path: Path) -> None:
     template = '\n{{ fail (printf "wrong: %s %s" .Values.given .Values.password) }}'
     files = chart("web") | {"web/templates/app.yaml": template, "web/values.yaml": "password: hunter3"}
-    with pytest.raises(SourceError, match=r"^helm failed at web/templates/app.yaml:2: wrong: … …$"):
+    with pytest.raises(SourceError, match=r"^helm failed at web/templates/app.yaml:2: wrong: …$"):
         render(write(tmp_path, files), given="hunter2")
 
 

@@ -264,3 +264,9 @@ def test_a_run_that_evaluated_no_service_neither_passes_nor_exits_with_zero(mani
     result = evenkeel("audit", "deploy")
     assert result.returncode == 5
     assert "PASS" not in result.stdout
+
+
+@pytest.mark.integration
+def test_an_environment_of_jobs_does_not_fail_beside_one_with_services() -> None:
+    write(Path("app"), {"prod-eu/web.yaml": application(), "prod-us/job.yaml": CRON_JOB})
+    assert evenkeel("audit", "app").returncode == 0
