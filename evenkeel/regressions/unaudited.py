@@ -61,7 +61,7 @@ class Change:
                 is_gone = old.environment.counted and row.name not in rows and workload.reference not in evaluated
                 location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
                 difference = (
-                    _still_defined(row.name, workload, location)
+                    self._still_defined(row.name, workload, location)
                     if location
                     else self._displaced(old.environment, workload)
                 )
@@ -74,7 +74,7 @@ class Change:
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
         for file in self.tree.changed_files:
-            if file.suffix not in FILE_SUFFIXES or file in self._read or not any(map(file.is_relative_to, audited)):
+            if file.suffix not in FILE_SUFFIXES or self._was_read(file) or not any(map(file.is_relative_to, audited)):
                 continue
             if objects := list(filter(_affects_services, self._documents(file))):
                 known = [] if file in read_before else self._documents(self.tree.counterpart(file))
@@ -82,7 +82,7 @@ class Change:
                 name = relative_path(str(file))
                 message = f"{name} defines {objects[0].reference}, but is in a place that is not audited"
                 remedy = "move it beside the other manifests, or out of the audited path"
-                yield _difference(name, message, remedy, objects[0].location, fails=is_new)
+                yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
 
     def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
         """Return a place that defines a workload of the base, but that no environment accounts for."""
@@ -111,12 +111,38 @@ class Change:
             if len(layers) == 1:  # a plain manifest, which may hold no object any more
                 return None
             message = f"{name} was rendered in the base, and no longer is"
-            return _difference(name, message, "make it render again, or delete it", Location(file))
+            return self._difference(name, message, "make it render again, or delete it", Location(file))
         is_edited = any(changed.is_relative_to(layer) for changed in self.tree.changed_files for layer in layers)
         if not environment.counted or not is_edited or not self._accounted[layers[0]]:
             return None
         message = f"{name} was changed, but is now audited only through another source, which may override the change"
-        return _difference(name, message, "make these two changes in separate pull requests", Location(file))
+        return self._difference(name, message, "make these two changes in separate pull requests", Location(file))
+
+    def _was_read(self, file: Path) -> bool:
+        charts = (folder.parent for folder in file.parents if folder.name in ("templates", "crds"))
+        return file in self._read or any(each in self._read and (each / "Chart.yaml").exists() for each in charts)
+
+    def _difference(
+        self, subject: str, message: str, remedy: str, place: Location, *, fails: bool = True
+    ) -> Difference:
+        is_changed = place.file in self.tree.changed_files
+        name = relative_path(str(place.file))
+        source = SourceLine(file=name, line=place.line or 1, edit="changed" if is_changed else "unchanged")
+        return Difference(
+            kind="gap",
+            direction=Direction.UNKNOWN,
+            fails=fails,
+            subject=subject,
+            message=message,
+            remedy=remedy,
+            source=source,
+        )
+
+    def _still_defined(self, service: str, workload: Object, place: Location) -> Difference:
+        message = (
+            f"{service} is no longer audited, but {relative_path(str(place.file))} still defines its {workload.kind}"
+        )
+        return self._difference(service, message, "to remove the service, delete its definition too", place)
 
     def _is_accounted_for(self, document: Document) -> bool:
         return any(
@@ -214,27 +240,6 @@ def _runs_pods(obj: Object) -> bool:
 
 
 def _affects_services(document: Document) -> bool:
-    """Return whether an audit would evaluate the object. Charts hold the exceptions without installing them."""
+    """Return whether an audit would evaluate the object."""
     is_modelled = by_api(str(document.content.get("apiVersion")), document.kind) is not None
-    is_exception = document.kind in ("Pod", "Job", "CustomResourceDefinition")
-    return "spec" in document.content and not is_exception and (is_modelled or is_installer(document))
-
-
-def _still_defined(service: str, workload: Object, location: Location) -> Difference:
-    message = (
-        f"{service} is no longer audited, but {relative_path(str(location.file))} still defines its {workload.kind}"
-    )
-    return _difference(service, message, "to remove the service, delete its definition too", location)
-
-
-def _difference(subject: str, message: str, remedy: str, location: Location, *, fails: bool = True) -> Difference:
-    source = SourceLine(file=relative_path(str(location.file)), line=location.line or 1)
-    return Difference(
-        kind="gap",
-        direction=Direction.UNKNOWN,
-        fails=fails,
-        subject=subject,
-        message=message,
-        remedy=remedy,
-        source=source,
-    )
+    return "spec" in document.content and (is_modelled or is_installer(document))
