@@ -14,6 +14,7 @@ from evenkeel.result.matrix import Cell, Effect
 from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.build.quota_excess import quota_excess
 from evenkeel.simulation.model import Backend
+from evenkeel.snapshot import rejected_objects
 from evenkeel.snapshot.snapshot import Snapshot
 
 SCALED_FROM_ZERO = "KEDA scales it from zero, so the number of its pods depends on the load"
@@ -25,6 +26,7 @@ def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot, *, auxil
     if auxiliary:
         cells = [cell if cell.blocked else replace(cell, allowed_s=None) for cell in cells]
     doubt = SCALED_FROM_ZERO if is_idle(backend) else _exceeded_quota(backend, snapshot)
+    doubt = doubt or rejected_objects.doubt(snapshot, (*backend.services, *(each.object for each in backend.workloads)))
     return [
         replace(cell, effect=Effect.UNKNOWN, reason=doubt) if doubt and cell.effect is Effect.OK else cell
         for cell in cells

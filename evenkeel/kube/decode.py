@@ -64,11 +64,12 @@ def normalize(kind: Kind, obj: Object) -> Object:
     """Fill in the object's kind, API version and namespace, and replace its last-applied annotation by a diff.
 
     The object is changed in place and returned. `file` is cleared, because only the manifest reader may set it: a path
-    supplied by the object itself would be opened to find the line of a finding.
+    supplied by the object itself would be opened to find the line of a finding. The same goes for `errors`.
     """
     obj.kind = kind.name
     if obj.file:
         obj.file = ""
+    obj.errors = None
     if not obj.api_version:
         obj.api_version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
     metadata = obj.metadata

@@ -18,7 +18,7 @@ from evenkeel.result.base_comparison import Difference
 from evenkeel.sources.model import Environment, Manifest
 from evenkeel.sources.unresolved import FieldPath, is_decisive
 
-_NOT_CONTENT = ("file", "line", "unplaced", "status")
+_NOT_CONTENT = ("file", "line", "unplaced", "evenkeel.dev/errors", "status")
 
 
 @dataclass(frozen=True)

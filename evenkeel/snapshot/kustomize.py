@@ -1,47 +1,34 @@
-"""Recognizes Kustomize patches, which are partial objects and must not be evaluated as workloads."""
+"""Recognizes Kustomize patches, which are partial objects and must not be evaluated as complete ones."""
 
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
-
-import msgspec
 
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.workload import CronJob, DaemonSet, Deployment, Job, StatefulSet
 
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
 
 def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
-    """Remove incomplete workloads that have a kustomization in or above their directory, and return their problems."""
+    """Remove incomplete objects that have a kustomization in or above their directory, and return their problems."""
     problems: list[Problem] = []
-    for model in (Deployment, StatefulSet, DaemonSet, Job, CronJob):
-        for workload in objects.pop(model, []):
-            folder = None if _is_complete(workload) else _kustomization_directory(Path(workload.file))
+    for model in list(objects):
+        for obj in objects.pop(model):
+            folder = _kustomization_directory(Path(obj.file)) if _is_incomplete(obj) else None
             if folder is None:
-                objects.setdefault(model, []).append(workload)
+                objects.setdefault(model, []).append(obj)
                 continue
             command = f"kustomize build {folder} | evenkeel audit --manifests -"
-            message = f"a patch, not a complete {workload.kind}; render it first: {command}"
-            problem = Problem(
-                message=message, kind=workload.kind, object=workload.reference, file=workload.file, line=workload.line
+            message = f"a patch, not a complete {obj.kind}; render it first: {command}"
+            problems.append(
+                Problem(message=message, kind=obj.kind, object=obj.reference, file=obj.file, line=obj.line, patch=True)
             )
-            problems.append(msgspec.structs.replace(problem, patch=True))
     return problems
 
 
-def _is_complete(workload: Object) -> bool:
-    """Return whether a workload has containers with images, and a selector unless it is generated."""
-    generates_selector = isinstance(workload, Job | CronJob)
-    template_owner: Any = workload.spec.job_template if isinstance(workload, CronJob) else workload
-    containers = template_owner.spec.template.spec.containers
-    return (
-        bool(containers)
-        and all(container.image for container in containers)
-        and (generates_selector or template_owner.spec.selector is not None)
-    )
+def _is_incomplete(obj: Object) -> bool:
+    return obj.errors is not None and any(error.incomplete for error in obj.errors)
 
 
 def _kustomization_directory(file: Path) -> Path | None:

@@ -18,6 +18,7 @@ from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_api, by_key, by_model, key
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.validation.manifest import validate
 from evenkeel.snapshot import (
     admission_policies,
     custom_scalers,
@@ -25,6 +26,7 @@ from evenkeel.snapshot import (
     gc_pause,
     kustomize,
     processes,
+    rejected_objects,
     unknown_kinds,
 )
 from evenkeel.snapshot.snapshot import Snapshot
@@ -133,6 +135,7 @@ class Reader:
                 if not custom_scalers.mark_if_it_scales(other, raw.get("spec")):
                     unknown_kinds.mark_if_it_runs_pods(other, raw.get("spec"))
                 admission_policies.mark_additions(other, raw.get("spec"))
+                other.errors = validate(raw) or None
                 self.other_objects.append(other)
                 return
             obj = decode.from_dict(kind, raw)
@@ -141,6 +144,7 @@ class Reader:
             return
         obj.file = file
         obj.line = line
+        obj.errors = validate(raw) or None
         self.objects.setdefault(kind.model, []).append(obj)
 
 
@@ -207,6 +211,7 @@ def read(paths: Iterable[str | Path], stdin: TextIO | None = None) -> Snapshot:
 
 def snapshot(reader: Reader) -> Snapshot:
     """Return a snapshot of what the reader has collected."""
+    reader.other_objects += rejected_objects.withhold(reader.objects)
     return Snapshot(reader.objects, source="manifests", problems=reader.problems, other_objects=reader.other_objects)
 
 

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from itertools import chain
 from pathlib import Path
 
 import msgspec
 
-from evenkeel.audit.application import validity, versions
+from evenkeel.audit.application import versions
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
-from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.base import FieldError, Object
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
-from evenkeel.kube.objects.networking import Ingress, Service
-from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
-from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
+from evenkeel.kube.validation.object_rules import selector_errors
 
 
 @control(
@@ -28,18 +25,20 @@ from evenkeel.kube.placeholders import is_placeholder
     source="S3-21",
 )
 def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
-    """Every workload that needs a selector must have one that is not empty and matches its template's labels. Manifests
-    are also checked for broken YAML, fields of a wrong type, invalid names, labels and restart policies, and API
-    versions that Kubernetes doesn't serve. Containers, images, ports, probes, hooks, mounts, spread constraints,
-    backends and quantities must not be missing, malformed, duplicated or contradictory. No two manifests in one folder
+    """Manifests of built-in kinds are checked against the OpenAPI schema of Kubernetes, and against the API server's
+    rules for workloads, autoscalers, disruption budgets, Services, Ingresses, network policies, storage, quotas and
+    access. They must not have broken YAML, or an API version that Kubernetes doesn't serve. A misspelt or misplaced
+    field fails, as under kubectl's strict field validation. Any other unknown field may be newer than the schema, and
+    is unknown. So are Kustomize patches, and fields with a `${variable}`. No two manifests in one folder
     may define an object differently; duplicates in several folders are only noted, because they may be meant for
-    different clusters. Kustomize patches are unknown, and so are fields with a `${variable}`.
-    Objects of a live cluster have already been accepted by the API
-    server. Unknown fields are not checked.
+    different clusters. Objects of a live cluster have already been accepted by the API server, and only their
+    selectors are checked: these must not be empty, and must match the template's labels.
     """
     for workload in workloads.all():
         expect(workload, True)
-        _report_errors(workload, validity.validate_selector(workload), expect)
+        if snapshot.live and isinstance(workload.object, Deployment | StatefulSet | DaemonSet | ReplicaSet):
+            for error in selector_errors(workload.selector, workload.pod_labels):
+                _report(workload, msgspec.structs.replace(error, path=f"spec.{error.path}"), expect)
     if snapshot.live:
         return
     for problem in snapshot.problems:
@@ -48,27 +47,18 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
         elif not problem.patch:
             expect(problem, False, problem.message)
     _check_duplicates(workloads, expect)
-    for workload in workloads.all():
-        _report_errors(
-            workload.object,
-            chain(validity.validate_object(workload.object), validity.validate_workload(workload)),
-            expect,
-        )
-    for model in (Pod, Service, Ingress, PodDisruptionBudget, HorizontalPodAutoscaler, ConfigMap):
-        for resource in workloads.list_objects(model):
-            mount_errors = validity.validate_mounts(resource.spec, "spec.", set()) if isinstance(resource, Pod) else ()
-            _report_errors(resource, chain(validity.validate_object(resource), mount_errors), expect)
     for resource in chain(*snapshot.objects.values(), snapshot.other_objects):
+        for error in resource.errors or ():
+            _report(resource, error, expect)
         if version_problem := versions.api_version_problem(resource.api_version, resource.kind):
-            _report_errors(resource, [("apiVersion", resource.api_version, version_problem)], expect)
+            _report(resource, FieldError("apiVersion", version_problem, resource.api_version), expect)
 
 
-def _report_errors(subject: Object | Workload, errors: Iterable[validity.FieldError], expect: Expect) -> None:
-    for path, value, problem in errors:
-        if is_placeholder(value):
-            expect.uncertain(subject, f"{path} has a variable that was not substituted")
-        else:
-            expect(subject, False, f"{path} {problem}", path=path, value=value)
+def _report(subject: Object | Workload, error: FieldError, expect: Expect) -> None:
+    if error.certain:
+        expect(subject, False, f"{error.path} {error.message}", path=error.path, value=error.value)
+    else:
+        expect.uncertain(subject, f"{error.path} {error.message}")
 
 
 def _check_duplicates(workloads: Workloads, expect: Expect) -> None:

@@ -43,7 +43,8 @@ cases:
       spec:
         replicas: 2
         selector: {matchLabels: {app: db}}
-        volumeClaimTemplates: [{metadata: {name: data}}]
+        volumeClaimTemplates:
+        - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
         template:
           metadata: {labels: {app: db}}
           spec:
@@ -99,7 +100,7 @@ cases:
       kind: Ingress
       metadata: {name: old, namespace: shop}
       spec:
-        rules: [{http: {paths: [{path: /, backend: {serviceName: web, servicePort: 80}}]}}]
+        rules: [{http: {paths: [{path: /, pathType: Prefix, backend: {serviceName: web, servicePort: 80}}]}}]
     - apiVersion: networking.k8s.io/v1
       kind: Ingress
       metadata: {name: older, namespace: shop}
@@ -156,16 +157,16 @@ cases:
       spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: 5, maxReplicas: 4}
     - apiVersion: v1
       kind: Service
-      metadata: {name: 1-web, namespace: shop}
+      metadata: {name: web.v1, namespace: shop}
       spec: {ports: [{port: 80}, {port: 443}]}
     finds:
     - Deployment shop/web rollingUpdate
     - Deployment shop/web progressDeadlineSeconds 60
     - PodDisruptionBudget shop/web spec.maxUnavailable
     - HorizontalPodAutoscaler shop/web spec.maxReplicas 4
-    - Service shop/1-web metadata.name
-    - Service shop/1-web spec.ports[0].name
-    - Service shop/1-web spec.ports[1].name
+    - Service shop/web.v1 metadata.name
+    - Service shop/web.v1 spec.ports[0].name
+    - Service shop/web.v1 spec.ports[1].name
 
   # The same object twice is no contradiction, nor is one of the same name in another namespace
   passes-the-same-twice:
@@ -224,6 +225,7 @@ cases:
     - Deployment shop/Web_1 metadata.name
     - Deployment shop/Web_1 containers[0].name
     - Deployment shop/Web_1 labels[app] -web
+    - Deployment shop/Web_1 matchLabels.app -web
 
   fails-no-selector:
     change:

@@ -1,0 +1,161 @@
+"""Validates one manifest, in a single pass that decodes each value as the API server does and then checks it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from msgspec.structs import replace
+
+from evenkeel.kube.kinds import by_api
+from evenkeel.kube.objects.base import FieldError
+from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.validation import unknown_fields
+from evenkeel.kube.validation.object_rules import metadata_errors
+from evenkeel.kube.validation.rules import Part, missing
+from evenkeel.kube.validation.schema import ANYTHING, Shape, object_type, schema
+
+MAX_ERRORS = 100
+"""The number of certain errors, and of uncertain ones, after which more of them are not recorded for an object."""
+
+_UNSUBSTITUTED = "has a variable that was not substituted"
+_TYPE_NAMES = {
+    str: "a string",
+    int: "a number",
+    float: "a fraction",
+    bool: "a boolean",
+    list: "a list",
+    dict: "a mapping",
+}
+
+Place = tuple[Any, Any, str] | None
+"""A value's place: its parent's place, its key or index, and the parent's type if it has one. None is the root."""
+
+
+def validate(manifest: dict[str, Any]) -> list[FieldError]:
+    """Return what the API server would reject in a manifest. Custom resources and unserved versions have no errors.
+
+    An error is uncertain if it depends on a `${variable}`, or if the field may be newer than the schema. No error has
+    the value of a Secret, a ConfigMap or an environment variable.
+    """
+    type_name = schema().kinds.get(f"{manifest['apiVersion']} {manifest['kind']}")
+    if type_name is None:
+        return []
+    if "sops" in manifest:  # SOPS removes this when it decrypts the file
+        manifest = {key: value for key, value in manifest.items() if key != "sops"}
+    walk = _Walk()
+    decoded = walk.object(type_name, True, manifest, None)
+    kind = by_api(manifest["apiVersion"], manifest["kind"])
+    walk.report(None, metadata_errors(decoded, namespaced=kind is not None and kind.namespaced))
+    return walk.certain + walk.uncertain
+
+
+class _Walk:
+    """Collects the errors of one manifest. Its methods return a value as decoded, or None if that is impossible."""
+
+    def __init__(self) -> None:
+        self.certain: list[FieldError] = []
+        self.uncertain: list[FieldError] = []
+        self._unknown_values = 0
+
+    def object(self, type_name: str, validated: bool, value: dict[Any, Any], place: Place) -> Part:
+        definition = object_type(type_name, validated)
+        unknown_values = self._unknown_values
+        shapes = definition.fields
+        decoded = {}
+        has_unknown_field = False
+        for key, item in value.items():
+            shape = shapes.get(key)
+            if shape is None:
+                has_unknown_field = True
+                self._unknown_field(str(key), (place, key, type_name))
+            elif item is None or (item == "" and key in definition.required and shape.zero == ""):
+                continue
+            elif (result := self._value(shape, item, (place, key, type_name))) is not None:
+                decoded[key] = result
+        for key in definition.required:
+            if value.get(key) in (None, "", []):
+                self.report(place, [missing(key)])
+        # What a variable stands for may satisfy the rule.
+        if definition.rule is not None and unknown_values == self._unknown_values:
+            errors = definition.rule(decoded)
+            if has_unknown_field:  # it may be a newer alternative to the fields of which the object needs one
+                errors = (error for error in errors if error.path or not error.incomplete)
+            self.report(place, errors)
+        return decoded
+
+    def _value(self, shape: Shape, value: Any, place: Place) -> Any:
+        if type(value) not in shape.python_types:
+            if shape is ANYTHING:
+                return value
+            self._undecodable(place, value, f"must be {shape.description}, not {_TYPE_NAMES.get(type(value), 'this')}")
+            return None
+        if shape.type_name:
+            return self.object(shape.type_name, shape.validated, value, place)
+        if shape.item is not None:
+            return self._list(shape.item, value, place) if type(value) is list else self._map(shape, value, place)
+        if shape.decodes is not None and (message := shape.decodes(value)):
+            if shape.zero == "" and is_placeholder(value):
+                return value  # an encrypted Secret, or a certificate to be filled in: no rule reads it
+            self._undecodable(place, value, message, quotable=shape.zero != "")
+            return None
+        for check in shape.checks:
+            if message := check(value):
+                self.report(place, [FieldError("", message, value)])
+                break
+        return value
+
+    def _list(self, shape: Shape, items: list[Any], place: Place) -> list[Any]:
+        decoded = []
+        for index, item in enumerate(items):
+            result = self._value(shape, shape.zero if item is None else item, (place, index, ""))
+            decoded.append(shape.zero if result is None else result)
+        return decoded
+
+    def _map(self, shape: Shape, entries: dict[Any, Any], place: Place) -> Part:
+        assert shape.item is not None
+        decoded = {}
+        for raw_key, item in entries.items():
+            key = raw_key if type(raw_key) is str else str(raw_key).lower()  # kubectl makes strings of YAML's keys
+            for check in shape.checks:
+                if message := check(key):
+                    self.report((place, key, ""), [FieldError("", message, key)])
+            result = self._value(shape.item, shape.item.zero if item is None else item, (place, key, ""))
+            if result is not None:
+                decoded[key] = result
+        return decoded
+
+    def _undecodable(self, place: Place, value: Any, message: str, *, quotable: bool = False) -> None:
+        """Report a value that can't be decoded. It may be a password, unless it is known to be `quotable`."""
+        self.report(place, [FieldError("", message, value if quotable or is_placeholder(value) else None)])
+
+    def _unknown_field(self, key: str, place: Place) -> None:
+        if key.startswith("$") and not is_placeholder(key):
+            self.report(place, [FieldError("", "is only allowed in a patch", incomplete=True)])
+        elif len(self.certain) < MAX_ERRORS and len(self.uncertain) < MAX_ERRORS:
+            correction = unknown_fields.correction(key, _enclosing_types(place), schema().types)
+            message = f"is not a field: {correction}" if correction else f"is unknown to Kubernetes {schema().release}"
+            self.report(place, [FieldError("", message, certain=bool(correction))])
+
+    def report(self, place: Place, errors: Iterable[FieldError]) -> None:
+        """Record errors whose paths start at `place`."""
+        for error in errors:
+            path = ".".join(filter(None, (_path(place), error.path)))
+            if is_placeholder(error.value):
+                self._unknown_values += 1
+                error = FieldError(path, _UNSUBSTITUTED, certain=False)
+            collected = self.certain if error.certain else self.uncertain
+            if len(collected) < MAX_ERRORS:
+                collected.append(replace(error, path=path))
+
+
+def _path(place: Place) -> str:
+    if place is None:
+        return ""
+    parent, key, type_name = place
+    is_field = type_name or (isinstance(key, str) and key.isalpha())
+    return f"{_path(parent)}.{key}".lstrip(".") if is_field else f"{_path(parent)}[{key}]"
+
+
+def _enclosing_types(place: Place) -> list[str]:
+    return [] if place is None else [*filter(None, [place[2]]), *_enclosing_types(place[0])]

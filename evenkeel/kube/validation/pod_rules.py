@@ -1,0 +1,250 @@
+"""The API server's rules that relate several fields of a pod, by the type's name in schema.json.
+
+Source: pkg/apis/core/validation of Kubernetes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+
+from evenkeel.kube.objects.base import FieldError
+from evenkeel.kube.quantities import quantity
+from evenkeel.kube.validation import formats
+from evenkeel.kube.validation.rules import (
+    EMPTY,
+    Errors,
+    Part,
+    Rule,
+    checked,
+    exactly_one,
+    forbidden,
+    labels_and_annotations,
+    missing,
+    unique,
+)
+
+_PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
+_DEFAULT_GRACE_PERIOD_S = 30
+
+
+def references(spec: Part, path: str, claims: Collection[str] | None = None) -> Errors:
+    """Yield the errors in the pod spec at `path` that depend on its owner.
+
+    A StatefulSet passes the names of its `claims`. It adds those volumes, and replaces the host name and subdomain.
+    """
+    volumes = {volume.get("name") for volume in spec.get("volumes", ())}.union(claims or ())
+    for container_path, container in _containers(spec):
+        for field in ("volumeMounts", "volumeDevices"):
+            for index, mount in enumerate(container.get(field, ())):
+                if (name := mount.get("name")) and name not in volumes:
+                    name_path = f"{path}.{container_path}.{field}[{index}].name"
+                    yield FieldError(name_path, "is not a volume of the pod", name, incomplete=True)
+    for field in ("hostname", "subdomain") if claims is None else ():
+        yield from checked(f"{path}.{field}", spec.get(field) or None, formats.dns_label)
+    if spec.get("ephemeralContainers"):
+        yield FieldError(f"{path}.ephemeralContainers", "can only be added to a running pod")
+
+
+def _containers(spec: Part) -> Iterator[tuple[str, Part]]:
+    for field in ("initContainers", "containers"):
+        for index, container in enumerate(spec.get(field, ())):
+            yield f"{field}[{index}]", container
+
+
+def _pod_spec(spec: Part) -> Errors:
+    names = set()
+    for path, container in _containers(spec):
+        if (name := container.get("name")) and name in names:
+            yield FieldError(f"{path}.name", "is used by another container too", name)
+        names.add(name)
+        if "lifecycle" in container:
+            yield from _sleeps(container["lifecycle"], path, spec)
+        if path.startswith("init") and container.get("restartPolicy") != "Always":
+            for field in container.keys() & {*_PROBES, "lifecycle"}:
+                yield FieldError(f"{path}.{field}", "needs restartPolicy: Always in an init container", incomplete=True)
+    yield from _host_ports(spec)
+    yield from unique(spec, "volumes", "name")
+    yield from unique(
+        spec, "topologySpreadConstraints", "topologyKey", lambda c: (c["topologyKey"], c.get("whenUnsatisfiable"))
+    )
+    if spec.get("dnsPolicy") == "None" and not spec.get("dnsConfig", EMPTY).get("nameservers"):
+        yield missing("dnsConfig.nameservers", "the dnsPolicy None needs one")
+    if spec.get("shareProcessNamespace") and spec.get("hostPID"):
+        yield FieldError("shareProcessNamespace", "may not be set together with hostPID")
+    if not spec.get("serviceAccountName"):
+        yield from checked("serviceAccount", spec.get("serviceAccount") or None, formats.dns_subdomain)
+
+
+def _sleeps(lifecycle: Part, path: str, spec: Part) -> Errors:
+    grace_period_s = spec.get("terminationGracePeriodSeconds", _DEFAULT_GRACE_PERIOD_S)
+    for hook in ("postStart", "preStop"):
+        seconds = lifecycle.get(hook, EMPTY).get("sleep", EMPTY).get("seconds")
+        if seconds is not None and seconds > grace_period_s:
+            message = f"is more than terminationGracePeriodSeconds, {grace_period_s}"
+            yield FieldError(f"{path}.lifecycle.{hook}.sleep.seconds", message, seconds)
+
+
+def _host_ports(spec: Part) -> Errors:
+    taken = set()
+    for number, container in enumerate(spec.get("containers", ())):
+        for index, port in enumerate(container.get("ports", ())):
+            if host_port := port.get("hostPort"):
+                path = f"containers[{number}].ports[{index}].hostPort"
+                address = port.get("hostIP", ""), host_port, port.get("protocol") or "TCP"
+                if address in taken:
+                    yield FieldError(path, "is used twice", host_port)
+                elif spec.get("hostNetwork") and host_port != port.get("containerPort"):
+                    yield FieldError(path, "must equal containerPort in the host's network", host_port)
+                taken.add(address)
+
+
+def _container(container: Part) -> Errors:
+    yield from unique(container, "ports", "name")
+    yield from unique(container, "volumeMounts", "mountPath")
+    for field in ("livenessProbe", "startupProbe"):
+        if (threshold := container.get(field, EMPTY).get("successThreshold", 1)) > 1:
+            yield FieldError(f"{field}.successThreshold", "must be 1", threshold)
+    if "terminationGracePeriodSeconds" in container.get("readinessProbe", EMPTY):
+        yield FieldError("readinessProbe.terminationGracePeriodSeconds", "may not be set in a readiness probe")
+    for index, mount in enumerate(container.get("volumeMounts", ())):
+        if mount.get("subPath") and mount.get("subPathExpr"):
+            yield FieldError(f"volumeMounts[{index}].subPathExpr", "may not be set together with subPath")
+        if mount.get("mountPropagation") == "Bidirectional" and not container.get("securityContext", EMPTY).get(
+            "privileged"
+        ):
+            yield FieldError(f"volumeMounts[{index}].mountPropagation", "needs a privileged container", incomplete=True)
+
+
+def _resources(resources: Part) -> Errors:
+    limits = resources.get("limits", EMPTY)
+    for name, request in resources.get("requests", EMPTY).items():
+        limit = limits.get(name)
+        if _is_extended(name) or name.startswith("hugepages-"):
+            if limit is None or quantity(request) != quantity(limit):
+                yield FieldError(f"requests.{name}", "needs an equal limit", request, incomplete=limit is None)
+        elif limit is not None and request != limit and quantity(request) > quantity(limit):
+            yield FieldError(f"requests.{name}", f"is more than its limit, {limit}", request)
+    for name, limit in limits.items():
+        if _is_extended(name) and quantity(limit).denominator != 1:
+            yield FieldError(f"limits.{name}", "must be a whole number", limit)
+
+
+def _is_extended(resource: str) -> bool:
+    return "/" in resource and "kubernetes.io/" not in resource
+
+
+def _variable(variable: Part) -> Errors:
+    if "valueFrom" in variable and variable.get("value"):
+        yield FieldError("valueFrom", "may not be set together with value")
+
+
+def _at_most_one_source(volume: Part) -> Errors:
+    if len(sources := sorted(volume.keys() - {"name"})) > 1:
+        yield FieldError(sources[1], f"may not be set together with {sources[0]}")
+
+
+def _security_context(context: Part) -> Errors:
+    is_privileged = context.get("privileged") or "CAP_SYS_ADMIN" in context.get("capabilities", EMPTY).get("add", ())
+    if is_privileged and context.get("allowPrivilegeEscalation") is False:
+        yield FieldError("allowPrivilegeEscalation", "may not be false in a privileged container")
+
+
+def _security_profile(profile: Part) -> Errors:
+    if (profile.get("type") == "Localhost") != ("localhostProfile" in profile):
+        yield FieldError("localhostProfile", "must be set for the type Localhost, and only for it")
+
+
+def _toleration(toleration: Part) -> Errors:
+    operator = toleration.get("operator") or "Equal"
+    if operator == "Exists":
+        yield from forbidden(toleration, "for the operator Exists", "value")
+    elif not toleration.get("key"):
+        yield FieldError("operator", "must be Exists if there is no key", operator)
+    else:
+        yield from checked(
+            "value", toleration.get("value", ""), formats.label_value if operator == "Equal" else _integer
+        )
+    if "tolerationSeconds" in toleration and toleration.get("effect") != "NoExecute":
+        yield FieldError("effect", "must be NoExecute if tolerationSeconds is set", toleration.get("effect"))
+
+
+_integer = formats.matching(r"-?\d+", "must be an integer")
+
+
+def _requirement(requirement: Part) -> Errors:
+    operator = requirement.get("operator")
+    values = requirement.get("values", ())
+    if operator in ("In", "NotIn") and not values:
+        yield missing("values", f"the operator {operator} needs one")
+    elif operator in ("Exists", "DoesNotExist"):
+        yield from forbidden(requirement, f"for the operator {operator}", "values")
+    elif operator in ("Gt", "Lt") and len(values) != 1:
+        yield FieldError("values", f"must have exactly one entry for the operator {operator}")
+
+
+def _node_selector_term(term: Part) -> Errors:
+    for index, field in enumerate(term.get("matchFields", ())):
+        values = field.get("values", ())
+        if field.get("key") != "metadata.name" or field.get("operator") not in ("In", "NotIn") or len(values) != 1:
+            yield FieldError(f"matchFields[{index}]", "must compare metadata.name to one value, with In or NotIn")
+        else:
+            yield from checked(f"matchFields[{index}].values[0]", values[0], formats.dns_subdomain)
+
+
+def _node_selector(selector: Part) -> Errors:
+    """Yield the values that are no labels. They are accepted in preferred terms, which are not part of a selector."""
+    for number, term in enumerate(selector.get("nodeSelectorTerms", ())):
+        for position, expression in enumerate(term.get("matchExpressions", ())):
+            for index, value in enumerate(expression.get("values", ())):
+                path = f"nodeSelectorTerms[{number}].matchExpressions[{position}].values[{index}]"
+                yield from checked(path, value, formats.label_value)
+
+
+def _label_keys(term: Part) -> Errors:
+    if "labelSelector" not in term:
+        yield from forbidden(term, "without labelSelector", "matchLabelKeys", "mismatchLabelKeys")
+    if set(term.get("matchLabelKeys", ())).intersection(term.get("mismatchLabelKeys", ())):
+        yield FieldError("mismatchLabelKeys", "may not repeat a key of matchLabelKeys")
+
+
+def _spread_constraint(constraint: Part) -> Errors:
+    yield from _label_keys(constraint)
+    if constraint.get("whenUnsatisfiable") == "ScheduleAnyway":
+        yield from forbidden(constraint, "with ScheduleAnyway", "minDomains")
+
+
+def _dns_config(config: Part) -> Errors:
+    for field, limit in (("nameservers", 3), ("searches", 32)):
+        if len(config.get(field, ())) > limit:
+            yield FieldError(field, f"may have at most {limit} entries")
+
+
+POD_RULES: Mapping[str, Rule] = {
+    "core.AppArmorProfile": _security_profile,
+    "core.Container": _container,
+    "core.DownwardAPIVolumeFile": lambda file: exactly_one(file, "fieldRef", "resourceFieldRef"),
+    "core.EnvFromSource": lambda source: exactly_one(source, "configMapRef", "secretRef"),
+    "core.EnvVar": _variable,
+    "core.EnvVarSource": lambda source: exactly_one(
+        source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef"
+    ),
+    "core.LifecycleHandler": lambda hook: exactly_one(hook, "exec", "httpGet", "tcpSocket", "sleep"),
+    "core.NodeSelector": _node_selector,
+    "core.NodeSelectorRequirement": _requirement,
+    "core.NodeSelectorTerm": _node_selector_term,
+    "core.Pod": lambda pod: references(pod.get("spec", EMPTY), "spec"),
+    "core.PodAffinityTerm": _label_keys,
+    "core.PodDNSConfig": _dns_config,
+    "core.PodSpec": _pod_spec,
+    "core.PodTemplateSpec": labels_and_annotations,
+    "core.Probe": lambda probe: exactly_one(probe, "exec", "httpGet", "tcpSocket", "grpc"),
+    "core.ResourceRequirements": _resources,
+    "core.ScopedResourceSelectorRequirement": _requirement,
+    "core.SeccompProfile": _security_profile,
+    "core.SecurityContext": _security_context,
+    "core.Toleration": _toleration,
+    "core.TopologySpreadConstraint": _spread_constraint,
+    "core.Volume": _at_most_one_source,
+    "core.VolumeProjection": _at_most_one_source,
+    "meta.LabelSelectorRequirement": _requirement,
+}

@@ -1,0 +1,45 @@
+"""Tells a misspelt or misplaced field from one that may be newer than the schema.
+
+The API server rejects both under strict field validation, which is kubectl's default, and otherwise drops them.
+
+Source: Kubernetes documentation, "Kubernetes API Concepts", section "Field validation".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
+
+_SIMILARITY = 0.85
+_SHORT_NAME_SIMILARITY = 0.74  # one wrong letter in four
+_SHORT_NAME_LENGTH = 6
+_MAX_EXTRA_LETTERS = 2
+
+
+def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping[str, str]]) -> str:
+    """Return what was probably meant by an unknown field, or an empty string if nothing suggests a mistake.
+
+    `enclosing` names the types around the field, from the innermost outwards.
+    """
+    known = types[enclosing[0]]
+    word = field.lower().replace("_", "").replace("-", "")
+    # New fields are often named by adding a word to an old one, such as supplementalGroupsPolicy.
+    by_lower_case = {name.lower(): name for name in known if len(word) - len(name) <= _MAX_EXTRA_LETTERS}
+    cutoff = _SHORT_NAME_SIMILARITY if len(word) <= _SHORT_NAME_LENGTH else _SIMILARITY
+    if similar := get_close_matches(word, by_lower_case, 1, cutoff):
+        return f"did you mean {by_lower_case[similar[0]]}?"
+    if any(field in types[name] for name in enclosing[1:]):
+        return "it belongs further out"
+    children = _nested(known, types)
+    for path, fields in (
+        *children,
+        *((f"{a}.{b}", inner) for a, outer in children for b, inner in _nested(outer, types)),
+    ):
+        if field in fields:
+            return f"it belongs further in, such as under {path}"
+    return ""
+
+
+def _nested(fields: Mapping[str, str], types: Mapping[str, Mapping[str, str]]) -> list[tuple[str, Mapping[str, str]]]:
+    named = ((field, spelling.lstrip("[]")) for field, spelling in fields.items() if field != "status")
+    return [(field, types[name]) for field, name in named if name in types]
