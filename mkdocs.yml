@@ -87,6 +87,7 @@ nav:
           - explanation/measurements/precision.md
           - explanation/measurements/predictions.md
           - explanation/measurements/oracle.md
+          - explanation/measurements/validation.md
           - explanation/measurements/recovery-times.md
           - explanation/measurements/faults-on-kind.md
           - explanation/measurements/faults-by-kubeconfig.md
@@ -129,3 +130,4 @@ nav:
           - explanation/decisions/0031-discrete-event-simulation.md
           - explanation/decisions/0032-rehearsals-never-milder.md
           - explanation/decisions/0033-real-programs-render-copies.md
+          - explanation/decisions/0034-manifests-are-validated-offline.md

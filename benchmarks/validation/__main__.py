@@ -52,14 +52,12 @@ def compare(arguments: argparse.Namespace) -> int:
             if bool(theirs) != bool(ours):
                 disagreement = "missed" if theirs else "falsely rejected"
                 counts[disagreement] += 1
-                print(f"{disagreement}: {manifest['kind']} {change}\n    {(theirs or ours)[:300]}")
+                print(f"{disagreement}: {manifest['kind']} {change}\n    {(theirs or ours)[:300]}", flush=True)
             return bool(theirs)
 
         seeds = [seed for seed in candidates if is_rejected(seed, unchanged) is False]
         if arguments.record and (arguments.paths or seeds != candidates):
             sys.exit(f"a recording needs the seeds in {oracle.SEEDS}, and all of them must be valid")
-        # Mutants of a CustomResourceDefinition would mostly be about its own schema, which the audit does not read.
-        seeds = [seed for seed in seeds if seed["kind"] != "CustomResourceDefinition"]
         generated = mutants.generate(seeds, random.Random(arguments.seed))
         while len(verdicts) < arguments.mutants:
             mutant = next(generated)

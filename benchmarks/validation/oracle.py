@@ -6,6 +6,7 @@ import gzip
 import json
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 
 import yaml
@@ -14,7 +15,7 @@ from benchmarks.validation.mutants import Manifest, Mutant
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.unstructured import text
-from evenkeel.kube.validation import formats
+from evenkeel.kube.validation.manifest import validate
 from evenkeel.kube.validation.schema import schema
 from evenkeel.rehearsal.api import Api, ApiError
 from evenkeel.snapshot import manifests
@@ -29,6 +30,8 @@ def read_seeds(path: Path) -> Iterator[Manifest]:
     """Yield the manifests in a file or directory whose kind is built in and read by the audit."""
     for file in [path] if path.is_file() else sorted(path.rglob("*.y*ml")):
         for piece, _ in split_documents(file.read_text(errors="replace")) if file.is_file() else ():
+            if "\nkind: CustomResourceDefinition" in piece:
+                continue  # its mutants would mostly be about its own schema, which the audit does not read
             with suppress(yaml.YAMLError):
                 for raw, _ in load_documents(piece):
                     version, kind = text(raw, "apiVersion"), text(raw, "kind")
@@ -45,14 +48,17 @@ def server_verdict(api: Api, manifest: Manifest) -> str | None:
         if kind.namespaced:
             namespace = text(manifest, "metadata.namespace") or "default"
             _create_namespace(api, namespace)
-            url += f"/namespaces/{namespace if not formats.dns_label(namespace) else 'default'}"
+            url += f"/namespaces/{namespace}"
         api.request("POST", f"{url}/{kind.plural}?dryRun=All&fieldValidation=Strict", manifest)
     except ApiError as error:
+        if "unknown field" in str(error) and not validate(manifest):
+            return None  # our schema has the field, so it is newer than this server
         is_invalid = error.status in _REJECTED and not any(part in str(error) for part in _CLUSTER_SETTINGS)
         return str(error) if is_invalid else None
     return ""
 
 
+@cache
 def _create_namespace(api: Api, name: str) -> None:
     try:
         api.create({"kind": "Namespace", "metadata": {"name": name}})

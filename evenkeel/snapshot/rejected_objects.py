@@ -31,7 +31,7 @@ def doubt(snapshot: Snapshot, objects: Iterable[Object]) -> str:
     That is one of them, or a withheld object of their namespace: a cluster may still have its earlier version.
     """
     withheld = snapshot.derive(_withheld_by_namespace)
-    for obj in objects:
+    for obj in () if snapshot.live else objects:
         if rejected := obj if obj.rejections else withheld.get(obj.namespace):
             return f"the API server would reject {rejected.reference}; correct {rejected.rejections[0].path}"
     return ""

@@ -169,7 +169,7 @@ def test_a_worker_gets_a_second_pod_only_if_its_owner_says_so(tmp_path: Path, an
 def test_the_probe_avoids_a_port_that_may_be_closed(tmp_path: Path) -> None:
     manifest = application().replace("        readinessProbe:\n          httpGet: {path: /, port: 8080}\n", "")
     manifest = manifest.replace("        - containerPort", "        - containerPort: 5005\n        - containerPort")
-    write(tmp_path, {"web.yaml": manifest + "  - {name: debug, port: 5005}\n"})
+    write(tmp_path, {"web.yaml": manifest + "    name: http\n  - {name: debug, port: 5005}\n"})
     fix(tmp_path)
     assert "tcpSocket: port: 8080" in " ".join((tmp_path / "web.yaml").read_text().split())
 

@@ -49,7 +49,7 @@ def web(replicas: int, kind: str = "Deployment", spec: Manifest | None = None, *
     workload_spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template, **rest}
     return [
         shop_object(kind, "web", "apps/v1", spec=workload_spec),
-        shop_object("Service", "web", spec={"selector": labels}),
+        shop_object("Service", "web", spec={"selector": labels, "ports": [{"port": 80}]}),
     ]
 
 

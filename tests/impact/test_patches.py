@@ -27,7 +27,11 @@ HPA = shop_object(
     "HorizontalPodAutoscaler",
     "web",
     "autoscaling/v2",
-    spec={"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}, "minReplicas": 1},
+    spec={
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+        "minReplicas": 1,
+        "maxReplicas": 3,
+    },
 )
 
 

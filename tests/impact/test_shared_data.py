@@ -10,7 +10,7 @@ from tests.simulation.builders import state
 
 CLAIM = {"persistentVolumeClaim": {"claimName": "data"}}
 HOST = {"hostPath": {"path": "/srv/shop"}}
-NFS = {"nfs": {"server": "files.example"}}
+NFS = {"nfs": {"server": "files.example", "path": "/shop"}}
 POSTGRES = "postgres:17"
 UNKNOWN_PROGRAM = "registry.example/web:1"
 
@@ -24,7 +24,7 @@ def mounting(volume: Manifest, image: str = UNKNOWN_PROGRAM, **mount: object) ->
 
 
 def claim(mode: str = "ReadWriteOnce", storage_class: str = "local-path", **spec: object) -> Manifest:
-    spec |= {"accessModes": [mode], "storageClassName": storage_class}
+    spec |= {"accessModes": [mode], "storageClassName": storage_class, "resources": {"requests": {"storage": "1Gi"}}}
     return shop_object("PersistentVolumeClaim", "data", spec=spec)
 
 

@@ -193,7 +193,7 @@ def test_another_program_behind_a_loose_selector_is_no_replica(tmp_path: Path, p
         spec = f"{{selector: {{matchLabels: {labels}}}, template: {template}}}"
         return f"---\n{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: {name}}}, spec: {spec}}}\n"
 
-    loose = service("shop", "shop").replace("spec: {", "spec: {ports: [{port: 80}], ")
+    loose = service("shop", "shop")
     write(tmp_path, {"all.yaml": program("web", "[{containerPort: 80}]") + program("worker", ports) + loose})
     rows = rows_of(audit(environment(tmp_path), "--controls=APP-36"))
     effects = {(row.name, cell.scenario): cell.effect for row in rows for cell in row.cells}

@@ -28,7 +28,8 @@ def deployment(name: str, replicas: int | str = 1, app: str = "") -> str:
 
 
 def service(name: str, app: str) -> str:
-    return f"---\n{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {{selector: {{app: {app}}}}}}}\n"
+    spec = f"{{ports: [{{port: 80}}], selector: {{app: {app}}}}}"
+    return f"---\n{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {spec}}}\n"
 
 
 def overlay(base: str, name: str, replicas: int) -> str:

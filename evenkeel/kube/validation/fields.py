@@ -33,10 +33,14 @@ from evenkeel.kube.validation.formats import (
 _HPA = "autoscaling.v2"
 
 REQUIRED: Mapping[str, str] = {
+    "admissionregistration.MatchCondition": "name expression",
     "admissionregistration.MutatingWebhook": "name clientConfig sideEffects admissionReviewVersions",
     "admissionregistration.RuleWithOperations": "operations apiGroups apiVersions resources",
     "admissionregistration.ServiceReference": "name namespace",
     "admissionregistration.ValidatingWebhook": "name clientConfig sideEffects admissionReviewVersions",
+    "apiregistration.APIService": "spec",
+    "apiregistration.APIServiceSpec": "version groupPriorityMinimum versionPriority",
+    "apiregistration.ServiceReference": "name namespace",
     "apps.DaemonSet": "spec",
     "apps.DaemonSetSpec": "selector template",
     "apps.Deployment": "spec",
@@ -67,7 +71,10 @@ REQUIRED: Mapping[str, str] = {
     "batch.JobTemplateSpec": "spec",
     "batch.PodFailurePolicyOnExitCodesRequirement": "operator values",
     "batch.PodFailurePolicyRule": "action",
+    "core.AWSElasticBlockStoreVolumeSource": "volumeID",
     "core.AppArmorProfile": "type",
+    "core.AzureDiskVolumeSource": "diskName diskURI",
+    "core.AzureFileVolumeSource": "secretName shareName",
     "core.CSIPersistentVolumeSource": "driver volumeHandle",
     "core.CSIVolumeSource": "driver",
     "core.ConfigMapEnvSource": "name",
@@ -83,6 +90,7 @@ REQUIRED: Mapping[str, str] = {
     "core.EnvVar": "name",
     "core.EphemeralVolumeSource": "volumeClaimTemplate",
     "core.ExecAction": "command",
+    "core.GCEPersistentDiskVolumeSource": "pdName",
     "core.GRPCAction": "port",
     "core.HTTPGetAction": "port",
     "core.HTTPHeader": "name",
@@ -112,6 +120,7 @@ REQUIRED: Mapping[str, str] = {
     "core.PreferredSchedulingTerm": "weight",
     "core.ReplicationController": "spec",
     "core.ReplicationControllerSpec": "template",
+    "core.ResourceClaim": "name",
     "core.ResourceFieldSelector": "resource",
     "core.ScopedResourceSelectorRequirement": "scopeName operator",
     "core.SeccompProfile": "type",
@@ -126,6 +135,7 @@ REQUIRED: Mapping[str, str] = {
     "core.TCPSocketAction": "port",
     "core.Taint": "key effect",
     "core.TopologySelectorLabelRequirement": "key values",
+    "core.TopologySelectorTerm": "matchLabelExpressions",
     "core.TopologySpreadConstraint": "maxSkew topologyKey whenUnsatisfiable",
     "core.TypedLocalObjectReference": "kind name",
     "core.TypedObjectReference": "kind name",
@@ -142,9 +152,11 @@ REQUIRED: Mapping[str, str] = {
     "networking.IPBlock": "cidr",
     "networking.Ingress": "spec",
     "networking.IngressClass": "spec",
+    "networking.IngressClassParametersReference": "kind name",
     "networking.IngressClassSpec": "controller",
     "networking.IngressServiceBackend": "name port",
     "node.RuntimeClass": "handler",
+    "rbac.AggregationRule": "clusterRoleSelectors",
     "rbac.ClusterRoleBinding": "roleRef",
     "rbac.PolicyRule": "verbs",
     "rbac.RoleBinding": "roleRef",
@@ -162,9 +174,11 @@ _NAME = optional(dns_subdomain)
 _FILE = matching(r"(?!/|\.\.|.*/\.\.(?:/|$)).*", "must be a relative path without ..")
 _ROLLOUT = {"replicas": _COUNT, "minReadySeconds": _COUNT, "revisionHistoryLimit": _COUNT}
 _RETENTION = one_of("Retain", "Delete", "")
-_REFERENCE = {"kind": path_segment, "name": path_segment}
+_REFERENCE = {"kind": path_segment, "name": path_segment, "apiVersion": matching("[^/]*/?[^/]*", "is not a version")}
+_CONTROLLER = matching(r"[-a-z0-9.]+/\S+", "must be like example.com/name", 250)
 _WEBHOOK = {
     "name": matching(r"[-a-z0-9]+(\.[-a-z0-9]+){2,}", "must be a domain name with at least three parts"),
+    "admissionReviewVersions": matching("[a-z]([-a-z0-9]*[a-z0-9])?", "is not a valid version", 63),
     "timeoutSeconds": between(1, 30),
     "sideEffects": one_of("None", "NoneOnDryRun"),
     "failurePolicy": not_empty,
@@ -178,13 +192,19 @@ _POD_FIELD = matching(
 
 VALUES: Mapping[str, Mapping[str, Check]] = {
     "admissionregistration.MutatingWebhook": _WEBHOOK,
-    "admissionregistration.ServiceReference": {"port": port, "path": optional(matching("/.*", "must start with /"))},
+    "admissionregistration.RuleWithOperations": dict.fromkeys(("apiVersions", "resources", "scope"), not_empty),
+    "admissionregistration.ServiceReference": {
+        "port": port,
+        "path": matching(r"(/[a-z0-9]([-.a-z0-9]*[a-z0-9])?)*/?", "must be a path of lower-case names"),
+    },
     "admissionregistration.ValidatingWebhook": _WEBHOOK,
+    "apiregistration.APIServiceSpec": {"groupPriorityMinimum": between(1, 20000), "versionPriority": between(1, 1000)},
+    "apiregistration.ServiceReference": {"port": port},
     "apps.DaemonSetSpec": {"minReadySeconds": _COUNT, "revisionHistoryLimit": _COUNT},
     "apps.DeploymentSpec": _ROLLOUT,
     "apps.ReplicaSetSpec": {"replicas": _COUNT, "minReadySeconds": _COUNT},
     "apps.RollingUpdateDeployment": {"maxSurge": formats.count_or_percent, "maxUnavailable": share},
-    "apps.RollingUpdateStatefulSetStrategy": {"partition": _COUNT, "maxUnavailable": share},
+    "apps.RollingUpdateStatefulSetStrategy": {"partition": _COUNT},
     "apps.StatefulSetOrdinals": {"start": _COUNT},
     "apps.StatefulSetPersistentVolumeClaimRetentionPolicy": {"whenDeleted": _RETENTION, "whenScaled": _RETENTION},
     "apps.StatefulSetSpec": {"replicas": _COUNT, "minReadySeconds": _COUNT, "serviceName": optional(dns_label)},
@@ -220,6 +240,7 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
         **dict.fromkeys(("parallelism", "completions", "activeDeadlineSeconds", "ttlSecondsAfterFinished"), _COUNT),
         **dict.fromkeys(("backoffLimit", "backoffLimitPerIndex", "maxFailedIndexes"), _COUNT),
         **dict.fromkeys(("completionMode", "podReplacementPolicy"), not_empty),
+        "managedBy": _CONTROLLER,
     },
     "core.CSIPersistentVolumeSource": {"driver": formats.driver_name},
     "core.CSIVolumeSource": {"driver": formats.driver_name},
@@ -248,7 +269,11 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
     "core.NFSVolumeSource": {"path": matching("/.*", "must start with /")},
     "core.NodeSelectorRequirement": {"key": qualified_name},
     "core.ObjectFieldSelector": {"apiVersion": one_of("v1", ""), "fieldPath": _POD_FIELD},
-    "core.PersistentVolumeClaimSpec": {"storageClassName": _NAME, "volumeMode": not_empty},
+    "core.PersistentVolumeClaimSpec": {
+        "storageClassName": _NAME,
+        "volumeAttributesClassName": _NAME,
+        "volumeMode": not_empty,
+    },
     "core.PersistentVolumeSpec": {
         "storageClassName": _NAME,
         "volumeMode": not_empty,
@@ -285,7 +310,8 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
     "core.ResourceFieldSelector": {
         "resource": matching(
             r"(limits|requests)\.(cpu|memory|ephemeral-storage|hugepages-.*)", "must be a resource such as limits.cpu"
-        )
+        ),
+        "divisor": formats.divisor,
     },
     "core.ResourceQuotaSpec": {"hard": amount},
     "core.ResourceRequirements": {"limits": amount, "requests": amount},
@@ -298,7 +324,6 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
         "name": optional(dns_label),
         "port": port,
         "targetPort": optional(port),
-        "nodePort": optional(port),
         "appProtocol": qualified_name,
     },
     "core.ServiceSpec": {
@@ -324,6 +349,7 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
         **dict.fromkeys(("nodeAffinityPolicy", "nodeTaintsPolicy"), not_empty),
         "matchLabelKeys": qualified_name,
     },
+    "core.TypedLocalObjectReference": {"apiGroup": _NAME},
     "core.Volume": {"name": dns_label},
     "core.VolumeMount": {"subPath": relative_path, "subPathExpr": relative_path, "mountPropagation": not_empty},
     "core.WeightedPodAffinityTerm": {"weight": _WEIGHT},
@@ -334,8 +360,8 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
         "values": label_value,
     },
     "networking.IPBlock": {"cidr": formats.cidr, "except": formats.cidr},
-    "networking.IngressClassSpec": {"controller": matching(r"[-a-z0-9.]+/\S+", "must be like example.com/name", 250)},
-    "networking.IngressRule": {"host": optional(formats.host)},
+    "networking.IngressClassSpec": {"controller": _CONTROLLER},
+    "networking.IngressRule": {"host": optional(formats.rule_host)},
     "networking.IngressServiceBackend": {"name": dns_label},
     "networking.IngressSpec": {"ingressClassName": dns_subdomain},
     "networking.IngressTLS": {"hosts": formats.host, "secretName": _NAME},
@@ -390,5 +416,15 @@ NAMES: Mapping[str, Check] = {
 }
 """The check for an object's name by its kind, where that is not `dns_subdomain`."""
 
-ONLY_DECODED = frozenset({"status", f"{_HPA}.MetricIdentifier.selector"})
-"""The fields, of any type or of one, whose content must have the right types but is not validated further."""
+ONLY_DECODED = frozenset(
+    {
+        "status",
+        f"{_HPA}.MetricIdentifier.selector",
+        "core.Lifecycle.stopSignal",
+        "core.VolumeProjection.clusterTrustBundle",
+    }
+)
+"""The fields, of any type or of one, whose content must have the right types but is not validated further.
+
+An API server ignores them when it creates an object, or drops them unless a feature gate is on.
+"""

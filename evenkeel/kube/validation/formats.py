@@ -57,7 +57,7 @@ def optional(check: Check) -> Check:
 
 dns_label = matching(_LABEL, f"is not a valid name: use at most 63 {_LOWER_CASE}", 63)
 dns_subdomain = matching(_SUBDOMAIN, f"is not a valid name: use {_LOWER_CASE}", 253)
-host = matching(rf"(?![\d.]+$)(?:\*\.)?{_SUBDOMAIN}", f"is not a valid host name: use {_LOWER_CASE}", 253)
+host = matching(rf"(?:\*\.)?{_SUBDOMAIN}", f"is not a valid host name: use {_LOWER_CASE}", 253)
 qualified_name = matching(
     rf"(?:(?=[^/]{{1,253}}/){_SUBDOMAIN}/)?{_WORD}", "is not a valid key: use a form like `name` or `example.com/name`"
 )
@@ -89,12 +89,18 @@ quota_resource = matching(
     rf"|replicationcontrollers|{_SUBDOMAIN}/{_WORD}",
     "is not a resource that can be limited",
 )
+_UNITS = {0, quantities.quantity("1m"), *(base**power for base in (1000, 1024) for power in range(7))}
 _BASE64 = re.compile(r"[A-Za-z0-9+/]*={0,2}")
 
 
 def not_empty(value: str) -> str:
     """Check a field in which an empty string does not select the default."""
     return "" if value else "may not be empty"
+
+
+def rule_host(value: str) -> str:
+    """Check the host of an Ingress rule."""
+    return "must be a name, not an IP address" if not ip_address(value) else host(value)
 
 
 def annotation_key(value: str) -> str:
@@ -134,6 +140,11 @@ def amount(value: str | float) -> str:
 def positive_amount(value: str | float) -> str:
     """Check that a valid quantity is more than 0."""
     return "" if quantities.quantity(value) > 0 else "must be more than 0"
+
+
+def divisor(value: str | float) -> str:
+    """Check that a valid quantity is a unit in which the downward API can state a resource. 0 means 1."""
+    return "" if quantities.quantity(value) in _UNITS else "must be a unit such as 1, 1m or 1Mi"
 
 
 def count_or_percent(value: int | str) -> str:

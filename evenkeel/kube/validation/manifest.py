@@ -132,7 +132,7 @@ class _Walk:
     def _unknown_field(self, key: str, place: Place) -> None:
         if key.startswith("$") and not is_placeholder(key):
             self.report(place, [FieldError("", "is only allowed in a patch", incomplete=True)])
-        elif len(self.certain) < MAX_ERRORS and len(self.uncertain) < MAX_ERRORS:
+        elif len(self.certain) < MAX_ERRORS:
             correction = unknown_fields.correction(key, _enclosing_types(place), schema().types)
             message = f"is not a field: {correction}" if correction else f"is unknown to Kubernetes {schema().release}"
             self.report(place, [FieldError("", message, certain=bool(correction))])

@@ -20,6 +20,7 @@ from evenkeel.kube.validation.rules import (
     Rule,
     amounts,
     checked,
+    distinct,
     exactly_one,
     forbidden,
     labels_and_annotations,
@@ -29,15 +30,29 @@ from evenkeel.kube.validation.rules import (
 
 _DEFAULT_PROGRESS_DEADLINE_S = 600
 _HIGHEST_USER_PRIORITY = 1_000_000_000
+_POD_QUOTAS = {"pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"}
+_QUOTA_SCOPES = {
+    **dict.fromkeys(("Terminating", "NotTerminating", "NotBestEffort", "PriorityClass"), _POD_QUOTAS),
+    "BestEffort": {"pods"},
+}
 
 
 def metadata_errors(manifest: Part, *, namespaced: bool) -> Errors:
-    """Yield the errors in the name, namespace, labels and annotations of an object."""
+    """Yield the errors in the metadata of an object."""
     metadata = manifest.get("metadata", EMPTY)
+    check_name = fields.NAMES.get(manifest["kind"], formats.dns_subdomain)
     if name := metadata.get("name"):
-        yield from checked("metadata.name", name, fields.NAMES.get(manifest["kind"], formats.dns_subdomain))
-    elif not metadata.get("generateName"):
+        yield from checked("metadata.name", name, check_name)
+    # The API server checks the prefix of a ReplicationController only as part of the generated name.
+    if (prefix := metadata.get("generateName")) and not (name and manifest["kind"] == "ReplicationController"):
+        yield from checked("metadata.generateName", prefix, lambda _: check_name(f"{prefix[:47]}x"))
+    if not name and not prefix and manifest["kind"] != "LimitRange":  # which is given a random name
         yield missing("metadata.name")
+    for index, owner in enumerate(metadata.get("ownerReferences", ())):
+        absent = (field for field in ("apiVersion", "kind", "name", "uid") if not owner.get(field))
+        yield from (missing(f"metadata.ownerReferences[{index}].{field}") for field in absent)
+    for index, finalizer in enumerate(metadata.get("finalizers", ())):
+        yield from checked(f"metadata.finalizers[{index}]", finalizer, formats.qualified_name)
     if namespaced:
         yield from checked("metadata.namespace", metadata.get("namespace") or None, formats.dns_label)
     yield from labels_and_annotations(manifest)
@@ -104,8 +119,10 @@ def _rolling_deployment(update: Part) -> Errors:
 
 
 def _rolling_stateful_set(update: Part) -> Errors:
-    if _is_zero(update.get("maxUnavailable")):
-        yield FieldError("maxUnavailable", "may not be 0", update["maxUnavailable"])
+    value = update.get("maxUnavailable", 1)
+    if message := formats.share(value) or ("may not be 0" if _is_zero(value) else ""):
+        message += " with the feature gate MaxUnavailableStatefulSet, which is off before Kubernetes 1.37"
+        yield FieldError("maxUnavailable", message, value, certain=False)
 
 
 def _daemon_set_strategy(strategy: Part) -> Errors:
@@ -131,6 +148,8 @@ def _job(spec: Part) -> Errors:
         yield from forbidden(spec, "unless completionMode is Indexed", *indexed_only)
     elif "completions" not in spec and "parallelism" in spec:
         yield missing("completions", "an indexed Job needs it")
+    if spec.get("manualSelector") and "selector" not in spec:
+        yield missing("selector", "manualSelector needs it")
     yield from pod_rules.references(pod, "template.spec")
 
 
@@ -198,6 +217,14 @@ def _priority_class(priority: Part) -> Errors:
         yield FieldError("metadata.name", "may not start with system-", name)
     if priority.get("value", 0) > _HIGHEST_USER_PRIORITY:
         yield FieldError("value", f"may be at most {_HIGHEST_USER_PRIORITY}", priority["value"])
+
+
+def _quota(spec: Part) -> Errors:
+    selected = (each.get("scopeName") for each in spec.get("scopeSelector", EMPTY).get("matchExpressions", ()))
+    for scope in sorted(_QUOTA_SCOPES.keys() & {*spec.get("scopes", ()), *selected}):
+        for name in spec.get("hard", EMPTY):
+            if "/" not in name and "hugepages" not in name and name not in _QUOTA_SCOPES[scope]:
+                yield FieldError(f"hard[{name}]", f"can't be limited in the scope {scope}")
 
 
 def _limit_range(item: Part) -> Errors:
@@ -329,6 +356,8 @@ def _persistent_volume(spec: Part) -> Errors:
     yield from _access_modes(spec)
     if (sources := len(spec.keys() - _VOLUME_SETTINGS)) != 1:
         yield FieldError("", "needs exactly one source, such as csi or nfs", incomplete=not sources)
+    if spec.get("capacity") == {}:
+        yield missing("capacity.storage")
     if "local" in spec and "nodeAffinity" not in spec:
         yield missing("nodeAffinity", "a local volume needs it")
 
@@ -370,8 +399,29 @@ def _cluster_role_binding(binding: Part) -> Errors:
             yield missing(f"subjects[{index}].namespace")
 
 
+def _webhook_rule(rule: Part) -> Errors:
+    for field in ("operations", "apiGroups", "apiVersions"):
+        if "*" in rule.get(field, ()) and len(rule[field]) > 1:
+            yield FieldError(field, "may have no other entry beside *")
+
+
+def _api_service(api_service: Part) -> Errors:
+    spec = api_service.get("spec", EMPTY)
+    name = api_service.get("metadata", EMPTY).get("name")
+    if name != f"{spec.get('version')}.{spec.get('group', '')}":
+        yield FieldError("metadata.name", "must be the version, a dot and the group", name, incomplete=True)
+    if "service" not in spec and (spec.get("insecureSkipTLSVerify") or spec.get("caBundle")):
+        yield missing("spec.service", "the TLS settings need it")
+
+
 OBJECT_RULES: Mapping[str, Rule] = {
+    "admissionregistration.MutatingWebhook": lambda webhook: distinct(webhook, "admissionReviewVersions"),
+    "admissionregistration.MutatingWebhookConfiguration": lambda config: unique(config, "webhooks", "name"),
+    "admissionregistration.RuleWithOperations": _webhook_rule,
+    "admissionregistration.ValidatingWebhook": lambda webhook: distinct(webhook, "admissionReviewVersions"),
+    "admissionregistration.ValidatingWebhookConfiguration": lambda config: unique(config, "webhooks", "name"),
     "admissionregistration.WebhookClientConfig": lambda config: exactly_one(config, "url", "service"),
+    "apiregistration.APIService": _api_service,
     "apps.DaemonSetSpec": _long_running,
     "apps.DaemonSetUpdateStrategy": _daemon_set_strategy,
     "apps.DeploymentSpec": _deployment,
@@ -392,8 +442,11 @@ OBJECT_RULES: Mapping[str, Rule] = {
     "core.PersistentVolumeClaimSpec": _claim,
     "core.PersistentVolumeSpec": _persistent_volume,
     "core.ReplicationControllerSpec": _replication_controller,
+    "core.ResourceQuotaSpec": _quota,
     "core.Secret": _secret,
     "core.ServiceSpec": _service,
+    "core.TopologySelectorLabelRequirement": lambda requirement: distinct(requirement, "values"),
+    "core.TopologySelectorTerm": lambda term: unique(term, "matchLabelExpressions", "key"),
     "networking.HTTPIngressPath": _ingress_path,
     "networking.IPBlock": _ip_block,
     "networking.IngressBackend": _ingress_backend,

@@ -139,7 +139,8 @@ def _variable(variable: Part) -> Errors:
 
 
 def _at_most_one_source(volume: Part) -> Errors:
-    if len(sources := sorted(volume.keys() - {"name"})) > 1:
+    # The last two are dropped unless their feature gates are on.
+    if len(sources := sorted(volume.keys() - {"name", "clusterTrustBundle", "podCertificate"})) > 1:
         yield FieldError(sources[1], f"may not be set together with {sources[0]}")
 
 
@@ -235,6 +236,7 @@ POD_RULES: Mapping[str, Rule] = {
     "core.Pod": lambda pod: references(pod.get("spec", EMPTY), "spec"),
     "core.PodAffinityTerm": _label_keys,
     "core.PodDNSConfig": _dns_config,
+    "core.PodSecurityContext": lambda context: unique(context, "sysctls", "name"),
     "core.PodSpec": _pod_spec,
     "core.PodTemplateSpec": labels_and_annotations,
     "core.Probe": lambda probe: exactly_one(probe, "exec", "httpGet", "tcpSocket", "grpc"),

@@ -58,6 +58,13 @@ def unique(part: Part, field: str, key: str, identity: Callable[[Part], Hashable
             seen.add(identifier)
 
 
+def distinct(part: Part, field: str) -> Errors:
+    """Yield an error if a list of strings has a value twice."""
+    values = part.get(field, ())
+    if len(set(values)) < len(values):
+        yield FieldError(field, "has a value twice")
+
+
 def labels_and_annotations(part: Part) -> Errors:
     """Yield the errors in the metadata of an object or a pod template."""
     metadata = part.get("metadata", EMPTY)

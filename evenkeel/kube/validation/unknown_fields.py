@@ -7,6 +7,7 @@ Source: Kubernetes documentation, "Kubernetes API Concepts", section "Field vali
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 
@@ -14,6 +15,9 @@ _SIMILARITY = 0.85
 _SHORT_NAME_SIMILARITY = 0.74  # one wrong letter in four
 _SHORT_NAME_LENGTH = 6
 _MAX_EXTRA_LETTERS = 2
+_FIELD_NAME = re.compile(r"[a-z][A-Za-z0-9]*")
+_MAP_OF_TYPE = {"meta.LabelSelector": "matchLabels", "meta.ObjectMeta": "labels or annotations"}
+"""Types that all kinds share and that don't get new fields. A selector whose labels are dropped selects everything."""
 
 
 def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping[str, str]]) -> str:
@@ -26,8 +30,15 @@ def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping
     # New fields are often named by adding a word to an old one, such as supplementalGroupsPolicy.
     by_lower_case = {name.lower(): name for name in known if len(word) - len(name) <= _MAX_EXTRA_LETTERS}
     cutoff = _SHORT_NAME_SIMILARITY if len(word) <= _SHORT_NAME_LENGTH else _SIMILARITY
-    if similar := get_close_matches(word, by_lower_case, 1, cutoff):
+    transposed = [name for name in by_lower_case if sorted(name) == sorted(word)]
+    if similar := transposed or get_close_matches(word, by_lower_case, 1, cutoff):
         return f"did you mean {by_lower_case[similar[0]]}?"
+    if enclosing[0] in _MAP_OF_TYPE:
+        return f"it may belong under {_MAP_OF_TYPE[enclosing[0]]}"
+    if "requests" in known and field in ("cpu", "memory", "storage"):
+        return "it belongs under requests or limits"
+    if not _FIELD_NAME.fullmatch(field):
+        return "the names of fields are in camel case"
     if any(field in types[name] for name in enclosing[1:]):
         return "it belongs further out"
     children = _nested(known, types)
