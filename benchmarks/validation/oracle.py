@@ -22,7 +22,7 @@ from evenkeel.snapshot import manifests
 
 SEEDS = Path(__file__).with_name("seeds.yaml")
 _REJECTED = (400, 422)
-_CLUSTER_SETTINGS = ("not in the valid range", "failed to allocate", "not configured on this cluster")
+_CLUSTER_SETTINGS = ("not in the valid range", "failed to allocate", "not configured")
 """Parts of messages about node ports and Service addresses, which another cluster may accept."""
 
 

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 
+from evenkeel.inputs import bounded_file
+from evenkeel.inputs.limits import MIB
+from evenkeel.kube import unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
 
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+_SET_BY_OVERLAYS = (".selector", ".containers", ".image")
 
 
 def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
@@ -15,11 +20,12 @@ def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
     problems: list[Problem] = []
     for model in list(objects):
         for obj in objects.pop(model):
-            folder = _kustomization_directory(Path(obj.file)) if _is_incomplete(obj) else None
-            if folder is None:
+            absent = [error.path for error in obj.errors or () if error.incomplete]
+            kustomization = _nearest_kustomization(Path(obj.file)) if absent else None
+            if kustomization is None or not _may_be_completed(Path(obj.file), absent, kustomization):
                 objects.setdefault(model, []).append(obj)
                 continue
-            command = f"kustomize build {folder} | evenkeel audit --manifests -"
+            command = f"kustomize build {kustomization.parent} | evenkeel audit --manifests -"
             message = f"a patch, not a complete {obj.kind}; render it first: {command}"
             problems.append(
                 Problem(message=message, kind=obj.kind, object=obj.reference, file=obj.file, line=obj.line, patch=True)
@@ -27,11 +33,18 @@ def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
     return problems
 
 
-def _is_incomplete(obj: Object) -> bool:
-    return obj.errors is not None and any(error.incomplete for error in obj.errors)
+def _may_be_completed(file: Path, absent: list[str], kustomization: Path) -> bool:
+    """Return whether Kustomize may add the `absent` fields. In a file that it lists as a resource, few are likely."""
+    resources: list[str] = []
+    with suppress(OSError):
+        text = (bounded_file.read_regular_file(kustomization, MIB) or b"").decode(errors="replace")
+        for document in unstructured.parse_embedded_yaml(text):
+            resources += unstructured.texts(document, "resources")
+    is_resource = any(kustomization.parent / resource == file for resource in resources)
+    return not is_resource or any(path.endswith(_SET_BY_OVERLAYS) for path in absent)
 
 
-def _kustomization_directory(file: Path) -> Path | None:
-    """Return the nearest directory above `file` with a kustomization, or None, as for standard input."""
+def _nearest_kustomization(file: Path) -> Path | None:
+    """Return the kustomization in or nearest above the directory of `file`, or None, as for standard input."""
     folders = file.parents if file.is_file() else ()
-    return next((folder for folder in folders if any((folder / name).is_file() for name in KUSTOMIZATION_FILES)), None)
+    return next(filter(Path.is_file, (folder / name for folder in folders for name in KUSTOMIZATION_FILES)), None)

@@ -46,6 +46,12 @@ def test_a_fragment_beside_a_kustomization_is_a_patch_and_not_rejected(tmp_path:
     assert not [*snapshot.other_objects, *snapshot.list_objects(HorizontalPodAutoscaler)]
 
 
+def test_an_incomplete_resource_of_a_kustomization_is_rejected(tmp_path: Path) -> None:
+    (tmp_path / "kustomization.yaml").write_text("resources: [./web.yaml]")
+    (tmp_path / "web.yaml").write_text(yaml.safe_dump_all(web(2, spec={"topologySpreadConstraints": [{}]})))
+    assert manifests.read([tmp_path / "web.yaml"]).list_objects(Deployment)[0].rejections
+
+
 def test_a_manifest_cannot_state_its_own_errors() -> None:
     reader = manifests.Reader()
     reader.add_document({"apiVersion": "apps/v1", "kind": "Deployment", "evenkeel.dev/errors": []}, "", 0)

@@ -290,6 +290,7 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
     "core.PodSecurityContext": {
         **dict.fromkeys(("runAsUser", "runAsGroup", "fsGroup", "supplementalGroups"), _ID),
         **dict.fromkeys(("fsGroupChangePolicy", "supplementalGroupsPolicy"), not_empty),
+        "seLinuxChangePolicy": one_of("Recursive", "MountOption"),
     },
     "core.PodSpec": {
         **dict.fromkeys(("serviceAccountName", "nodeName", "priorityClassName"), _NAME),
@@ -349,7 +350,7 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
         **dict.fromkeys(("nodeAffinityPolicy", "nodeTaintsPolicy"), not_empty),
         "matchLabelKeys": qualified_name,
     },
-    "core.TypedLocalObjectReference": {"apiGroup": _NAME},
+    "core.TypedLocalObjectReference": {"apiGroup": _NAME, "kind": path_segment, "name": path_segment},
     "core.Volume": {"name": dns_label},
     "core.VolumeMount": {"subPath": relative_path, "subPathExpr": relative_path, "mountPropagation": not_empty},
     "core.WeightedPodAffinityTerm": {"weight": _WEIGHT},
@@ -421,10 +422,11 @@ ONLY_DECODED = frozenset(
         "status",
         f"{_HPA}.MetricIdentifier.selector",
         "core.Lifecycle.stopSignal",
+        "core.PersistentVolumeClaimSpec.dataSource",
         "core.VolumeProjection.clusterTrustBundle",
     }
 )
 """The fields, of any type or of one, whose content must have the right types but is not validated further.
 
-An API server ignores them when it creates an object, or drops them unless a feature gate is on.
+An API server ignores them when it creates an object, or drops them if they are invalid or their feature gate is off.
 """

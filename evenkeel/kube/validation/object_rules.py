@@ -399,6 +399,12 @@ def _cluster_role_binding(binding: Part) -> Errors:
             yield missing(f"subjects[{index}].namespace")
 
 
+def _webhook(webhook: Part) -> Errors:
+    yield from distinct(webhook, "admissionReviewVersions")
+    if (versions := webhook.get("admissionReviewVersions")) and {"v1", "v1beta1"}.isdisjoint(versions):
+        yield FieldError("admissionReviewVersions", "must include v1 or v1beta1")
+
+
 def _webhook_rule(rule: Part) -> Errors:
     for field in ("operations", "apiGroups", "apiVersions"):
         if "*" in rule.get(field, ()) and len(rule[field]) > 1:
@@ -415,10 +421,10 @@ def _api_service(api_service: Part) -> Errors:
 
 
 OBJECT_RULES: Mapping[str, Rule] = {
-    "admissionregistration.MutatingWebhook": lambda webhook: distinct(webhook, "admissionReviewVersions"),
+    "admissionregistration.MutatingWebhook": _webhook,
     "admissionregistration.MutatingWebhookConfiguration": lambda config: unique(config, "webhooks", "name"),
     "admissionregistration.RuleWithOperations": _webhook_rule,
-    "admissionregistration.ValidatingWebhook": lambda webhook: distinct(webhook, "admissionReviewVersions"),
+    "admissionregistration.ValidatingWebhook": _webhook,
     "admissionregistration.ValidatingWebhookConfiguration": lambda config: unique(config, "webhooks", "name"),
     "admissionregistration.WebhookClientConfig": lambda config: exactly_one(config, "url", "service"),
     "apiregistration.APIService": _api_service,
