@@ -8,7 +8,7 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
 from evenkeel.snapshot.snapshot import Snapshot
 
-_WITHHELD = (HorizontalPodAutoscaler, PodDisruptionBudget)
+_WITHHELD: tuple[type[Object], ...] = (HorizontalPodAutoscaler, PodDisruptionBudget)
 """The kinds that would change the verdict on a valid workload. An invalid workload stays, to be reported in its row."""
 
 

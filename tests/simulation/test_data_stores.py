@@ -24,7 +24,8 @@ from tests.simulation.builders import (
 )
 
 NODES = nodes("a1 a2 b1 b2 c1")
-CLAIMS = [{"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"]}}]
+CLAIM_SPEC = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+CLAIMS = [{"metadata": {"name": "data"}, "spec": CLAIM_SPEC}]
 BUDGET = budget(maxUnavailable=1)
 STRICT = "patroni synchronous_mode=true synchronous_mode_strict=true"
 OFFSETS = "OFFSETS_TOPIC_REPLICATION_FACTOR"

@@ -181,7 +181,8 @@ def by_reference(replicas: int, **reference: str) -> list[Manifest]:
 
 
 def autoscaler(minimum: int) -> Manifest:
-    spec = {"scaleTargetRef": {"kind": "Rollout", "name": "web"}, "minReplicas": minimum, "maxReplicas": 9}
+    target = {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "name": "web"}
+    spec = {"scaleTargetRef": target, "minReplicas": minimum, "maxReplicas": 9}
     return shop_object("HorizontalPodAutoscaler", "web", "autoscaling/v2", spec=spec)
 
 
