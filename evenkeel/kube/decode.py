@@ -46,9 +46,11 @@ def from_dict(kind: Kind, raw: dict[str, Any]) -> Object:
         msgspec.ValidationError: A field has the wrong type. The message gives its path.
     """
     try:
-        return normalize(kind, msgspec.convert(raw, kind.model))
+        obj = msgspec.convert(raw, kind.model)
     except msgspec.ValidationError:
-        return normalize(kind, msgspec.convert(_without_nulls(raw), kind.model))
+        obj = msgspec.convert(_without_nulls(raw), kind.model)
+    obj.metadata.applied = None  # only a saved snapshot may have it, which is decoded directly
+    return normalize(kind, obj)
 
 
 def _without_nulls(value: Any) -> Any:
@@ -87,6 +89,7 @@ def drop_internal_fields(obj: Object) -> None:
     """
     obj.file = ""
     obj.unplaced = False
+    obj.errors = None
     for entries in filter(None, (obj.metadata.labels, obj.metadata.annotations)):
         for key in [key for key in entries if key.startswith(INTERNAL_PREFIX)]:
             del entries[key]

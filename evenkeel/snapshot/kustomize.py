@@ -1,50 +1,50 @@
-"""Recognizes Kustomize patches, which are partial objects and must not be evaluated as workloads."""
+"""Recognizes Kustomize patches, which are partial objects and must not be evaluated as complete ones."""
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
-import msgspec
-
+from evenkeel.inputs import bounded_file
+from evenkeel.inputs.limits import MIB
+from evenkeel.kube import unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.workload import CronJob, DaemonSet, Deployment, Job, StatefulSet
 
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+_SET_BY_OVERLAYS = (".selector", ".containers", ".image")
 
 
 def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
-    """Remove incomplete workloads that have a kustomization in or above their directory, and return their problems."""
+    """Remove incomplete objects that have a kustomization in or above their directory, and return their problems."""
     problems: list[Problem] = []
-    for model in (Deployment, StatefulSet, DaemonSet, Job, CronJob):
-        for workload in objects.pop(model, []):
-            folder = None if _is_complete(workload) else _kustomization_directory(Path(workload.file))
-            if folder is None:
-                objects.setdefault(model, []).append(workload)
+    for model in list(objects):
+        for obj in objects.pop(model):
+            absent = [error.path for error in obj.errors or () if error.incomplete]
+            kustomization = _nearest_kustomization(Path(obj.file)) if absent else None
+            if kustomization is None or not _may_be_completed(Path(obj.file), absent, kustomization):
+                objects.setdefault(model, []).append(obj)
                 continue
-            command = f"kustomize build {folder} | evenkeel audit --manifests -"
-            message = f"a patch, not a complete {workload.kind}; render it first: {command}"
-            problem = Problem(
-                message=message, kind=workload.kind, object=workload.reference, file=workload.file, line=workload.line
+            command = f"kustomize build {kustomization.parent} | evenkeel audit --manifests -"
+            message = f"a patch, not a complete {obj.kind}; render it first: {command}"
+            problems.append(
+                Problem(message=message, kind=obj.kind, object=obj.reference, file=obj.file, line=obj.line, patch=True)
             )
-            problems.append(msgspec.structs.replace(problem, patch=True))
     return problems
 
 
-def _is_complete(workload: Object) -> bool:
-    """Return whether a workload has containers with images, and a selector unless it is generated."""
-    generates_selector = isinstance(workload, Job | CronJob)
-    template_owner: Any = workload.spec.job_template if isinstance(workload, CronJob) else workload
-    containers = template_owner.spec.template.spec.containers
-    return (
-        bool(containers)
-        and all(container.image for container in containers)
-        and (generates_selector or template_owner.spec.selector is not None)
-    )
+def _may_be_completed(file: Path, absent: list[str], kustomization: Path) -> bool:
+    """Return whether Kustomize may add the `absent` fields. In a file that it lists as a resource, few are likely."""
+    resources: list[str] = []
+    with suppress(OSError):
+        text = (bounded_file.read_regular_file(kustomization, MIB) or b"").decode(errors="replace")
+        for document in unstructured.parse_embedded_yaml(text):
+            resources += unstructured.texts(document, "resources")
+    is_resource = any(kustomization.parent / resource == file for resource in resources)
+    return not is_resource or any(path.endswith(_SET_BY_OVERLAYS) for path in absent)
 
 
-def _kustomization_directory(file: Path) -> Path | None:
-    """Return the nearest directory above `file` with a kustomization, or None, as for standard input."""
+def _nearest_kustomization(file: Path) -> Path | None:
+    """Return the kustomization in or nearest above the directory of `file`, or None, as for standard input."""
     folders = file.parents if file.is_file() else ()
-    return next((folder for folder in folders if any((folder / name).is_file() for name in KUSTOMIZATION_FILES)), None)
+    return next(filter(Path.is_file, (folder / name for folder in folders for name in KUSTOMIZATION_FILES)), None)
