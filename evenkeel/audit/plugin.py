@@ -92,7 +92,7 @@ def get_session(config: pytest.Config) -> AuditSession:
 
 
 @pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config, items: list[pytest.Item]) -> None:
     """Keep the controls selected by `--controls` and `--set`, and sort the tests into execution order.
 
     Raises:
@@ -101,11 +101,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if control := get_control(getattr(item, "function", None)):
             item.stash[CONTROL_KEY] = control
-    session = get_session(config)
+    audit = get_session(config)
     collected_ids = {control.id for control in map(_item_control, items) if control is not None}
-    session.check_waivers(collected_ids)
-    expression = session.option("controls")
-    standard_only = session.option("set") == "standard"
+    if not session.testsfailed:  # a waived control may be in a file that could not be collected, which fails the run
+        audit.check_waivers(collected_ids)
+    expression = audit.option("controls")
+    standard_only = audit.option("set") == "standard"
     matches = _parse_selection(expression, collected_ids) if expression else None
 
     def is_selected(item: pytest.Item) -> bool:
@@ -121,7 +122,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         config.hook.pytest_deselected(items=[item for item in items if item not in selected])
     items[:] = sorted(selected, key=_execution_order)
     if any(_item_control(item) is not None for item in items) and not config.getoption("collectonly"):
-        session.check_source()
+        audit.check_source()
 
 
 def _item_control(item: pytest.Item) -> Control | None:

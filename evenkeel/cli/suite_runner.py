@@ -16,6 +16,7 @@ import pytest
 from evenkeel.audit import suites
 from evenkeel.audit.session import ENVIRONMENT_KEY
 from evenkeel.chaos import interrupt
+from evenkeel.cli.custom_suites import CustomSuitesCheck
 from evenkeel.cli.output import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.installation import content
 from evenkeel.report import recorder
@@ -103,6 +104,7 @@ def audit(
         *options,
         *([f"--run-dir={run_dir}"] if run_dir is not None else []),
     ]
+    plugins = [*plugins, CustomSuitesCheck(custom_suites)]
     stdout = io.StringIO()
     stderr = io.StringIO()
     with redirect_stdout(stdout), redirect_stderr(stderr), warnings.catch_warnings(action="ignore"):

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from evenkeel.result.base_comparison import Difference, Direction, SourceLine
 from evenkeel.result.matrix import MATRIX_CONTROL
-from evenkeel.result.model import Control, Finding, Run, Verdict
+from evenkeel.result.model import TESTS_LAYER, Control, Finding, Run, Verdict
 
 
 def counted_findings(run: Run | None) -> Iterator[tuple[Control, Finding]]:
@@ -22,7 +22,8 @@ def finding_differences(old_run: Run | None, new_run: Run) -> Iterator[Differenc
     known = Counter(_key(control, finding) for control, finding in counted_findings(old_run))
     for control, finding in counted_findings(new_run):
         known[_key(control, finding)] -= 1
-        if known[_key(control, finding)] < 0:
+        # A test that fails in the base too still fails the check: what it should find goes unnoticed.
+        if known[_key(control, finding)] < 0 or control.layer == TESTS_LAYER:
             yield _difference(control, finding, Direction.WORSE)
     remaining = {_key(control, finding) for control in new_run.controls for finding in control.findings}
     evaluated = {control.id for control in new_run.controls if control.verdict is not Verdict.UNKNOWN}

@@ -20,7 +20,7 @@ import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
 from evenkeel.confidentiality import private_files, redact
-from evenkeel.report import allure, timeline, wording
+from evenkeel.report import allure, failed_tests, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
 from evenkeel.result.model import Control, Experiment, Load
 
@@ -36,6 +36,7 @@ class AllureResults:
         self._recorder = recorder
         self._directory = Path(config.getoption("allure_report_dir")).absolute()
         self._item: pytest.Item | None = None
+        self._uncollected = list(recorder.failures.values())  # no test has run yet
 
     def register(self) -> None:
         """Register the hooks for the rest of the pytest session."""
@@ -55,9 +56,10 @@ class AllureResults:
         return (yield)
 
     def pytest_sessionfinish(self) -> None:
-        """Write the description of the environment and the categories."""
+        """Write the environment, the categories, and the collection errors, which allure-pytest leaves out."""
         self._recorder.assemble()
-        for name, content in allure.metadata_files(self._recorder.run).items():
+        uncollected = msgspec.structs.replace(self._recorder.run, controls=self._uncollected, experiments=[])
+        for name, content in allure.render(uncollected).items():
             private_files.write(self._directory / name, content)
 
     @allure_commons.hookimpl(tryfirst=True)  # type: ignore[untyped-decorator]
@@ -67,7 +69,7 @@ class AllureResults:
             return
         self._recorder.assemble()
         _redact_failure(result)
-        if control := self._recorder.controls.get(self._item.nodeid):
+        if control := self._recorder.controls.get(failed_tests.name_of(self._item)):
             self._describe_control(result, control, self._item)
         for name, value in self._item.user_properties:
             if name in MEASUREMENT_PROPERTIES:
@@ -91,8 +93,8 @@ class AllureResults:
         result.labels = [*described.labels, *(label for label in result.labels if label.name not in replaced)]
         result.labels.append(Label("subSuite", control.layer))
         result.links += self._source_links(control, item)
-        # A control that passed stays broken if one of its fixtures then failed to clean up.
-        if described.status != Status.PASSED or result.status == Status.PASSED:
+        # A control stays broken, whatever its verdict, if it raised an error or one of its fixtures did.
+        if failed_tests.name_of(item) not in self._recorder.failures or described.status == Status.FAILED:
             result.status = described.status
             result.statusDetails = described.statusDetails
 

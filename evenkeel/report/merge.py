@@ -45,6 +45,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         finished=None if None in finish_times else max(filter(None, finish_times)),
         strict=any(part.strict for part in parts),
         controls=_merge_controls(control for part in parts for control in part.controls),
+        passed_tests=list(dict.fromkeys(name for part in parts for name in part.passed_tests)),
         experiments=experiments,
         loads=[result for part in parts for result in part.loads],
         matrix=_merge_matrices([part.matrix for part in parts if part.matrix is not None], experiments),

@@ -11,22 +11,26 @@ The run's header is read from `config.evenkeel_header`, a dict with `cluster`, `
 failure matrix is read from `config.evenkeel_matrix`, and the coverage from `config.evenkeel_coverage`.
 
 Every selected control is in run.json from the start, as `unknown`, so that a killed run shows what it did not evaluate.
+A pytest failure that no verdict accounts for is recorded as a failed control of its own (see `failed_tests`).
 """
 
 from __future__ import annotations
 
 import time
+from collections.abc import Generator
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import msgspec
 import pytest
 
+from evenkeel.audit.suites import SUITES_DIR
 from evenkeel.installation.version import own_version
-from evenkeel.report import changes, origin, runs
+from evenkeel.report import changes, failed_tests, origin, runs
 from evenkeel.result.model import (
     NOT_REACHED,
+    TESTS_LAYER,
     Cluster,
     Control,
     Experiment,
@@ -40,6 +44,7 @@ from evenkeel.result.model import (
     add_seconds,
     timestamp,
 )
+from evenkeel.wording import relative_path
 
 CONTROL_PROPERTY = "evenkeel.control"
 MEASUREMENT_PROPERTIES: dict[str, type[Experiment] | type[Load]] = {
@@ -51,6 +56,15 @@ ORIGIN_KEY = pytest.StashKey[Origin]()
 """Where a caller puts the provenance if it is known, because determining it reads the whole repository."""
 SOURCES_KEY = pytest.StashKey[dict[str, object]]()
 """Where a caller that has rendered a repository puts the fields of `Cluster` that describe the sources."""
+
+_UNFINISHED = Control(
+    id="pytest",
+    title="The run comes to its end",
+    layer=TESTS_LAYER,
+    verdict=Verdict.UNKNOWN,
+    reason="the run was interrupted",
+)
+"""Shows an interruption that left no control unevaluated, in the formats that list nothing but results."""
 
 T = TypeVar("T", bound=msgspec.Struct)
 
@@ -65,7 +79,9 @@ def pytest_sessionstart(session: pytest.Session) -> None:
     config = session.config
     if config.getoption("collectonly", default=False):
         return
-    directory = config.getoption("evenkeel_run_dir", default=None)
+    config.option.continue_on_collection_errors = True  # they fail the run, and the other controls are still evaluated
+    is_xdist_worker = hasattr(config, "workerinput")  # it sees only a part of the run
+    directory = None if is_xdist_worker else config.getoption("evenkeel_run_dir", default=None)
     try:
         config.pluginmanager.register(Recorder(config, Path(directory) if directory else None), PLUGIN_NAME)
     except OSError as error:
@@ -80,6 +96,28 @@ def get_recorder(config: pytest.Config) -> Recorder | None:
     return recorder if isinstance(recorder, Recorder) else None
 
 
+def _annotate(
+    report: pytest.TestReport | pytest.CollectReport,
+    node: pytest.Item | pytest.Collector,
+    call: pytest.CallInfo[Any] | None,
+) -> None:
+    """Attach what only the process that runs a test knows. These are plain values, which pytest-xdist can send."""
+    test: dict[str, Any] = {
+        "name": failed_tests.name_of(node),
+        "file": relative_path(str(node.path)),
+        "built_in": node.path.is_relative_to(SUITES_DIR),
+    }
+    if report.failed and call is not None and call.excinfo is not None:
+        test["cause"], test["line"] = failed_tests.describe_error(call.excinfo.value, node.path)
+        test["deliberate"] = isinstance(call.excinfo.value, pytest.fail.Exception)
+    report.__dict__["evenkeel_test"] = test
+
+
+def _described_test(report: pytest.TestReport | pytest.CollectReport) -> dict[str, Any]:
+    """Return what `_annotate` attached. The report of a crashed pytest-xdist worker has only a node id."""
+    return getattr(report, "evenkeel_test", None) or {"name": report.nodeid, "file": report.fspath}
+
+
 class Recorder:
     """A pytest plugin that collects the results of one run and writes them to its directory, if it has one."""
 
@@ -87,7 +125,10 @@ class Recorder:
         self.config = config
         self.started_monotonic = time.monotonic()
         self.directory = None if directory is None else directory.absolute()
-        self.controls: dict[str, Control] = {}  # by test id; a placeholder until it is evaluated
+        self.controls: dict[str, Control] = {}  # by the test's name; a placeholder until it is evaluated
+        self.failures: dict[str, Control] = {}  # by the test's name
+        self.passed_tests: list[str] = []
+        self.interrupted = False
         self.measurements: dict[tuple[str, ...], Experiment | Load] = {}  # each once, even if tests share it
         self.page: Path | None = None
         self.errors: list[str] = []  # errors in recording or rendering
@@ -119,19 +160,70 @@ class Recorder:
         for item in session.items:
             if declared := getattr(getattr(item, "function", None), "evenkeel_control", None):
                 planned = {**declared.as_dict(), "verdict": Verdict.UNKNOWN, "reason": NOT_REACHED}
-                self.controls[item.nodeid] = msgspec.convert(planned, Control)
+                self.controls[failed_tests.name_of(item)] = msgspec.convert(planned, Control)
         self._save()
         if self.directory is not None:
             runs.update_latest_link(self.directory)
 
+    @pytest.hookimpl(wrapper=True)
+    def pytest_make_collect_report(
+        self, collector: pytest.Collector
+    ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+        """Add the collector's name and error to its report."""
+        report = yield
+        if report.failed:
+            _annotate(report, collector, getattr(report, "call", None))
+        return report
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Add the test's name and error to its report."""
+        report = yield
+        _annotate(report, item, call)
+        return report
+
+    def pytest_collectreport(self, report: pytest.CollectReport) -> None:
+        """Record a file or directory that could not be collected."""
+        if report.failed:
+            self._add_failure(report)
+
+    def pytest_keyboard_interrupt(self) -> None:
+        """Note the interruption, because `pytest.exit` can end a run early with any exit code."""
+        self.interrupted = True
+
+    def _add_failure(self, report: pytest.TestReport | pytest.CollectReport) -> None:
+        test = _described_test(report)
+        cause = test.get("cause") or report.longreprtext.strip().rpartition("\n")[2]
+        failure = failed_tests.failed_control(test["name"], report.when or "", cause, test["file"], test.get("line"))
+        self.failures.setdefault(failure.id, failure)
+
+    def _fails_by_verdict(self, report: pytest.TestReport) -> bool:
+        """Return whether the test failed only to pass on the verdict of its control."""
+        verdicts = [
+            cast(Any, value).get("verdict") for name, value in report.user_properties if name == CONTROL_PROPERTY
+        ]
+        if report.when == "teardown" or not verdicts:
+            return False
+        by_strictness = (
+            self.run.strict and verdicts[-1] == Verdict.UNKNOWN and _described_test(report).get("deliberate")
+        )
+        return bool(verdicts[-1] == Verdict.FAIL or by_strictness)
+
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Record the results of a finished test."""
+        """Record a failure in any phase of a test, and the results of a finished test."""
+        test = _described_test(report)
+        if report.failed and not self._fails_by_verdict(report):
+            self._add_failure(report)
+        elif report.passed and report.when == "call" and not test.get("built_in"):
+            self.passed_tests.append(test["name"])
         if report.when != "teardown":
             return
         for name, value in report.user_properties:
             if name == CONTROL_PROPERTY:
-                self.controls[report.nodeid] = self._convert_result(value, Control)
-        control = self.controls.get(report.nodeid)
+                self.controls[test["name"]] = self._convert_result(value, Control)
+        control = self.controls.get(test["name"])
         waived = control is not None and control.verdict is Verdict.WAIVED
         for name, value in report.user_properties:
             if name in MEASUREMENT_PROPERTIES:
@@ -148,8 +240,15 @@ class Recorder:
             self._discard()
             return
         has_unevaluated = any(control.reason == NOT_REACHED for control in self.controls.values())
-        aborted = session.exitstatus in (pytest.ExitCode.INTERRUPTED, pytest.ExitCode.INTERNAL_ERROR)
+        aborted = self.interrupted or session.exitstatus in (
+            pytest.ExitCode.INTERRUPTED,
+            pytest.ExitCode.INTERNAL_ERROR,
+        )
         self.run.state = State.INTERRUPTED if has_unevaluated or aborted else State.FINISHED
+        if aborted and not has_unevaluated:
+            self.controls[_UNFINISHED.id] = _UNFINISHED
+        if self.run.state is State.INTERRUPTED and session.exitstatus == pytest.ExitCode.OK:
+            session.exitstatus = pytest.ExitCode.INTERRUPTED
         self.run.finished = add_seconds(self.run.started, time.monotonic() - self.started_monotonic)
         exit_code = int(session.exitstatus)
         self.assemble(exit_code)
@@ -232,7 +331,8 @@ class Recorder:
 
     def assemble(self, exit_code: int | None = None) -> None:
         """Update `run` with the results collected so far."""
-        self.run.controls = list(self.controls.values())
+        self.run.controls = [*self.controls.values(), *self.failures.values()]
+        self.run.passed_tests = [name for name in self.passed_tests if name not in self.failures]
         self.run.experiments = self.experiments
         self.run.loads = [result for result in self.measurements.values() if isinstance(result, Load)]
         self.run.matrix = getattr(self.config, "evenkeel_matrix", None)

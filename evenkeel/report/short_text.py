@@ -23,7 +23,7 @@ from evenkeel.report import (
 from evenkeel.report.environments import Failure, rows_of
 from evenkeel.report.fixes import merge_fixes, rank_fixes
 from evenkeel.report.text import BufferedConsole
-from evenkeel.result.model import Run, Verdict
+from evenkeel.result.model import TESTS_LAYER, Run, State, Verdict
 from evenkeel.wording import join_truncated, one_line
 
 MAX_LINES = 100
@@ -170,7 +170,7 @@ class _Summary:
 
     def _print_controls(self, console: BufferedConsole, limits: _Limits) -> None:
         entries = [
-            (failure.control.id, line) if position == 0 else ("", line)
+            (wording.short_id(failure.control), line) if position == 0 else ("", line)
             for number, failure in enumerate(self.failures[: limits.controls])
             for position, line in enumerate(self._failure_lines(failure, detailed=number < limits.detailed_controls))
         ]
@@ -185,7 +185,7 @@ class _Summary:
         scope = f" in {environments.list_names(failure.runs, 1)}" if self.several else ""
         extent = f"{wording.count(len(failure.findings), 'finding')}{scope}" if failure.findings else scope.lstrip()
         lines = [f"{failure.control.title} ({extent})" if extent else failure.control.title]
-        if detailed:
+        if detailed or failure.control.layer == TESTS_LAYER:  # only the finding names a test
             lines += [*wording.finding_lines(failure.findings[:1], 1), f"→ {failure.control.remedy}"]
         return [shorten(wording.strip_backticks(line), MAX_ENTRY_LENGTH, placeholder=" …") for line in lines]
 
@@ -202,6 +202,9 @@ def verdict_line(runs: Sequence[Run]) -> Text:
     sentence = wording.headline(counted[0])
     if len(counted) > 1:
         sentence = f"In {environments.list_names(run for run in counted if run.summary.verdict is worst)}."
+    if worst is not Verdict.FAIL and any(run.state is not State.FINISHED for run in runs):
+        worst = Verdict.UNKNOWN  # also if that environment is not counted, because later ones were not audited
+        sentence = next(wording.headline(run) for run in runs if run.state is not State.FINISHED)
     failed = [run for run in runs if not run.cluster.counted and run.summary.verdict is Verdict.FAIL]
     if failed and worst is not Verdict.FAIL:
         sentence += f" Failed, but not counted: {environments.list_names(failed)}."

@@ -238,7 +238,9 @@ def _findings_table(controls: Sequence[tuple[Control, Sequence[Finding]]], max_f
     for control, findings in controls:
         title = Text.assemble(_plain(control.title), (f"  {one_line(control.severity)}", "dim"))
         lines.add_row(
-            Text(verdict_label(control.verdict), STYLES[control.verdict]), Text(one_line(control.id), "bold"), title
+            Text(verdict_label(control.verdict), STYLES[control.verdict]),
+            Text(one_line(wording.short_id(control)), "bold"),
+            title,
         )
         for line in filter(None, (control.reason, *wording.finding_lines(findings, max_findings))):
             lines.add_row("", "", _plain(line))

@@ -12,6 +12,7 @@ from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.loads import LoadMetric
 from evenkeel.result.model import (
     NOT_REACHED,
+    TESTS_LAYER,
     Control,
     Experiment,
     Finding,
@@ -25,6 +26,7 @@ from evenkeel.result.model import (
 )
 from evenkeel.result.probe_summary import bare_reason
 from evenkeel.wording import INLINE_CODE as INLINE_CODE
+from evenkeel.wording import join_truncated
 from evenkeel.wording import one_line as one_line
 from evenkeel.wording import printable as printable
 from evenkeel.wording import strip_backticks as strip_backticks
@@ -36,6 +38,7 @@ LAYERS = {
     "lifecycle": "Application lifecycle",
     "recovery": "Recovery",
     "elasticity": "Elasticity",
+    TESTS_LAYER: "pytest",
 }
 SEVERITIES = ("critical", "high", "medium", "low", "info")
 VERDICTS = (Verdict.FAIL, Verdict.UNKNOWN, Verdict.WAIVED, Verdict.ADVICE, Verdict.PASS, Verdict.NOT_APPLICABLE)
@@ -183,6 +186,11 @@ def advice_summary(controls: Iterable[Control]) -> str:
     return f"{count(findings, 'finding')} of {count(len(advice_by_control), 'control')} that no scenario depends on"
 
 
+def short_id(control: Control) -> str:
+    """Return the control's id for a narrow column. The name of a failed test is too long, and is in its finding."""
+    return "pytest" if control.layer == TESTS_LAYER else control.id
+
+
 def layer_title(name: str) -> str:
     """Return the display name of a layer."""
     return LAYERS.get(name, name or "Other")
@@ -206,7 +214,9 @@ def headline(run: Run) -> str:
     """Summarize the run in one sentence."""
     controls = run.summary.controls
     experiments = run.summary.experiments
-    failed = counts({"control": controls.fail, "fault": experiments.fail})
+    tests = [c.id for c in run.controls if c.layer == TESTS_LAYER and c.verdict is Verdict.FAIL]
+    failed = counts({"control": controls.fail - len(tests), "fault": experiments.fail, "test": len(tests)})
+    failed += f" ({printable(join_truncated(tests, 3))})" if tests else ""
     unknown = counts({"control": controls.unknown, "fault": experiments.unknown})
     if run.state is not State.FINISHED:
         ended = "was interrupted" if run.state is State.INTERRUPTED else "has not ended, or was killed"

@@ -36,6 +36,8 @@ NEEDS_CLUSTER = "needs access beyond one namespace"
 """The suffix of the reason for an `unknown` verdict that is caused by confining the run to a namespace."""
 NOT_REACHED = "not evaluated: the run ended before this control"
 """The reason of every control until it has been evaluated."""
+TESTS_LAYER = "tests"
+"""The layer of a control that stands for a failed pytest test. Its id is the name of the test."""
 
 BUCKET_S = 0.25
 EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
@@ -151,7 +153,10 @@ class Control(Struct, kw_only=True, frozen=True):
     title: Annotated[str, Meta(description="the requirement")]
     layer: Annotated[
         str,
-        Meta(description="system, application, access, lifecycle, recovery or elasticity"),
+        Meta(
+            description="system, application, access, lifecycle, recovery or elasticity; `tests`: the entry is a "
+            "pytest test that failed or a file that could not be collected, and `id` is its name"
+        ),
     ] = ""
     severity: Annotated[str, Meta(examples=["critical", "high", "medium", "low"])] = ""
     verdict: Verdict
@@ -492,6 +497,7 @@ class Run(Struct, kw_only=True):
     timings: Annotated[str, Meta(description="the cluster's timings: default or fast")] = ""
     strict: Annotated[bool, Meta(description="whether an `unknown` control fails the run")] = False
     controls: list[Control] = []
+    passed_tests: Annotated[list[str], Meta(description="the names of the user's own pytest tests that passed")] = []
     experiments: list[Experiment] = []
     loads: list[Load] = []
     matrix: Annotated[Matrix | None, Meta(description="the failure matrix; null: nothing was read")] = None

@@ -1,0 +1,50 @@
+"""Refuses a `--suites` directory whose controls would silently not run."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from evenkeel.audit.control import get_control
+
+_CONTROL_DECORATOR = re.compile(rb"^\s*@(\w+\.)*control\(", re.MULTILINE)
+
+
+@dataclass(eq=False)
+class CustomSuitesCheck:
+    """A pytest plugin that compares what was collected with the contents of the directories."""
+
+    folders: Sequence[Path]
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collection_modifyitems(self, session: pytest.Session, items: list[pytest.Item]) -> None:
+        """Check the collected tests, before any are deselected.
+
+        Raises:
+            pytest.UsageError: A directory has no tests, or has controls in a file that pytest does not collect.
+        """
+        if session.testsfailed:
+            return  # the run fails, and names the file that could not be collected
+        controls = filter(None, (get_control(getattr(item, "function", None)) for item in items))
+        collected = {item.path.resolve() for item in items}
+        collected |= {Path(control.function.__code__.co_filename).resolve() for control in controls}
+        for folder in self.folders:
+            for file in sorted(folder.rglob("*.py")):
+                hidden = any(part.startswith(".") for part in file.relative_to(folder).parts)
+                if not hidden and file.resolve() not in collected and _defines_controls(file):
+                    raise pytest.UsageError(
+                        f"--suites {folder}: pytest does not collect the controls in {file}; "
+                        "name the file test_*.py, and define them at its top level"
+                    )
+            if not any(file.is_relative_to(folder.resolve()) for file in collected):
+                raise pytest.UsageError(
+                    f"--suites {folder}: it has no controls or other tests; put them in files named test_*.py"
+                )
+
+
+def _defines_controls(file: Path) -> bool:
+    return file.is_file() and _CONTROL_DECORATOR.search(file.read_bytes()) is not None

@@ -1,0 +1,63 @@
+"""Turns a pytest test that failed, or a file that pytest could not collect, into a failed control of the run.
+
+Every report format shows controls, so none of them can be green over such a failure, or leave out its name.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from textwrap import shorten
+from traceback import extract_tb
+
+import pytest
+
+from evenkeel.audit.suites import SUITES_DIR
+from evenkeel.confidentiality import redact
+from evenkeel.result.model import TESTS_LAYER, Control, Finding, Verdict
+from evenkeel.wording import relative_path
+
+MAX_MESSAGE_LENGTH = 300  # characters
+_FAILURE_BY_PHASE = {
+    "collect": "could not be collected",
+    "setup": "failed in its setup",
+    "teardown": "failed in its teardown",
+}
+
+
+def name_of(node: pytest.Item | pytest.Collector) -> str:
+    """Return the name that selects `node` on pytest's command line.
+
+    Unlike a node id, it tells apart two files of the same name in directories outside pytest's root directory.
+    """
+    if node.path.is_relative_to(SUITES_DIR):
+        return node.nodeid
+    _, separator, within_file = node.nodeid.partition("::")
+    return f"{relative_path(str(node.path))}{separator}{within_file}"
+
+
+def describe_error(error: BaseException, file: Path) -> tuple[str, int | None]:
+    """Return a one-line description of `error`, and the line of `file` at which it was raised, if it was."""
+    if isinstance(error, pytest.Collector.CollectError) and error.__cause__ is not None:
+        error = error.__cause__
+    frames = [frame for frame in extract_tb(error.__traceback__) if Path(frame.filename) == file]
+    line = frames[-1].lineno if frames else None
+    if isinstance(error, SyntaxError) and error.filename == str(file):
+        line = error.lineno
+    # Further lines show the values that an assertion compared, which may come from the cluster.
+    text = str(error).strip().partition("\n")[0] or (frames[-1].line if frames else "")
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__, line
+
+
+def failed_control(name: str, phase: str, cause: str, file: str = "", line: int | None = None) -> Control:
+    """Return the control for the test or file `name`, which failed in pytest's `phase`."""
+    what = _FAILURE_BY_PHASE.get(phase, "failed")
+    message = shorten(f"{what}: {redact.text(cause)}", MAX_MESSAGE_LENGTH, placeholder=" …")
+    return Control(
+        id=name,
+        title="pytest can collect the tests" if phase == "collect" else "The pytest test passes",
+        layer=TESTS_LAYER,
+        severity="high",
+        verdict=Verdict.FAIL,
+        findings=[Finding(object=name, message=message, file=file or None, line=line)],
+        remedy="Fix the test, or what it checks. `pytest --evenkeel` prints its traceback.",
+    )
