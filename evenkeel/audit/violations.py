@@ -81,6 +81,18 @@ class MatrixAudit:
         waived = any(self._has_waiver(control, violation) for control in violation.cause.controls)
         return Verdict.WAIVED if waived else None
 
+    def starvation(self, violation: Violation) -> str:
+        """Return how the machine was starved, if only experiments without a verdict for that reason show this cause."""
+        reason = ""
+        for _, cell in violation.cells:
+            if cell is None or cell.measured is None or cell.estimate.exceeds_limit:
+                return ""
+            experiment = self.experiments[cell.measured.experiment]
+            reason = experiment.starvation
+            if not reason or experiment.verdict is not Verdict.UNKNOWN:
+                return ""
+        return reason
+
     def with_waivers(self) -> Matrix:
         """Return the matrix with `waived` set on the cells and rows whose cause a waiver covers."""
         waived = {

@@ -16,8 +16,14 @@ from evenkeel.proving.comparison import CellOutcome
 from evenkeel.report.plan import describe_weakness
 from evenkeel.result import model
 from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
-from evenkeel.result.matrix import Cell, Matrix
-from evenkeel.result.measurement import is_node_or_zone, is_worst_case, measured_cell, worst_measurement
+from evenkeel.result.matrix import Cell, Matrix, Row
+from evenkeel.result.measurement import (
+    at_least_as_measured,
+    is_node_or_zone,
+    is_worst_case,
+    measured_cell,
+    worst_measurement,
+)
 from evenkeel.result.plan import Omission, Subject, Tested, Untested, Weakness
 from evenkeel.result.probe_summary import bare_reason
 
@@ -39,12 +45,13 @@ class Findings:
         return [subject for subject in subjects if subject not in self.tested and subject not in self.unmeasured]
 
     def with_measurements(self, estimates: Matrix) -> Matrix:
-        """Return the matrix in which each tested cell is as it was at its worst fault."""
-        rows = [
-            replace(row, cells=[self._measured_cells.get(Subject(row.name, cell.scenario), cell) for cell in row.cells])
-            for row in estimates.rows
-        ]
+        """Return the matrix in which each tested cell is as it was at its worst fault, and none is better."""
+        rows = [replace(row, cells=[self._final_cell(row, cell) for cell in row.cells]) for row in estimates.rows]
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
+
+    def _final_cell(self, row: Row, estimate: Cell) -> Cell:
+        cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
+        return at_least_as_measured(row, cell, self.experiments)
 
     def add_cells(self, application: Application, fault: PlannedFault, result: Result) -> None:
         """Add the result of a fault of the failure matrix. `application` is from right before it."""

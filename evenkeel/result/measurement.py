@@ -26,6 +26,11 @@ MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
 TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
 _OWN_SCENARIOS = (Scenario.POD, Scenario.ROLLOUT)
 """The scenarios that happen to a service's own pods. Their faults can confirm only what they hit."""
+_RELATED_FAULTS = {
+    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
+    Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
+}
+"""Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""
 _MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
 """The variants that are less than their scenario: a graceful deletion, and rollouts that replace no pod."""
 
@@ -75,17 +80,46 @@ def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, cu
     A fault hits one target, whereas a cell is the worst case over all targets. The estimate therefore stays if it is
     worse for another node or zone, or if the experiment may have missed the worst case. Set `current` if the estimate
     was made right before the last experiment; otherwise earlier faults may have moved pods since.
+
+    A measurement that is worse than the estimate always replaces it, whatever doubts there are about the experiment.
     """
     estimate = cell.estimate
     measurement = worst_measurement(row, estimate, experiments)
     if measurement is None:
         return estimate
-    index = measurement.experiment_number - 1
-    if experiments[index].starvation and experiments[index].verdict is Verdict.UNKNOWN:
-        return estimate
-    pods_moved = not current and any(experiment.injected for experiment in experiments[:index])
-    if _could_hide_worse_case(estimate, measurement, pods_moved=pods_moved):
-        return estimate
+    if not _shows_more_harm(measurement, estimate):
+        *earlier, experiment = experiments[: measurement.experiment_number]
+        pods_moved = not current and any(each.injected for each in earlier)
+        starved = experiment.starvation and experiment.verdict is Verdict.UNKNOWN
+        if starved or _could_hide_worse_case(estimate, measurement, pods_moved=pods_moved):
+            return estimate
+    return _replaced(estimate, measurement)
+
+
+def at_least_as_measured(row: Row, cell: Cell, experiments: Sequence[Experiment]) -> Cell:
+    """Return `cell`, or the worst measurement in its place if that is worse."""
+    measurement = worst_measurement(row, cell, experiments)
+    if measurement is None or not _shows_more_harm(measurement, cell):
+        return cell
+    return _replaced(cell.estimate, measurement)
+
+
+def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
+    """Return whether the measurement is worse than the cell: by its limit, its state, or the requests that failed."""
+    measured = measurement.impact
+    if measured.effect is Effect.OK:
+        return False
+    if cell.effect is Effect.UNKNOWN or cell.blocked:  # these may be worse than any measurement within the limit
+        return measurement.over_limit
+    if cell.exceeds_limit != measurement.over_limit:
+        return measurement.over_limit
+    claimed = estimated_impact(cell)
+    if claimed.effect is Effect.OK or measured.severity > claimed.severity:
+        return True
+    return measured.seconds * measured.share > claimed.seconds * claimed.share
+
+
+def _replaced(estimate: Cell, measurement: Measurement) -> Cell:
     impact = measurement.impact
     is_ok = impact.effect is Effect.OK
     explained = not is_ok and measurement.estimate.effect is not Effect.OK
@@ -104,7 +138,10 @@ def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, cu
         chain=estimate.chain if explained else [],
         waived=estimate.waived and measurement.over_limit,
         measured=Measured(
-            experiment=index, over_limit=measurement.over_limit, cut_short=impact.cut_short, estimate=estimate
+            experiment=measurement.experiment_number - 1,
+            over_limit=measurement.over_limit,
+            cut_short=impact.cut_short,
+            estimate=estimate,
         ),
     )
 
@@ -181,7 +218,8 @@ def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -
 
 
 def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measurement | None:
-    targets = [target for target in experiment.targets if _measures_cell(experiment, target, row, cell)]
+    direct = [target for target in experiment.targets if _measures_cell(experiment, target, row, cell)]
+    targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
     if not targets:
         return None
     worst = _worst_impact(targets, experiment)
@@ -195,6 +233,8 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
         return None
     functional = any(target.functional or target.kind != "app" for target in targets)
     doubt = _missed_case_reason(row, estimate, experiment, hit, functional=functional)
+    if not direct:
+        doubt = doubt or "the fault is only one case of this scenario"
     agreement, reason = _compare(estimate, worst, experiment, gap, doubt or _too_rare_reason(estimate, targets))
     return Measurement(
         impact=worst,
@@ -235,6 +275,17 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
         return row.shared or (target.application or experiment.application) in row.workloads
     hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and target.kind != row.probed_as
     return hit_leader and target.application in row.workloads
+
+
+def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
+    """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit."""
+    faults = (cell.fault, *_RELATED_FAULTS.get(cell.scenario, ()))
+    if not experiment.fault or experiment.fault not in faults or target.kind != row.probed_as:
+        return False
+    if row.shares_workload and target.service != row.name:
+        return False
+    probed_row = row.shared or (target.application or experiment.application) in row.workloads
+    return probed_row and _worst_impact([target], experiment).effect is not Effect.OK
 
 
 def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:

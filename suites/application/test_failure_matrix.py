@@ -44,7 +44,9 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
     reported = set()
     for violation in sorted(matrix_audit.violations, key=_certain_outages, reverse=True):
         verdict = matrix_audit.other_verdict(violation)
-        if verdict is None and _change(violation.cause) not in reported:
+        if verdict is None and (starvation := matrix_audit.starvation(violation)):
+            expect.uncertain(violation.cause.object, f"{starvation}; {_describe(violation)}")
+        elif verdict is None and _change(violation.cause) not in reported:
             reported.add(_change(violation.cause))
             expect(matrix_audit.subject(violation.cause.object), False, _describe(violation))
         elif verdict is Verdict.WAIVED:

@@ -139,6 +139,13 @@ def test_measurement_decides_instead_of_the_estimate() -> None:
     assert audit(replace(CART, cells=[OK]), experiments=[experiment(target(60))])[0].verdict == "fail"
 
 
+def test_an_outage_on_a_starved_machine_is_in_the_matrix_but_has_no_verdict() -> None:
+    starved = [experiment(target(600), verdict=Verdict.UNKNOWN, starvation="the machine was starved")]
+    outcome, final = audit(replace(CART, cells=[OK]), experiments=starved)
+    assert (outcome.verdict, final.rows[0].cells[0].effect) == ("unknown", Effect.OUT)
+    assert audit(replace(CART, cells=[replace(OUT, fault="F-04")]), experiments=starved)[0].verdict == "fail"
+
+
 def test_measured_outage_is_waived_with_the_control_of_its_fault() -> None:
     outcome, final = audit(replace(CART, cells=[OK]), experiments=[experiment(target(60), verdict=Verdict.WAIVED)])
     assert (outcome.verdict, matrix.headline(final)) == ("pass", "1 cell over the limit is waived.")

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import product
+from typing import Any
+
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.proving.findings import Findings
 from evenkeel.report import changes, html, junit, markdown, matrix, text
 from evenkeel.result import model
 from evenkeel.result.matrix import Basis, Cell, Effect, Matrix, Row, Scenario, TargetImpact
@@ -103,7 +107,8 @@ def test_every_report_gives_an_outage_that_the_rollback_ended_as_a_lower_bound(r
         (OK, experiment(target(0)), "ok", Basis.MEASURED),
         (OK, experiment(target(60)), "OUT 60 s", Basis.MEASURED),
         (OK, experiment(target(60, cut_short=True)), "OUT ≥ 60 s", Basis.MEASURED),
-        (OK, experiment(target(60), verdict=Verdict.UNKNOWN, starvation="starved"), "ok", Basis.ESTIMATED),
+        (OK, experiment(target(60), verdict=Verdict.UNKNOWN, starvation="starved"), "OUT 60 s", Basis.MEASURED),
+        (LIMITED, experiment(target(3), verdict=Verdict.UNKNOWN, starvation="starved"), "OUT 6 min", Basis.ESTIMATED),
         (LIMITED, experiment(target(3)), "OUT 3 s", Basis.MEASURED),
         (LIMITED, experiment(target(0), target="Node b"), "OUT 6 min", Basis.ESTIMATED),
         (LIMITED, experiment(target(60, cut_short=True)), "OUT 6 min", Basis.ESTIMATED),
@@ -126,6 +131,38 @@ def test_a_measurement_replaces_the_estimate_unless_that_could_hide_a_worse_case
     measured = measured_cell(CART, cell, [result])
     assert (matrix.format_cell(measured), measured.basis) == (label, basis)
     assert measured.estimate == cell
+
+
+@pytest.mark.parametrize("allowed_s", [None, 0, 30])
+@pytest.mark.parametrize(
+    ("scenario", "own_fault", "fault"),
+    [
+        *((Scenario.POD, "F-01", fault) for fault in ("F-01", "F-02", "F-27")),
+        *((Scenario.NODE, "F-04", fault) for fault in ("F-04", "F-05", "F-46")),
+        (Scenario.ROLLOUT, "F-26", "F-26"),
+        (Scenario.DRAIN, "F-08", "F-08"),
+    ],
+)
+def test_no_cell_is_better_than_a_measurement_of_it(
+    scenario: Scenario, own_fault: str, fault: str, allowed_s: float | None
+) -> None:
+    ok = Cell(scenario=scenario, fault=own_fault, effect=Effect.OK, allowed_s=allowed_s)
+    cells = [ok, replace(ok, effect=Effect.OUT, seconds=2, possible=True), replace(ok, effect=Effect.PART, seconds=3)]
+    doubts: list[dict[str, Any]] = [
+        {},
+        {"verdict": Verdict.UNKNOWN, "starvation": "starved"},
+        {"stop_reason": "an alert fired"},
+        {"application": "Deployment shop/db", "hit": ["Deployment shop/db", "Service shop/db"]},  # cart is a caller
+        {"application": "Deployment shop/db", "hit": None},
+    ]
+    harmed = target(20, 1 / 2, application="Deployment shop/cart")
+    for cell, doubt in product(cells, doubts):
+        row = replace(CART, cells=[cell])
+        experiments = [experiment(target(0), fault=fault), experiment(harmed, fault=fault, **doubt)]
+        of_run = with_measurements(Matrix(rows=[row]), experiments)
+        of_prove = Findings(experiments=experiments).with_measurements(Matrix(rows=[row]))
+        for result in (of_run, of_prove):
+            assert matrix.format_cell(result.rows[0].cells[0]) == "½ fail 20 s", (cell, doubt)
 
 
 def test_a_node_that_earlier_faults_may_have_emptied_does_not_clear_its_estimate() -> None:
