@@ -1,6 +1,8 @@
 """Variants of the failure matrix's faults for a planned run: on a given node or zone, or on several workloads at once.
 
-They keep the ids, safeguards and limits of the faults that they derive from, and are not part of the catalogue.
+They keep the ids, safeguards and limits of the faults that they derive from, and are not part of the catalogue. A node
+or zone may be chosen for a dependency that runs there, so these have no `application_targets`: `evenkeel.proving`
+decides for each service whether it was hit.
 """
 
 from __future__ import annotations
@@ -40,6 +42,8 @@ def _node_victim(context: ExperimentContext, node: str) -> Victim:
 class PowerCutOf(NodePowerCut):
     """The given worker loses power."""
 
+    application_targets = ()
+
     def __init__(self, node: str) -> None:
         self._node = node
 
@@ -49,6 +53,8 @@ class PowerCutOf(NodePowerCut):
 
 class DrainOf(NodeDrain):
     """The given worker is drained."""
+
+    application_targets = ()
 
     def __init__(self, node: str) -> None:
         self._node = node
@@ -72,6 +78,8 @@ class ControlPlanePowerCutOf(ControlPlanePowerCut):
 
 class OutageOf(ZoneOutage):
     """The given zone loses power."""
+
+    application_targets = ()
 
     def __init__(self, zone: str) -> None:
         self._zone = zone

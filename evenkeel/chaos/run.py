@@ -24,6 +24,7 @@ from evenkeel.chaos.procedure import (
     teardown,
 )
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
+from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.profile import ProfileError
@@ -49,6 +50,41 @@ def run(experiment: Experiment, settings: Settings, fault: Fault, *, may_repeat:
         return first
     second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, affects_verdict=False))
     return second
+
+
+@contextmanager
+def injected(
+    experiment: Experiment, settings: Settings, fault: Fault, session: SafetySession
+) -> Iterator[ExperimentRun]:
+    """Keep a verified fault in place during the block, for a caller that holds the Lease and measures by itself.
+
+    The fault takes the steps of `run`, except those that probe and evaluate.
+
+    Raises:
+        NotStartedError: A preflight check failed, or there are stop conditions.
+        RefusedError: The victim must not be hit.
+        GuardError: The watchdog is gone, or has intervened.
+        ClusterError: There is no victim, or the injection or its verification failed.
+        RollbackError: The rollback failed.
+    """
+    experiment_run = preparation.open_run(experiment, settings, fault)
+    if stop_conditions.any_given(settings, experiment_run.profile):
+        raise preparation.NotStartedError(
+            "stop conditions can only be evaluated in an experiment; "
+            "remove them from the options and from `stop` in the profile"
+        )
+    preparation.check_fault(experiment_run)
+    experiment_run.session = session
+    try:
+        injection.prepare(experiment_run)
+        injection.inject(experiment_run)
+        injection.prove(experiment_run)
+        if not experiment_run.problems:
+            yield experiment_run
+    finally:
+        recovery.roll_back(experiment_run)
+    if experiment_run.problems:
+        raise ClusterError("; ".join(experiment_run.problems))
 
 
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Result, bool]:

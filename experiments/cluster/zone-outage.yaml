@@ -1,7 +1,7 @@
 title: A zone loses power
 description: >-
-  All its nodes fail at once, control-plane nodes and workers. The target `leader` is the zone of etcd's leader, and
-  the target `follower` is another one.
+  All its nodes fail at once, control-plane nodes and workers. The zone runs pods of the application. The target
+  `leader` prefers the zone of etcd's leader, and the target `follower` is another one.
 tags: [F-09]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

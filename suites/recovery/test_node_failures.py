@@ -89,9 +89,9 @@ def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
     source="F-09; S0-13, S1-4",
 )
 def test_zone_outage_is_survived(run: Run, expect: Expect) -> None:
-    """Every node of the etcd leader's zone loses power at once. Reads, writes and the application must work again
-    within the profile's recovery objectives for F-09, and leaders must be replaced in time. No acknowledged write may
-    be lost, there may never be two leaders at once, and as many replicas as before must become Ready in the remaining
-    zones.
+    """Every node of a zone with pods of the monitored application loses power at once: the etcd leader's zone if it
+    has any, or else the zone with most. Reads, writes and the application must work again within the profile's recovery
+    objectives for F-09, and leaders must be replaced in time. No acknowledged write may be lost, there may never be two
+    leaders at once, and as many replicas as before must become Ready in the remaining zones.
     """
     evaluate_application(run("zone-outage", target="leader"), expect)

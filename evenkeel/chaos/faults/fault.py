@@ -46,6 +46,8 @@ class Fault(ABC):
     id: ClassVar[str]
     title: ClassVar[str]  # the action, in lower case: "kill a pod"
     targets: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
+    application_targets: Collection[str] = ()
+    """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()

@@ -44,8 +44,13 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
         for namespace in fault.disruption.namespaces(victim)
         if not context.cluster.disposable and not any(fnmatchcase(namespace, glob) for glob in allowed)
     ]
-    if outside or fault.id in permitted.beyond:
+    if outside:
         return outside
+    if run.experiment.target in fault.application_targets and not _is_hit(context, victim):
+        advice = "the fault would not test it; spread its pods, or name another application with --app"
+        return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
+    if fault.id in permitted.beyond:
+        return []
     refused = fault.disruption.refusals(context, victim)
     if not fault.disruption.total_loss:  # a total loss has its own, stricter permission
         refused += consent.refusals(radius, run.settings, run.profile, disposable=context.cluster.disposable)
@@ -83,7 +88,8 @@ def prepare(run: ExperimentRun) -> None:
     ):
         run.control_baselines[control] = audit_detection.read_baseline(run.context.cluster, run.profile, control)
     run.read_cpu_usage()
-    baseline.reestablish_if_broken(run)
+    if run.prober is not None:
+        baseline.reestablish_if_broken(run)
     _audit(run, Stage.BEFORE_INJECTION, victim.name, audit_detection.BEFORE_FAULT)
     if fault.requirements.capabilities or victim.kind == "Node":
         run.victim_nodes = VictimNodes(
@@ -98,16 +104,21 @@ def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] |
         return None
     hit = []
     for app in context.applications:
-        if victim.kind in ROLLOUT_KINDS:
-            is_hit = app.kind in ROLLOUT_KINDS and app.namespace == victim.namespace and app.name in victim.names
-        else:
-            pods = [pod for pod in context.about(app).app_pods() if pod.ready]
-            is_hit = any(
-                pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes for pod in pods
-            )
-        if is_hit:
+        if _is_hit(context.about(app), victim):
             hit += [str(app), f"Service {app.namespace}/{app.service}"] if app.service else [str(app)]
     return hit
+
+
+def _is_hit(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
+    app = context.applications[0]
+    if victim.kind in ROLLOUT_KINDS:
+        return app.kind in ROLLOUT_KINDS and app.namespace == victim.namespace and app.name in victim.names
+    return any(
+        pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes
+        for pod in context.app_pods()
+        if pod.ready
+    )
 
 
 def inject(run: ExperimentRun) -> None:

@@ -119,10 +119,28 @@ def check_settings(settings: Settings) -> None:
 
 
 def check(run: ExperimentRun) -> None:
-    """Run the preflight checks, which change nothing.
+    """Run the preflight checks of the fault and of its measurement, which change nothing.
 
     Raises:
         NotStartedError: The experiment must not start, or does not apply to this cluster.
+    """
+    check_fault(run)
+    try:
+        if refusals := _define_probes(run):
+            raise preflight.RefusedError(refusals)
+        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
+        traffic_preflight.check(run.settings)
+    except RestError as error:
+        raise _request_failed(run, error) from error
+    except (user_probes.ProbeError, preflight.RefusedError, ValueError) as error:
+        raise NotStartedError(str(error)) from error
+
+
+def check_fault(run: ExperimentRun) -> None:
+    """Check the consent, capabilities and permissions that the fault needs, and the health of the cluster.
+
+    Raises:
+        NotStartedError: The fault must not be injected, or does not apply to this cluster.
     """
     context = run.context
     cluster = context.cluster
@@ -144,23 +162,18 @@ def check(run: ExperimentRun) -> None:
                 run.not_applicable = fault.requirements.why_not_applicable(context)
             if not run.not_applicable and not cluster.confined_to:
                 refusals = preflight.wait_until_healthy(context.rest, run.experiment.preflight_timeout_s)
-        if not refusals and not run.not_applicable:
-            refusals = _define_probes(run)
-    except user_probes.ProbeError as error:
-        raise NotStartedError(str(error)) from error
     except RestError as error:
-        narrower = error.status == 403 and fault.requirements.namespaced and not cluster.confined_to
-        hint = f". With rights in one namespace only, add -n {context.app_namespace}" if narrower else ""
-        raise NotStartedError(f"{error}{hint}") from error
+        raise _request_failed(run, error) from error
     if refusals:
         raise NotStartedError(str(preflight.RefusedError(refusals)))
     if run.not_applicable:
         raise NotStartedError(run.not_applicable)
-    try:
-        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
-        traffic_preflight.check(run.settings)
-    except (preflight.RefusedError, ValueError) as error:
-        raise NotStartedError(str(error)) from error
+
+
+def _request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
+    narrower = error.status == 403 and run.fault.requirements.namespaced and not run.context.cluster.confined_to
+    hint = f". With rights in one namespace only, add -n {run.context.app_namespace}" if narrower else ""
+    return NotStartedError(f"{error}{hint}")
 
 
 def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:

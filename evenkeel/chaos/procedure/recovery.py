@@ -19,6 +19,7 @@ from evenkeel.prober.sample import Recording, Sample, SamplesError
 from evenkeel.result.model import EPISODE_GAP_S
 from evenkeel.safety.heal import heal as heal_journal
 from evenkeel.safety.journal import RUNNER_ROLE
+from evenkeel.safety.rollback import RollbackError
 from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -30,7 +31,7 @@ NODE_REPLACEMENT_TIMEOUT_FACTOR = (
 )
 
 
-class RollbackFailedError(Exception):
+class RollbackFailedError(RollbackError):
     """The fault is still in place. The message says why, and what to do."""
 
 

@@ -66,9 +66,14 @@ def cluster_state(nodes: Sequence[Node]) -> ClusterState:
 
 
 def test_target_leader_selects_the_zone_of_the_etcd_leader() -> None:
-    victim = ZoneOutage().select(fake_context(cluster(), {"worker-3": 4}), "leader")
+    victim = ZoneOutage().select(fake_context(cluster(), {"worker-2": 1, "worker-3": 3}), "leader")
     assert (victim.name, victim.nodes) == ("zone-b", ("master-2", "worker-2"))
-    assert victim.reason == "leads etcd, leads kube-scheduler, runs 0 of 4 Ready pods of Deployment shop/web"
+    assert victim.reason == "leads etcd, leads kube-scheduler, runs 1 of 4 Ready pods of Deployment shop/web"
+
+
+def test_a_zone_without_pods_of_the_application_is_passed_over_although_it_leads_etcd() -> None:
+    victim = ZoneOutage().select(fake_context(cluster(), {"worker-1": 1, "worker-3": 3}), "leader")
+    assert (victim.name, victim.replicas) == ("zone-c", 3)
 
 
 def test_target_follower_selects_the_other_zone_with_most_pods() -> None:
@@ -114,7 +119,7 @@ def test_all_nodes_lose_power_though_one_can_not_be_reached() -> None:
         if node == "master-2":
             raise ClusterError("master-2 does not answer")
 
-    context = fake_context(cluster(), {"worker-3": 4})
+    context = fake_context(cluster(), {"worker-2": 4})
     cast(Any, context.cluster).power_off = power_off
     with pytest.raises(ClusterError, match="master-2"):
         ZoneOutage().inject(context, ZoneOutage().select(context, "leader"))
@@ -129,7 +134,7 @@ def test_rollback_powers_on_every_node_even_if_one_fails() -> None:
         if node == "master-2":
             raise ClusterError("master-2 did not boot")
 
-    context = fake_context(cluster(), {"worker-3": 4})
+    context = fake_context(cluster(), {"worker-2": 4})
     rollback = ZoneOutage().rollback(context, ZoneOutage().select(context, "leader"))
     assert rollback is not None
     assert rollback.action == "power-on-nodes"

@@ -85,6 +85,7 @@ class SeveralAtOnce(Fault):
         PAIR_TARGET: "the node of etcd's leader and the worker that runs most pods of the application, at once",
         ROLLING_TARGET: "every worker is rebooted, one after another, each when the cluster is healthy again",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER},
         permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),

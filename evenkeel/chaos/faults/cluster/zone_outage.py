@@ -23,16 +23,17 @@ from evenkeel.safety.rollback import Rollback
 class ZoneOutage(Fault):
     """A zone loses power.
 
-    All its nodes fail at once, control-plane nodes and workers. The target `leader` is the zone of etcd's leader, and
-    the target `follower` is another one.
+    All its nodes fail at once, control-plane nodes and workers. The zone runs pods of the application. The target
+    `leader` prefers the zone of etcd's leader, and the target `follower` is another one.
     """
 
     id = "F-09"
     title = "cut the power of a zone"
     targets = {
-        "leader": "the zone of etcd's leader",
+        "leader": "the zone of etcd's leader; if it runs no pod of the application, the zone that runs most",
         "follower": "of the other zones, the one that runs most pods of the application",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -52,19 +53,21 @@ class ZoneOutage(Fault):
                 "check the nodes' topology.kubernetes.io/zone labels, or skip this fault"
             )
         leader = etcd.leadership(context).leader
-        eligible = {zone: sorted(nodes) for zone, nodes in zones.items() if (leader in nodes) == (target == "leader")}
-        if not eligible:
+        if target == "leader" and not any(leader in nodes for nodes in zones.values()):
             raise NoVictimError(
                 f"etcd is led by {leader!r}, which is in none of the zones {', '.join(sorted(zones))}; use --target "
                 "follower"
             )
         candidates = [
             node_failures.with_lost_replica_count(
-                context, node_failures.nodes_with_leaders(context, nodes, leader, "Zone", zone)
+                context, node_failures.nodes_with_leaders(context, sorted(nodes), leader, "Zone", zone)
             )
-            for zone, nodes in eligible.items()
+            for zone, nodes in zones.items()
+            if target == "leader" or leader not in nodes
         ]
-        return min(candidates, key=lambda victim: (-victim.replicas, victim.name))
+        return min(
+            candidates, key=lambda zone: (not zone.replicas, leader not in zone.nodes, -zone.replicas, zone.name)
+        )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         node_failures.power_off(context, victim)

@@ -67,6 +67,7 @@ class BadLink(Fault):
         "latency": "100 ms of delay each way, with 20 ms of jitter",
         "corruption": "one bit is flipped in 2 % of the frames, each way",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NETEM})
     disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)

@@ -126,6 +126,7 @@ class EndpointFailure(Fault):
         "silent": "packets to the pod are dropped, so clients wait until their own timeout",
         "slow": "half of the packets to the pod are dropped and retransmitted, so responses are slow",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(Permission("get", "pods", "", APP_NAMESPACE),),

@@ -40,6 +40,7 @@ class Partition(Fault):
         "halves": "the zone of etcd's leader, from the other zones; its nodes still reach each other",
         "one-way": "the node of etcd's leader: its outbound packets arrive, and its inbound packets are dropped",
     }
+    application_targets = ("worker",)
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )

@@ -43,6 +43,7 @@ class KubeletStop(Fault):
         "kubelet": "the kubelet of the worker that runs most pods of the application",
         "runtime": "that worker's container runtime",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_SERVICES},
         permissions=(

@@ -57,6 +57,7 @@ class NodeDrain(Fault):
     id = "F-08"
     title = "drain a worker"
     targets = node_failures.WORKER_TARGET
+    application_targets = tuple(targets)
     requirements = Requirements(
         permissions=(
             Permission("patch", "nodes"),

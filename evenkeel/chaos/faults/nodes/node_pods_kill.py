@@ -32,6 +32,7 @@ class NodePodsKill(Fault):
     id = "F-03"
     title = "kill all pods of the application on one node"
     targets = {"kill": "without a grace period, on the worker that runs most of them"}
+    application_targets = tuple(targets)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(require_unexhausted_budgets,), soak_safe=True)
     observers = (Steps(replacements.replacement_steps),)

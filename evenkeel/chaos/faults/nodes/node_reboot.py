@@ -29,6 +29,7 @@ class NodeReboot(Fault):
     id = "F-05"
     title = "reboot a worker"
     targets = node_failures.WORKER_TARGET
+    application_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))

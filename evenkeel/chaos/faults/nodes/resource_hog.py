@@ -106,6 +106,7 @@ class ResourceHog(Fault):
         DISK_TARGET: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
         INODES_TARGET: "no inode is left for the container runtime's state",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         target_capabilities={INODES_TARGET: {Capability.NODE_EXEC}},
         permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),

@@ -33,6 +33,7 @@ class ContainerKill(Fault):
     id = "F-02"
     title = "kill a container"
     targets = {"any": "the first container of the application's Ready pod with the fewest restarts"}
+    application_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(

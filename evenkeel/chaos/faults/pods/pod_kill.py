@@ -29,6 +29,7 @@ class PodKill(Fault):
         KILL_TARGET: "without a grace period, as in a crash",
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
     observers: Sequence[FaultObserver] = (Steps(replacements.replacement_steps),)

@@ -122,6 +122,7 @@ class RollingUpdate(Fault):
         BAD_REVISION_TARGET: "a revision that is never Ready, left in place",
         ROLLBACK_TARGET: "a revision that is never Ready, rolled back soon after",
     }
+    application_targets = tuple(targets)
     requirements = Requirements(
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
