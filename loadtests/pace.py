@@ -1,45 +1,91 @@
-"""Gives every kind of user the same request rate, so that a load shape can be expressed in requests per second."""
+"""Gives every kind of user the same request rate, so that a load shape can be expressed in requests per second.
+
+The load is an open loop: a task starts when it is due, even if earlier ones still wait for a response. Users that
+waited would send less to a slow service, and so hide how slow it is (coordinated omission).
+"""
 
 from __future__ import annotations
 
 import random
+import signal
 import time
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
-from locust import FastHttpUser
+import gevent
+from gevent.pool import Group, Pool
+from locust import FastHttpUser, events
+from locust.runners import LocalRunner, MasterRunner
 
 import loadtests.record  # noqa: F401 - registers --record
 from loadtests.option import option
 
 option("--per-user", 5.0, "tasks per second of each user")
+option("--max-pending", 100, "unfinished tasks of each user; a task that is due beyond these counts as failed")
 option("--reuse", False, "reuse connections instead of opening one for each request")
 option("--timeout", 5.0, "request timeout in seconds")
 
+_all_pending = Group()  # tasks outlive their user, which a load shape may stop at any time
+
+
+class NotSentError(Exception):
+    """A task was due while its user had `--max-pending` unfinished ones."""
+
 
 class PacedUser(FastHttpUser):
-    """A user that starts a task every 1/`--per-user` seconds, or immediately if the previous task took longer."""
+    """A user that starts a task every 1/`--per-user` seconds, however long the tasks take."""
 
     abstract = True
-    concurrency = 1
 
     def __init__(self, environment: Any) -> None:
         self.options = environment.parsed_options
         # FastHttpUser creates its client from these class attributes.
+        type(self).concurrency = self.options.max_pending
         type(self).network_timeout = self.options.timeout
         type(self).connection_timeout = min(self.options.timeout, 2.0)
         if not self.options.reuse:
             type(self).default_headers = {"Connection": "close"}
         super().__init__(environment)
+        self.tasks = [partial(PacedUser._start_task, task=task) for task in self.tasks]
+        self._pending = Pool(self.options.max_pending)
         self._interval_s = 1.0 / self.options.per_user
         # A random offset keeps users that start together from sending at the same instant.
         self._next_due = time.monotonic() + random.random() * self._interval_s
 
     def wait_time(self) -> float:
-        """Return the seconds until the next task is due. Missed tasks are not made up for."""
-        now = time.monotonic()
-        self._next_due = max(self._next_due + self._interval_s, now)
-        return self._next_due - now
+        """Return the seconds until the next task is due. Tasks that are overdue start at once."""
+        self._next_due += self._interval_s
+        return max(0.0, self._next_due - time.monotonic())
 
     def on_start(self) -> None:
         """Wait for this user's random start offset."""
         time.sleep(max(0.0, self._next_due - time.monotonic()))
+
+    def _start_task(self, task: Callable[[PacedUser], None]) -> None:
+        if not self._pending.full():
+            _all_pending.add(self._pending.spawn(task, self))
+            return
+        self.environment.events.request.fire(
+            request_type="TASK",
+            name="not sent",
+            response_time=0,
+            response_length=0,
+            exception=NotSentError(f"{self.options.max_pending} earlier request(s) of this user had no response yet"),
+            context={},
+        )
+
+
+@events.init.add_listener
+def _quit_on_sigterm(environment: Any, **_: Any) -> None:
+    """Handle SIGTERM from the start. Locust does so only once a load shape has ended, and dies at once before."""
+    if isinstance(environment.runner, LocalRunner):
+        gevent.signal_handler(signal.SIGTERM, environment.runner.quit)
+
+
+@events.quitting.add_listener
+def _await_pending_tasks(environment: Any, **_: Any) -> None:
+    """Let every request end or time out, so that one without a response is counted too."""
+    if not isinstance(environment.runner, MasterRunner):
+        environment.runner.stop()  # after SIGTERM the users still run
+        _all_pending.join()

@@ -61,7 +61,7 @@ class Recorder:
         self._counters = _empty_counters()
         self._second = math.floor(time.monotonic())
         environment.events.request.add_listener(self._on_request)
-        environment.events.quitting.add_listener(lambda **_: self._write())  # the incomplete last second
+        environment.events.quit.add_listener(lambda **_: self._write())  # the incomplete last second
         gevent.spawn(self._heartbeat)
 
     def _on_request(

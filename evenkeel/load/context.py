@@ -3,13 +3,19 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 import urllib3
+from msgspec.structs import replace
 
+from evenkeel.chaos import run
+from evenkeel.chaos.faults import catalogue as faults
+from evenkeel.chaos.procedure.preparation import NotStartedError
+from evenkeel.chaos.runner import find_experiment
 from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
@@ -57,8 +63,8 @@ class LoadContext:
     The namespace is deleted afterwards by the runner, or by the watchdog if the runner has died.
     """
 
-    cluster: Cluster
-    rest: Rest  # checks the watchdog before each change
+    cluster: Cluster  # it and `rest` check the watchdog before each change
+    rest: Rest
     settings: Settings
     profile: Profile
     safety: SafetySession
@@ -121,6 +127,34 @@ class LoadContext:
         """Set a Deployment's replicas through its scale subresource, as `kubectl scale` does."""
         self.mark("acted", f"scaled to {replicas}")
         self.patch(workload, {"spec": {"replicas": replicas}}, "scale")
+
+    def can_inject(self, fault_id: str) -> bool:
+        """Return whether the cluster has the capabilities that the fault needs."""
+        return faults.fault(fault_id).requirements.capabilities <= self.cluster.capabilities
+
+    @contextmanager
+    def injected(self, fault_id: str, target: str, deployment: str) -> Iterator[None]:
+        """Inject a fault into a Deployment of the load test, and roll it back at the end of the block.
+
+        Raises:
+            LoadTestError: A preflight check failed, or the traffic ended before the fault.
+            Exception: Any other error of `evenkeel.chaos.run.injected`.
+        """
+        experiment, fault = find_experiment(fault_id, target)
+        settings = replace(self.settings, app=f"{self.namespace}/{deployment}")
+        try:
+            with run.injected(experiment, settings, fault, self.safety) as injection:
+                self.mark("acted", f"{fault.id} {fault.title}: {injection.victim.name}", at=injection.injected)
+                if not all(locust.is_sending_at(injection.injected) for locust in self.traffic.values()):
+                    raise LoadTestError(
+                        f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
+                        "run the load test again"
+                    )
+                yield
+        except NotStartedError as error:
+            raise LoadTestError(f"{fault.id}: {error}") from error
+        if injection.journal_entry is not None:
+            self.mark("acted", f"rolled back: {fault.title}")
 
     def record_rollback(self, entry: Rollback) -> None:
         """Record the rollback of a change outside the load test's namespace. Call it before making the change."""

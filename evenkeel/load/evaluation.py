@@ -74,7 +74,10 @@ class Evaluation:
         prefix: str = "",
         ratio: bool = False,
     ) -> None:
-        """Add the number of failed requests in a period, or their share if `ratio`. The default limit is 0."""
+        """Add the number of failed requests in a period, or their share if `ratio`. The default limit is 0.
+
+        A request counts when it ends. So give no `end` for the last period, or requests that hang then are left out.
+        """
         stats = track.stats_between(start, end)
         value = stats.failed / (stats.requests if ratio else 1) if stats.requests else None
         detail = ", ".join(f"{count} × {text}" for text, count in list(stats.errors.items())[:3])

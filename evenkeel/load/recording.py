@@ -16,6 +16,7 @@ from evenkeel.load.traffic import Traffic
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
+MIN_RECOVERED_S = 10  # a saturated service has a few good seconds in a row by chance
 END_OF_TIME = float("inf")
 
 
@@ -51,14 +52,17 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         """Return the time of the first sample from `after` on that meets the condition, or None."""
         return next((sample.at for sample in self.samples_between(after) if condition(sample)), None)
 
-    def latency_recovery_time(self, after: float, target_s: float) -> float | None:
-        """Return the start of the first three consecutive seconds without failures and with p95 within `target_s`.
+    def latency_recovery_time(self, start: float, end: float, target_s: float) -> float | None:
+        """Return the time from which every second until `end` has no failure and a p95 within `target_s`.
 
-        Only seconds from `after` on with successful requests count. The result is None if there are no such seconds.
+        A second without a response is not such a second. The result is not before `start`, and is None unless the
+        recovery lasted for `MIN_RECOVERED_S` seconds.
         """
-        later = [s for s in self.seconds if s.t >= after and s.ok]
-        within_limit = [s.failed == 0 and (s.quantile(0.95) or 0.0) <= target_s for s in later]
-        return next((float(s.t) for index, s in enumerate(later[:-2]) if all(within_limit[index : index + 3])), None)
+        good = {s.t for s in self.seconds if not s.failed and (p95 := s.quantile(0.95)) is not None and p95 <= target_s}
+        since = math.floor(end)
+        while since - 1 >= start and since - 1 in good:
+            since -= 1
+        return float(since) if end - since >= MIN_RECOVERED_S else None
 
     def direction_changes(self, start: float) -> int:
         """Return how often the desired replica count changed direction after `start`."""

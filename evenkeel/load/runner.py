@@ -37,7 +37,7 @@ from evenkeel.result.loads import LoadEvent, LoadMetric
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.safety import preflight, run_namespace
 from evenkeel.safety.guard import GuardError
-from evenkeel.safety.guarded import GuardedRest
+from evenkeel.safety.guarded import GuardedRest, guarded
 from evenkeel.safety.journal import JournalError
 from evenkeel.safety.lease import LeaseBusyError
 from evenkeel.safety.preflight import Permission, RefusedError
@@ -212,7 +212,8 @@ def _load_context(cluster: Cluster, settings: Settings, profile: Profile, varian
         record_directory = base_directory / "loads" / namespace
         record_directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
         rest = GuardedRest(rest, safety.guard.check)
-        context = LoadContext(cluster, rest, settings, profile, safety, namespace, variant, record_directory)
+        guarded_cluster = guarded(cluster, safety.guard.check)
+        context = LoadContext(guarded_cluster, rest, settings, profile, safety, namespace, variant, record_directory)
         if not own_service:
             context.record_rollback(
                 rollback(remove_namespace, f"remove namespace {namespace}", cluster, {"namespace": namespace})

@@ -196,6 +196,11 @@ class LocustProcess:
         scheduled_end = began + self.traffic.duration_s
         return scheduled_end if self._stopped is None else min(scheduled_end, self._stopped)
 
+    def is_sending_at(self, at: float) -> bool:
+        """Return whether the traffic lasts beyond `at`, a time on the monotonic clock."""
+        recorded = self.seconds()
+        return bool(recorded) and at < self.expected_end(recorded[0].t)
+
     @property
     def failure(self) -> str:
         """Return how Locust failed before it was stopped, or an empty string if it did not."""

@@ -25,7 +25,7 @@ option("--ledger", "", "file to log each order's outcome to")
 
 
 class OrdersUser(PacedUser):
-    """A user that places one order at a time, and retries failed attempts with exponential backoff."""
+    """A user that places orders at a steady rate, and retries failed attempts with exponential backoff."""
 
     @task
     def order(self) -> None:

@@ -19,9 +19,10 @@ from evenkeel.load.plugin import Load
 )
 def test_service_scales_up_under_load(load: Load) -> None:
     """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
-    The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 is
-    within its target again must be within the profile's limits for ELA-01. No request may fail. If a Prometheus has the
-    pods' readiness, it must show more Ready pods too.
+    The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 stays
+    within its target for the rest of the peak must be within the profile's limits for ELA-01. Requests are sent on
+    schedule however slow the service is, and none may fail. If a Prometheus has the pods' readiness, it must show more
+    Ready pods too.
     """
     load("autoscaling", "ELA-01")
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.load import generator
 from evenkeel.load.recording import Recording
 from evenkeel.result.loads import LoadMetric
 from tests.load.test_evaluation import evaluate_metrics
@@ -62,7 +63,9 @@ def test_overload_at_envoy_without_limits_fails() -> None:
 
 
 def test_saturated_load_generator_is_inconclusive() -> None:
-    assert "bottleneck" in recording("overload-on-a-busy-machine").inconclusive_reason
+    busy = recording("overload-on-a-busy-machine")
+    assert busy.inconclusive_reason
+    assert "bottleneck" in generator.bottleneck(busy.track("bulk").seconds)
     assert recording("overload-haproxy").inconclusive_reason == ""
 
 

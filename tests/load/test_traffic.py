@@ -12,6 +12,7 @@ import psutil
 import pytest
 
 from evenkeel.load import traffic
+from evenkeel.load.seconds import sum_stats
 from evenkeel.load.traffic import LocustProcess, Traffic, TrafficError
 from tests.prober.local_server import LocalServer
 
@@ -70,6 +71,33 @@ def test_failed_requests_are_counted_by_status(tmp_path: Path) -> None:
     stats = locust.seconds()
     assert sum(s.ok for s in stats) == 0
     assert sum(s.statuses.get(503, 0) for s in stats) == sum(s.failed for s in stats) > 0
+
+
+@pytest.mark.rerun_if_cpu_starved(reason="asserts the number of requests that Locust sends in 3 s")
+@pytest.mark.parametrize("max_pending", [100, 1])
+def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(tmp_path: Path, max_pending: int) -> None:
+    with LocalServer() as server:
+        server.mode = "hang"
+        parameters = {"timeout": 2, "max_pending": max_pending}
+        load = Traffic(host=server.url.rstrip("/"), peak=20, hold=3, parameters=parameters)
+        locust = LocustProcess(load, tmp_path / "record")
+        locust.wait()
+    total = sum_stats(locust.seconds())
+    assert total.ok == 0
+    assert total.failed >= 3 * 20 - 4
+    assert total.failed == server.connections + sum(n for text, n in total.errors.items() if "NotSent" in text)
+    assert (server.connections == total.failed) == (max_pending == 100)
+
+
+def test_requests_in_flight_are_counted_when_the_traffic_is_stopped(tmp_path: Path) -> None:
+    with LocalServer() as server:
+        server.mode = "hang"
+        load = Traffic(host=server.url.rstrip("/"), peak=20, hold=60, parameters={"timeout": 3})
+        locust = LocustProcess(load, tmp_path / "record")
+        locust.wait_started()
+        time.sleep(1)
+        locust.stop()
+    assert sum_stats(locust.seconds()).failed == server.connections > 0
 
 
 def test_locust_startup_error_is_reported(tmp_path: Path) -> None:

@@ -16,9 +16,13 @@ from evenkeel.load.traffic import Traffic
 
 MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
 STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
-POD_CPU = "60m"  # each pod's request and limit; the autoscaler targets 60 % of it
-PEAK_RATE = 40.0  # requests a second
-BASE_RATE = 4.0
+# The first two pods get the whole peak until the autoscaler acts, so it must fit within their CPU limits. Beyond those,
+# requests queue until the readiness probes time out too, and the autoscaler ignores pods that are not Ready.
+POD_CPU_LIMIT = "60m"
+POD_CPU_REQUEST = "20m"  # the autoscaler targets 60 % of it
+WORK_PER_REQUEST = 4  # see loadtests/users/cpu.py
+PEAK_RATE = 20.0  # requests a second
+BASE_RATE = 2.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
 PEAK_DURATION_S = 60.0
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
@@ -28,7 +32,7 @@ OWN_SERVICE_COOLDOWN_S = 420.0
 TRAFFIC_BY_VARIANT: dict[str, dict[str, Any]] = {
     "reference": {"shape": "step", "warm": 6, "hold": PEAK_DURATION_S, "cool": 60},
     "no-requests": {"shape": "step", "warm": 4, "hold": 30, "cool": 1},
-    "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20, "parameters": {"teeth": 3}},
+    "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20},
 }
 
 
@@ -52,7 +56,8 @@ class Autoscaling(LoadScenario):
         else:
             deployment, service = context.manifest()
             container = deployment["spec"]["template"]["spec"]["containers"][0]
-            container["resources"]["requests"]["cpu"] = container["resources"]["limits"]["cpu"] = POD_CPU
+            container["resources"]["requests"]["cpu"] = POD_CPU_REQUEST
+            container["resources"]["limits"]["cpu"] = POD_CPU_LIMIT
             if context.variant == "no-requests":
                 container["resources"] = {}
             scaler = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
@@ -62,6 +67,8 @@ class Autoscaling(LoadScenario):
                 host=context.node_port_url(),
                 peak=PEAK_RATE,
                 base=BASE_RATE,
+                per_user=BASE_RATE,
+                parameters={"work": WORK_PER_REQUEST},
                 **TRAFFIC_BY_VARIANT[context.variant],
             )
         context.values["hold_s"] = traffic.hold
@@ -120,8 +127,9 @@ def _evaluate_scale_up(
     evaluation.add_duration("first-pod-ready", "a new pod was Ready", peak_start, first_ready_at, 45, "acted")
     evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, 60)
     target = evaluation.latency_target_s = evaluation.limit("latency-target", LATENCY_TARGET_S)
-    recovered_at = None if all_ready_at is None else track.latency_recovery_time(decided_at or peak_start, target)
-    evaluation.add_duration("latency-back", f"p95 was within {target:g} s again", peak_start, recovered_at, 60)
+    recovered_at = None if all_ready_at is None else track.latency_recovery_time(peak_start, peak_end, target)
+    event = f"p95 was within {target:g} s for the rest of the peak"
+    evaluation.add_duration("latency-back", event, peak_start, recovered_at, 60)
     evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
     description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
     evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")

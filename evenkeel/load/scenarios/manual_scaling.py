@@ -46,7 +46,7 @@ class ManualScaling(LoadScenario):
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
-        evaluation.add_errors("errors", track, start, end)
+        evaluation.add_errors("errors", track, start)
         max_ready = max((sample.ready for sample in track.samples_between(start, end)), default=None)
         evaluation.add_figure(
             "scaled-to", f"up to {max_ready} pods were Ready", max_ready, SCALED_REPLICAS, at_least=True

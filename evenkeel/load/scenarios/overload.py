@@ -84,7 +84,7 @@ class Overload(LoadScenario):
         baseline_p99, p99 = (track.stats_between(*span).quantile(0.99) for span in ((0.0, start), (start, end)))
         description = f"99 % of core requests within {p99 or 0:.3f} s ({baseline_p99 or 0:.3f} s before)"
         evaluation.add_figure("core", description, p99, 0.3, unit="s")
-        evaluation.add_errors("core-failed", track, start, end, prefix="core requests: ")
+        evaluation.add_errors("core-failed", track, start, prefix="core requests: ")
         restarts = recording.values["restarts"]
         evaluation.add_figure(
             "upstream-restarts", f"{restarts:.0f} restart(s) of the service's containers", restarts, 0

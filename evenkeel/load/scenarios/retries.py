@@ -9,7 +9,6 @@ from evenkeel.kube.rest import resource_path
 from evenkeel.load import operations
 from evenkeel.load.context import LoadContext
 from evenkeel.load.evaluation import Evaluation
-from evenkeel.load.fault_injection import can_inject, injected_fault
 from evenkeel.load.recording import Recording
 from evenkeel.load.scenario import LoadScenario
 from evenkeel.load.traffic import Traffic
@@ -42,7 +41,7 @@ class Retries(LoadScenario):
             context.watch(context.workload(app))
             _wait_ready(context, app)
         context.wait_until_serving(path="/healthz")
-        fail_node = context.variant == "idempotent" and can_inject(context, "F-04")
+        fail_node = context.variant == "idempotent" and context.can_inject("F-04")
         hold_s = NODE_FAULT_DURATION_S if fail_node else POD_FAULTS_DURATION_S
         locust = context.start_traffic(
             ORDERS_SERVICE,
@@ -57,16 +56,16 @@ class Retries(LoadScenario):
         )
         began = context.mark("load", f"{ORDERS_PER_S:g} orders a second, each retried for up to {RETRY_TIMEOUT_S:g} s")
         # SIGKILL: a deleted pod gets SIGTERM even without a grace period, and finishes its requests.
-        crash = ("F-02", "any") if can_inject(context, "F-02") else ("F-01", "kill")
+        crash = ("F-02", "any") if context.can_inject("F-02") else ("F-01", "kill")
         for number, app in enumerate((ORDERS_SERVICE, GATEWAY_SERVICE, ORDERS_SERVICE, ORDERS_SERVICE)):
             time.sleep(max(0.0, began + 1 + 3 * number - time.monotonic()))
             _wait_ready(context, app)
-            with injected_fault(context, *crash, app):
+            with context.injected(*crash, app):
                 pass
         if fail_node:
             for app in REPLICAS:
                 _wait_ready(context, app)
-            with injected_fault(context, "F-04", "worker", ORDERS_SERVICE):
+            with context.injected("F-04", "worker", ORDERS_SERVICE):
                 time.sleep(max(3.0, began + hold_s - time.monotonic()))
         locust.wait()
         context.mark("ended", "the last client has finished")

@@ -8,7 +8,7 @@ from typing import Any
 from evenkeel.load.context import LoadContext
 from evenkeel.load.evaluation import Evaluation
 from evenkeel.load.manifests import remove_rollout_safeguards
-from evenkeel.load.recording import Recording, ServiceRecording
+from evenkeel.load.recording import END_OF_TIME, Recording, ServiceRecording
 from evenkeel.load.sampler import Workload
 from evenkeel.load.scenario import LoadScenario
 from evenkeel.load.traffic import Traffic
@@ -65,7 +65,7 @@ class RollingUpdate(LoadScenario):
         track = recording.subject
         start, end = recording.span
         actions = [mark for mark in recording.marks if mark.kind == "acted"]
-        for mark, until in zip(actions, [*(mark.at for mark in actions[1:]), end], strict=True):
+        for mark, until in zip(actions, [*(mark.at for mark in actions[1:]), END_OF_TIME], strict=True):
             evaluation.add_errors("errors", track, mark.at, until, prefix=f"{mark.what}: ")
             if mark.what in BAD_VERSIONS:
                 _evaluate_bad_version(track, mark.what, mark.at, until, evaluation)

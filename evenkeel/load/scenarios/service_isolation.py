@@ -59,7 +59,7 @@ class ServiceIsolation(LoadScenario):
         samples = neighbour.samples_between(start, end)
         generations = len({sample.generation for sample in samples})
         pods = sorted({pod.name for sample in samples for pod in sample.pods})
-        evaluation.add_errors("neighbour-errors", neighbour, start, end, prefix="at the neighbour ")
+        evaluation.add_errors("neighbour-errors", neighbour, start, prefix="at the neighbour ")
         evaluation.add_figure(
             "neighbour-versions", f"the neighbour's Deployment had {generations} generation(s)", generations or None, 1
         )

@@ -45,7 +45,8 @@ class ThroughputScaling(LoadScenario):
             peak=REQUESTS_PER_S,
             per_user=3,
             hold=120,
-            parameters={"timeout": 15},
+            # An unbounded queue would end in timeouts, and measure those instead of the pods' capacity.
+            parameters={"timeout": 15, "max_pending": 1},
         )
         context.start_traffic(subject.deployment, traffic)
         context.mark("load", f"{REQUESTS_PER_S:g} requests a second, more than the pods can serve")
