@@ -19,10 +19,10 @@ STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
 # The first two pods get the whole peak until the autoscaler acts, so it must fit within their CPU limits. Beyond those,
 # requests queue until the readiness probes time out too, and the autoscaler ignores pods that are not Ready.
 POD_CPU_LIMIT = "60m"
-POD_CPU_REQUEST = "20m"  # the autoscaler targets 60 % of it
+POD_CPU_REQUEST = "10m"  # the autoscaler targets 60 % of it
 WORK_PER_REQUEST = 4  # see loadtests/users/cpu.py
-PEAK_RATE = 20.0  # requests a second
-BASE_RATE = 2.0
+PEAK_RATE = 10.0  # requests a second
+BASE_RATE = 1.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
 PEAK_DURATION_S = 60.0
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
