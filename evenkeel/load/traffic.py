@@ -137,6 +137,9 @@ class LocustProcess:
         # Ignore the user's locust.conf and LOCUST_* variables, so that only these settings apply.
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("LOCUST_", "LOAD_"))}
         environment |= {"PYTHONPATH": str(LOADTESTS_DIRECTORY.parent), "HOME": str(record)}
+        if urlsplit(traffic.host).hostname in LOCAL_HOSTS:
+            # gevent resolves even an IP address in a thread pool, where new connections queue on a busy machine.
+            environment["GEVENT_RESOLVER"] = "block"
         with (record / "locust.log").open("ab") as log:
             self._process = subprocess.Popen(
                 traffic.command(record),
