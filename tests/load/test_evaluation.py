@@ -74,10 +74,33 @@ def test_pods_without_graceful_shutdown_lose_requests(name: str, scenario: str, 
 
 def test_autoscaling_times_and_throughput_gain_are_measured() -> None:
     autoscaling = evaluate_recorded("autoscaling")
-    assert autoscaling["decision"].value == pytest.approx(12.8, abs=0.1)
-    assert autoscaling["enough-pods"].value == pytest.approx(56.6, abs=0.1)
-    assert autoscaling["shrunk"].value == pytest.approx(34.0, abs=0.1)
-    assert evaluate_recorded("twice-the-pods")["throughput-gain"].value == pytest.approx(1.97, abs=0.01)
+    assert autoscaling["decision"].value == pytest.approx(15.45, abs=0.1)
+    assert autoscaling["enough-pods"].value == pytest.approx(25.95, abs=0.1)
+    assert autoscaling["shrunk"].value == pytest.approx(37.45, abs=0.1)
+    assert evaluate_recorded("twice-the-pods")["throughput-gain"].value == pytest.approx(2.03, abs=0.01)
+
+
+def test_a_run_whose_users_waited_for_responses_is_inconclusive() -> None:
+    """This recording passed once, although little more than half of its load was sent."""
+    assert "sent only 2760 of 5020 intended requests" in load_recording("autoscaling-closed-loop").inconclusive_reason
+
+
+@pytest.mark.parametrize("name", ["autoscaling-closed-loop", "autoscaling-relapsing"])
+def test_latency_that_is_good_for_a_few_seconds_has_not_recovered(name: str) -> None:
+    assert evaluate_recorded(name, "autoscaling")["latency-back"].never_happened
+
+
+@pytest.mark.parametrize(("bad_second", "recovered_s"), [(30, 31), (49, 50), (50, None), (59, None)])
+@pytest.mark.parametrize("change", [{"latency": {180: 10}}, {"ok": 0, "latency": {}}, {"failed": 1}])
+def test_latency_recovers_after_the_last_bad_second_of_the_peak(
+    bad_second: int, recovered_s: float | None, change: dict[str, object]
+) -> None:
+    recording = load_recording("autoscaling")
+    recording.subject.seconds = [
+        msgspec.structs.replace(second, **change) if second.t == recording.span[0] + bad_second else second
+        for second in recording.subject.seconds
+    ]
+    assert metrics_by_name(recording, "autoscaling")["latency-back"].value == recovered_s
 
 
 def test_tighter_limit_in_the_profile_fails_the_metric() -> None:
@@ -111,7 +134,10 @@ def test_prometheus_must_see_the_scaling_that_the_api_showed(ready: tuple[int, .
 
 
 def test_scaling_without_prometheus_is_reported_as_not_confirmed() -> None:
-    figure = evaluate_recorded("autoscaling")["prometheus-up"]
+    recording = load_recording("autoscaling")
+    for name in (READY_BEFORE, READY_AT_PEAK, READY_AFTER):
+        del recording.values[name]
+    figure = metrics_by_name(recording, "autoscaling")["prometheus-up"]
     assert (figure.value, figure.budget, figure.what) == (None, None, NOT_CONFIRMED)
 
 
