@@ -11,12 +11,13 @@ from traceback import extract_tb
 
 import pytest
 
-from evenkeel.audit.suites import SUITES_DIR
 from evenkeel.confidentiality import redact
+from evenkeel.installation import content
 from evenkeel.result.model import TESTS_LAYER, Control, Finding, Verdict
 from evenkeel.wording import relative_path
 
 MAX_MESSAGE_LENGTH = 300  # characters
+_BUILT_IN_SUITES = content.folder("suites")
 _FAILURE_BY_PHASE = {
     "collect": "could not be collected",
     "setup": "failed in its setup",
@@ -24,12 +25,17 @@ _FAILURE_BY_PHASE = {
 }
 
 
+def is_built_in(node: pytest.Item | pytest.Collector) -> bool:
+    """Return whether `node` belongs to Evenkeel's own suites."""
+    return node.path.is_relative_to(_BUILT_IN_SUITES)
+
+
 def name_of(node: pytest.Item | pytest.Collector) -> str:
     """Return the name that selects `node` on pytest's command line.
 
     Unlike a node id, it tells apart two files of the same name in directories outside pytest's root directory.
     """
-    if node.path.is_relative_to(SUITES_DIR):
+    if is_built_in(node):
         return node.nodeid
     _, separator, within_file = node.nodeid.partition("::")
     return f"{relative_path(str(node.path))}{separator}{within_file}"

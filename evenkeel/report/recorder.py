@@ -25,7 +25,6 @@ from typing import Any, TypeVar, cast
 import msgspec
 import pytest
 
-from evenkeel.audit.suites import SUITES_DIR
 from evenkeel.installation.version import own_version
 from evenkeel.report import changes, failed_tests, origin, runs
 from evenkeel.result.model import (
@@ -105,7 +104,7 @@ def _annotate(
     test: dict[str, Any] = {
         "name": failed_tests.name_of(node),
         "file": relative_path(str(node.path)),
-        "built_in": node.path.is_relative_to(SUITES_DIR),
+        "built_in": failed_tests.is_built_in(node),
     }
     if report.failed and call is not None and call.excinfo is not None:
         test["cause"], test["line"] = failed_tests.describe_error(call.excinfo.value, node.path)
