@@ -149,7 +149,7 @@ def test_a_failed_test_is_named_in_the_summary_of_several_environments(tmp_path:
     result = run_module(project, *AUDIT)
     assert result.returncode == 1
     assert "own/test_x.py::test_x" in result.stdout
-    assert "2 environments" in result.stdout
+    assert "FAIL  In prod-eu, prod-us." in result.stdout
 
 
 def test_a_test_that_fails_in_the_base_too_fails_the_comparison(tmp_path: Path) -> None:
