@@ -137,6 +137,9 @@ class LocustProcess:
         # Ignore the user's locust.conf and LOCUST_* variables, so that only these settings apply.
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("LOCUST_", "LOAD_"))}
         environment |= {"PYTHONPATH": str(LOADTESTS_DIRECTORY.parent), "HOME": str(record)}
+        if urlsplit(traffic.host).hostname in LOCAL_HOSTS:
+            # gevent resolves even an IP address in a thread pool, where new connections queue on a busy machine.
+            environment["GEVENT_RESOLVER"] = "block"
         with (record / "locust.log").open("ab") as log:
             self._process = subprocess.Popen(
                 traffic.command(record),
@@ -195,6 +198,11 @@ class LocustProcess:
         """Return the expected end of traffic that started at `began`: after its duration, or when it was stopped."""
         scheduled_end = began + self.traffic.duration_s
         return scheduled_end if self._stopped is None else min(scheduled_end, self._stopped)
+
+    def is_sending_at(self, at: float) -> bool:
+        """Return whether the traffic lasts beyond `at`, a time on the monotonic clock."""
+        recorded = self.seconds()
+        return bool(recorded) and at < self.expected_end(recorded[0].t)
 
     @property
     def failure(self) -> str:
