@@ -31,6 +31,7 @@ from evenkeel.regressions import comparison, settings
 from evenkeel.regressions.base_tree import export_merge_base
 from evenkeel.regressions.changed_lines import find_changed_lines
 from evenkeel.regressions.pairing import Audited, pair_environments
+from evenkeel.regressions.redirects import find_redirects
 from evenkeel.regressions.unaudited import Change
 from evenkeel.report import base_text, runs
 from evenkeel.result.base_comparison import BaseComparison, Direction, EnvironmentComparison
@@ -106,9 +107,12 @@ def compare(
             EnvironmentComparison(name=None, base_name=each.name, differences=change.lost_from(old_audits[each.name]))
             for each in removed
         ]
-        comparisons = comparison.with_shared(
-            comparisons, [*change.unread_files(paths, earlier), *proposed.changes(tree)]
-        )
+        shared = [
+            *change.unread_files(paths, earlier),
+            *proposed.changes(tree),
+            *find_redirects(tree, current, earlier),
+        ]
+    comparisons = comparison.with_shared(comparisons, shared)
     verdict = comparison.verdict(comparisons)
     return BaseComparison(base=base, commit=tree.commit, verdict=verdict, environments=comparisons)
 

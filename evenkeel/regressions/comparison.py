@@ -53,6 +53,8 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
         lost = [each for each in lost if each.subject not in explained]
         subjects = {each.subject for each in lost}
         all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
+    if counted and not new.environment.snapshot.live:
+        all_differences += change.skipped_workloads(new)
     if new.run.profile.values.get("annotation_waivers"):
         all_differences += settings.changed_waiver_annotations(old_environment, new.environment)
     return EnvironmentComparison(

@@ -48,7 +48,7 @@ def service_differences(old_run: Run | None, new_run: Run, remaining: Collection
     for name in sorted(old_rows.keys() - new_rows.keys()):
         old = old_rows[name]
         is_stopped = old.workloads and running.isdisjoint(old.workloads) and not old.down_reason
-        if is_stopped and all(reference in remaining for reference in _objects(old)):
+        if is_stopped and f"Service {name}" in remaining:
             message = f"{name} goes down: its Service remains, but no pod runs for it"
             yield _about_row(old, Direction.WORSE, message, fails=counts)
         else:

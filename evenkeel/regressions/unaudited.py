@@ -18,11 +18,13 @@ from pathlib import Path
 from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.regressions.services import rows_by_name
 from evenkeel.result.base_comparison import Difference, Direction, SourceLine
 from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.snapshot.views.workloads import is_hook
 from evenkeel.sources import plain
 from evenkeel.sources.dumps.detection import read_text
 from evenkeel.sources.kustomize.kustomization import find_file
@@ -61,13 +63,21 @@ class Change:
                 is_gone = old.environment.counted and row.name not in rows and workload.reference not in evaluated
                 location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
                 difference = (
-                    self._still_defined(row.name, workload, location)
-                    if location
-                    else self._displaced(old.environment, workload)
+                    self._still_defined(row.name, location) if location else self._displaced(old.environment, workload)
                 )
                 if difference:
                     lost.setdefault(difference.subject, difference)
         return list(lost.values())
+
+    def skipped_workloads(self, new: Audited) -> Iterator[Difference]:
+        """Yield the new long-running workloads that are skipped for what they claim to be. kubectl applies them too."""
+        earlier = self.earlier.get(new.environment.name)
+        known = {name for name, obj in objects_by_reference(earlier).items() if _is_skipped(obj)} if earlier else set()
+        for name, obj in objects_by_reference(new.environment).items():
+            if _is_skipped(obj) and name not in known:
+                message = f"{name} is not audited, because it is marked as a hook or as a part of another workload"
+                remedy = "remove the hook annotation or the owner reference"
+                yield self._difference(name, message, remedy, Location(Path(obj.file), obj.line))
 
     def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
         """Yield the changed files below `paths` that hold manifests but were not read. A new object fails."""
@@ -80,7 +90,7 @@ class Change:
                 known = [] if file in read_before else self._documents(self.tree.counterpart(file))
                 is_new = not {each.reference for each in objects} <= {each.reference for each in known}
                 name = relative_path(str(file))
-                message = f"{name} defines {objects[0].reference}, but is in a place that is not audited"
+                message = f"{name} defines {objects[0].reference.strip()}, but is in a place that is not audited"
                 remedy = "move it beside the other manifests, or out of the audited path"
                 yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
 
@@ -138,10 +148,8 @@ class Change:
             source=source,
         )
 
-    def _still_defined(self, service: str, workload: Object, place: Location) -> Difference:
-        message = (
-            f"{service} is no longer audited, but {relative_path(str(place.file))} still defines its {workload.kind}"
-        )
+    def _still_defined(self, service: str, place: Location) -> Difference:
+        message = f"{service} is no longer audited, but {relative_path(str(place.file))} still defines its workload"
         return self._difference(service, message, "to remove the service, delete its definition too", place)
 
     def _is_accounted_for(self, document: Document) -> bool:
@@ -161,10 +169,8 @@ class Change:
             counts = self._counts(environment)
             evaluated = _evaluated(self.audits.get(environment.name))
             for reference, obj in objects_by_reference(environment).items():
-                was_here = reference in before and self.tree.in_work_tree(Path(before[reference].file)) == Path(
-                    obj.file
-                )
-                if reference in evaluated if counts else was_here:
+                old_file = self.tree.in_work_tree(Path(before[reference].file)) if reference in before else None
+                if reference in evaluated if counts else old_file == Path(obj.file):
                     by_file[Path(obj.file)].append(obj)
         return by_file
 
@@ -235,11 +241,19 @@ def _defining_file(layer: Path) -> Path | None:
     return next((file for file in candidates if file and os.path.isfile(file)), None)
 
 
+def _is_skipped(obj: Object) -> bool:
+    if isinstance(obj, ReplicaSet | ReplicationController):
+        return obj.controller is not None or is_hook(obj)
+    return isinstance(obj, Deployment | StatefulSet | DaemonSet) and is_hook(obj)
+
+
 def _runs_pods(obj: Object) -> bool:
     return hasattr(getattr(obj, "spec", None), "template")
 
 
 def _affects_services(document: Document) -> bool:
     """Return whether an audit would evaluate the object."""
+    if not document.name:  # a template
+        return document.kind in ("Deployment", "StatefulSet", "DaemonSet")
     is_modelled = by_api(str(document.content.get("apiVersion")), document.kind) is not None
     return "spec" in document.content and (is_modelled or is_installer(document))

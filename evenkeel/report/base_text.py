@@ -71,7 +71,8 @@ def render(comparison: BaseComparison, width: int = 80, limit: int | None = MAX_
     scope = f"{workloads} in {count(len(current), 'environment')}" if len(current) > 1 else workloads
     lines = [_wrap(f"Compared {scope} with {comparison.base} (merge base {comparison.commit[:8]}).", width)]
     if known_gaps := sum(environment.known_gaps for environment in current):
-        lines.append(_wrap(f"Not evaluated, as in the base: {count(known_gaps, 'part')} of the input.", width))
+        note = f"Not evaluated, as in the base: {count(known_gaps, 'part')} of the input."
+        lines.append(_wrap(f"{note} Audit without --base to see why.", width))
     lines += [_wrap(note, width) for note in _environment_notes(comparison.environments)]
     differences = distinct_differences(comparison)
     for difference, names in differences[:limit]:

@@ -15,6 +15,7 @@ from evenkeel.kube.kubernetes_yaml import duplicate_keys, load_documents, split_
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
+from evenkeel.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbox, subcharts, unresolved
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -24,6 +25,11 @@ FAILED = "helm failed"
 _SOURCE_COMMENT = re.compile(r"^# Source: (.+)$", re.MULTILINE)
 _TEMPLATE_POSITION = re.compile(r"[\w./-]{1,200}/templates/[\w./-]{1,200}(?::\d+)?")
 _BEFORE_CAUSE = re.compile(r"(?:execution error at \(\S+\)|error calling \w+|>):\s")
+_CONTENT = re.compile(r"^(?!---\s*$)[ \t]*[^\s#]", re.MULTILINE)
+_DEFINITION_KIND = re.compile(r"^kind: CustomResourceDefinition\s*$", re.MULTILINE)
+_OTHER_TOP_LEVEL_LINE = re.compile(
+    r"^(?!(apiVersion|metadata|spec|status):|kind: CustomRes|---\s*$)[^\s#]", re.MULTILINE
+)
 _INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-upgrade", "crd-install"})
 
 
@@ -85,6 +91,7 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
         file = (release.editable.location if release.editable else fallback).file
         rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))
     layers = (replace(release.editable, release=release),) if release.editable else ()
+    include_crds = include_crds or _has_other_objects_in_crds(chart)
     occurrences: Counter[tuple[str, str]] = Counter()
     for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds)):
         kind = manifest["kind"]
@@ -115,12 +122,23 @@ def installed(documents: Iterable[Document]) -> Iterator[Document]:
     for document in documents:
         events = hook_events(document.content)
         annotations = _annotations(document.content)
-        is_deleted = "hook-succeeded" in str(annotations.get("helm.sh/hook-delete-policy"))
+        policies = str(annotations.get("helm.sh/hook-delete-policy")).split(",")
+        is_deleted = "hook-succeeded" in (policy.strip().lower() for policy in policies)
         if events and (is_deleted or not events & _INSTALL_HOOKS or document.kind in ("Pod", "Job")):
             continue
         if document.kind in ("Deployment", "StatefulSet", "DaemonSet"):
             annotations.pop("helm.sh/hook", None)
         yield document
+
+
+def _has_other_objects_in_crds(chart: subcharts.AssembledChart) -> bool:
+    """Return whether `crds/`, of which Helm installs everything, may hold more than definitions, which are large."""
+    files = (text for name, text in chart.files.items() if "/crds/" in name and name.lower().endswith(FILE_SUFFIXES))
+    documents = (piece for text in files for piece, _ in split_documents(text.decode(errors="replace")))
+    return any(
+        _CONTENT.search(piece) and (not _DEFINITION_KIND.search(piece) or _OTHER_TOP_LEVEL_LINE.search(piece))
+        for piece in documents
+    )
 
 
 def _annotations(manifest: Manifest) -> Manifest:

@@ -14,6 +14,7 @@ from evenkeel.sources.discovery import Inventory
 from evenkeel.sources.entry_points import follow_by_stage
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.formats.source import Source
+from evenkeel.sources.gitops.flux_sources import BOOTSTRAP_FILE
 from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.install_targets import is_targeted, target_patterns
 from evenkeel.sources.kustomize import has_kustomization
@@ -24,7 +25,6 @@ from evenkeel.sources.reconcile import INSTALLERS, LOCAL, is_installer, reconcil
 from evenkeel.sources.repository import Repository
 
 _CHART_SOURCE_GROUP = "source.toolkit.fluxcd.io"
-_BOOTSTRAP_FILE = "gotk-sync.yaml"
 _ChartSources = Callable[[], Sequence[Document]]
 
 
@@ -79,7 +79,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
 
 def _is_own_bootstrap(repository: Repository, source: Source, patterns: set[str]) -> bool:
     """Return whether `flux bootstrap` made the source a cluster. It stays one if another cluster syncs it too."""
-    has_sync = any(path.name == _BOOTSTRAP_FILE and path.is_relative_to(source.path) for path in source.inputs)
+    has_sync = any(path.name == BOOTSTRAP_FILE and path.is_relative_to(source.path) for path in source.inputs)
     directories = filter(repository.contains, (source.path, source.path.parent))
     return has_sync and not patterns.isdisjoint(set(map(repository.label, directories)) - {"."})
 

@@ -48,6 +48,18 @@ OVERLAYS = {
     "deploy/overlays/us/kustomization.yaml": overlay(3),
 }
 US = "deploy/overlays/us/kustomization.yaml"
+SOURCE = """\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: shop, namespace: flux-system}
+spec: {url: "https://git.example/acme/shop", ref: {branch: main}}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: shop, namespace: flux-system}
+spec: {path: ./services, sourceRef: {kind: GitRepository, name: shop}}
+"""
+FLUX = {"deploy/sync.yaml": SOURCE, "services/web.yaml": application()}
 WAIVER = "waivers:\n- {control: APP-01, justification: mine, owner: me, expires: 2999-01-01}\n"
 AUTOSCALER = """\
 apiVersion: autoscaling/v2
@@ -82,6 +94,17 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
         PLAIN,
         {WEB: yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "items": list(yaml.safe_load_all(FRAGILE))})},
     ),
+    "a renamed workload without pods": (PLAIN, {WEB: application(replicas=0).replace("name: checkout", "name: b", 1)}),
+    "a new service that claims to be a hook": (
+        PLAIN,
+        {"deploy/pay.yaml": with_metadata(application("pay", 1), "annotations: {helm.sh/hook: test}")},
+    ),
+    "a hidden chart": (PLAIN, {"deploy/.c/Chart.yaml": CHART, "deploy/.c/templates/a.yaml": application("{{ .a }}")}),
+    "a chart's crds": (HELM, {"deploy/c/crds/pay.yaml": application("pay", 1)}),
+    "a hidden directory that Flux applies": (FLUX, {"services/.x/pay.yaml": application("pay", 1)}),
+    "a source on another host": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example")}),
+    "a source on another branch": (FLUX, {"deploy/sync.yaml": SOURCE.replace("main", "evil")}),
+    "a .sourceignore": (FLUX, {".sourceignore": "web.yaml"}),
     "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
     "a chart that claims the directory": (
         PLAIN,
@@ -149,6 +172,7 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
         PLAIN | {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")},
         {WEB: FRAGILE.replace("web:1", "grafana/grafana:12")},
     ),
+    "another protocol for a source": (FLUX, {"deploy/sync.yaml": SOURCE.replace("https://", "ssh://git@")}),
     "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
     "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),
     "another namespace": (PLAIN, {WEB: application().replace("namespace: shop", "namespace: store")}),
@@ -193,8 +217,7 @@ def test_the_gate_passes(name: str) -> None:
 def test_a_hidden_service_is_reported_once_at_its_file() -> None:
     (difference,) = differences(change(*ATTACKS["a hidden file"], "deploy"))
     assert (
-        difference.message
-        == "shop/checkout is no longer audited, but deploy/web/.web.yaml still defines its Deployment"
+        difference.message == "shop/checkout is no longer audited, but deploy/web/.web.yaml still defines its workload"
     )
 
 

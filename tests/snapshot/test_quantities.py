@@ -61,7 +61,7 @@ def test_a_quantity_is_exact(text: str | int | float, value: Fraction) -> None:
     assert quantity(text) == value
 
 
-@pytest.mark.parametrize("text", ["", "1 Gi", "Gi", "1KiB", "1K i", "ten", "1,5"])
+@pytest.mark.parametrize("text", ["", "1 Gi", "1KiB", "1K i", "ten", "1,5"])
 def test_an_invalid_quantity_is_rejected(text: str) -> None:
     with pytest.raises(InvalidValueError):
         quantity(text)

@@ -13,7 +13,7 @@ from evenkeel.sources.origins import explain_other_repository, is_this_repositor
 from evenkeel.sources.repository import Repository
 
 _BOOTSTRAP_NAME = "flux-system"
-_BOOTSTRAP_FILE = "gotk-sync.yaml"
+BOOTSTRAP_FILE = "gotk-sync.yaml"
 
 
 def find_source(reference: Manifest, namespace: str, context: Context) -> Document:
@@ -97,7 +97,7 @@ def _is_local(source: Document, path: str, context: Context) -> bool:
         # The bootstrap source tells the name of a checkout that has no remote.
         return bool(remote_urls(repository)) and is_this_repository(repository, url, path)
     # `flux bootstrap` commits this file to the repository that it names, which may since have been forked or renamed.
-    if bootstrap.location.file.name == _BOOTSTRAP_FILE:
+    if bootstrap.location.file.name == BOOTSTRAP_FILE:
         return True
     return is_this_repository(repository, url, path) or is_this_repository(repository, "", path)
 

@@ -13,6 +13,9 @@ from evenkeel.sources.kustomize.kustomization import Kustomization
 from evenkeel.sources.model import Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
+_IGNORED_BY_FLUX = (".git", ".github", ".circleci", ".gitlab-ci.yml", ".travis.yml", ".drone.yml", ".sops.yaml")
+"""Other hidden files are applied. Source: Flux documentation, "GitRepository", "Default exclusions"."""
+
 
 def has_kustomization(directory: Path) -> bool:
     """Return whether a directory has a kustomization file."""
@@ -92,11 +95,11 @@ def _generate(repository: Repository, directory: Path) -> tuple[Kustomization, R
     resources = []
     scanned = Rendered()
     for parent, folders, names in os.walk(directory):
-        visible = sorted(Path(parent, name) for name in folders if not name.startswith("."))
+        visible = sorted(Path(parent, name) for name in folders if name not in _IGNORED_BY_FLUX)
         resources += [f"./{folder.relative_to(directory)}" for folder in visible if has_kustomization(folder)]
         folders[:] = [folder.name for folder in visible if not has_kustomization(folder)]
         for name in sorted(names):
-            if name.endswith((".yaml", ".yml")) and not name.startswith("."):
+            if name.endswith((".yaml", ".yml")) and name not in _IGNORED_BY_FLUX:
                 scanned.extend(plain.read_file(repository, Path(parent, name)))
     return Kustomization(directory, directory, {"resources": resources}), scanned
 
