@@ -72,7 +72,7 @@ def audit_verdict(manifest: Manifest) -> str:
     reader = manifests.Reader()
     reader.add_document(manifest, "", 0)
     reasons = [problem.message for problem in reader.problems if not problem.placeholder]
-    for objects in reader.objects.values():
+    for objects in (*reader.objects.values(), reader.other_objects):
         reasons += [f"{error.path} {error.message}" for obj in objects for error in obj.rejections]
     return next(iter(reasons), "")
 

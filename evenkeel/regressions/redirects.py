@@ -6,25 +6,25 @@ use that to point the cluster elsewhere.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.result.base_comparison import Difference, Direction, SourceLine
-from evenkeel.sources.gitops.argocd.checkout import is_checked_out
+from evenkeel.sources.gitops.argocd.checkout import DEFAULT_REVISIONS
 from evenkeel.sources.gitops.flux_sources import BOOTSTRAP_FILE
-from evenkeel.sources.model import Document, Environment
+from evenkeel.sources.model import Document, Environment, Manifest
 from evenkeel.sources.origins import project_path, remote_urls
 from evenkeel.sources.repository import Repository
 from evenkeel.wording import relative_path
 
-_HOST = re.compile(r"(?:[a-z+]+://)?(?:[^/]*@)?([^/:]*)")
+_IMPLIED_SOURCE = ("GitRepository", "flux-system", "flux-system")  # by convention, the repository itself
 
 
 class _Origin(NamedTuple):
-    """Where a controller takes files from. `ignore` are the patterns of those that it leaves out."""
+    """Where a controller takes files from. `revisions` lacks the default branch, and `ignore` has patterns of files."""
 
     host: str
     project: str
@@ -33,8 +33,13 @@ class _Origin(NamedTuple):
 
     @classmethod
     def parse(cls, url: str, revisions: Sequence[str] = (), ignore: str = "") -> _Origin:
-        host = _HOST.match(url.strip().lower())
-        return cls(host[1] if host else "", project_path(url), tuple(revisions), ignore)
+        try:
+            address = urlsplit(url.strip() if "://" in url else f"//{url.strip().replace(':', '/', 1)}")
+            host = address.netloc.rpartition("@")[2].lower().removesuffix(":22").removesuffix(":443")
+        except ValueError:
+            host = url
+        own_revisions = tuple(sorted(set(revisions) - set(DEFAULT_REVISIONS)))
+        return cls(host, project_path(url), own_revisions, ignore)
 
     @property
     def name(self) -> str:
@@ -50,12 +55,11 @@ def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequenc
     own = {(each.host, each.project) for each in remotes or known or origins}
     for origin in sorted(origins.keys() - known.keys()):
         document = origins[origin]
-        may_be_read_here = not remotes or origin.name in {each.name for each in remotes}
-        is_this_commit = all(is_checked_out(checkout, revision) for revision in origin.revisions) and not origin.ignore
-        is_checkout = (origin.host, origin.project) in own and is_this_commit
+        may_be_read_here = not remotes or not origin.host or origin.name in {each.name for each in remotes}
+        is_checkout = (origin.host, origin.project) in own and not origin.revisions and not origin.ignore
         if (may_be_read_here or document.location.file.name == BOOTSTRAP_FILE) and not is_checkout:
             source = SourceLine(file=relative_path(str(document.location.file)), line=document.location.line)
-            yield _redirect(document.reference, "has a new URL, revision or list of ignored files", source)
+            yield _redirect(document.reference, "has a new source, URL, revision or list of ignored files", source)
     for file in tree.changed_files if known else ():
         if file.name == ".sourceignore":
             name = relative_path(str(file))
@@ -63,18 +67,31 @@ def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequenc
 
 
 def _origins(environments: Sequence[Environment]) -> dict[_Origin, Document]:
-    """Return the origins of Flux's GitRepositories and of Argo CD's Applications, whose revision rendering checks."""
+    """Return the origins of what Flux and Argo CD take from repositories. A source that is not defined has no host."""
     origins = {}
-    for document in (document for each in environments for document in each.documents.values()):
-        spec = mapping(document.content, "spec")
-        if document.kind == "GitRepository":
-            revisions = sorted(map(text, mapping(spec, "ref").values()))
-            origins[_Origin.parse(text(spec, "url"), revisions, text(spec, "ignore"))] = document
-        elif document.kind == "Application":
-            sources = (mapping(spec, "source"), *mappings(spec, "sources"))
-            urls = (text(source, "repoURL") for source in sources if source and not source.get("chart"))
-            origins |= dict.fromkeys(map(_Origin.parse, urls), document)
+    for environment in environments:
+        documents = {(each.kind, each.namespace, each.name): each for each in environment.documents.values()}
+        for document in documents.values():
+            spec = mapping(document.content, "spec")
+            if document.kind == "Application":
+                for source in (mapping(spec, "source"), *mappings(spec, "sources")):
+                    if source and not source.get("chart"):
+                        origins[_Origin.parse(text(source, "repoURL"), [text(source, "targetRevision")])] = document
+                continue
+            reference = mapping(spec, "sourceRef") or mapping(spec, "chart.spec.sourceRef")
+            kind, name = text(reference, "kind"), text(reference, "name")
+            key = kind, text(reference, "namespace") or document.namespace, name
+            if kind not in ("GitRepository", "OCIRepository"):
+                continue
+            if defined := documents.get(key) or documents.get((kind, "", name)):
+                origins[_flux_origin(mapping(defined.content, "spec"))] = defined
+            elif key != _IMPLIED_SOURCE:
+                origins[_Origin("", "/".join(key))] = document
     return origins
+
+
+def _flux_origin(spec: Manifest) -> _Origin:
+    return _Origin.parse(text(spec, "url"), list(map(text, mapping(spec, "ref").values())), text(spec, "ignore"))
 
 
 def _redirect(subject: str, predicate: str, source: SourceLine) -> Difference:

@@ -18,7 +18,10 @@ from pathlib import Path
 from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, Job, ReplicaSet, ReplicationController, StatefulSet
+from evenkeel.kube.selectors import matches_map
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.regressions.services import rows_by_name
@@ -72,26 +75,34 @@ class Change:
     def skipped_workloads(self, new: Audited) -> Iterator[Difference]:
         """Yield the new long-running workloads that are skipped for what they claim to be. kubectl applies them too."""
         earlier = self.earlier.get(new.environment.name)
-        known = {name for name, obj in objects_by_reference(earlier).items() if _is_skipped(obj)} if earlier else set()
-        for name, obj in objects_by_reference(new.environment).items():
-            if _is_skipped(obj) and name not in known:
-                message = f"{name} is not audited, because it is marked as a hook or as a part of another workload"
-                remedy = "remove the hook annotation or the owner reference"
+        before = objects_by_reference(earlier) if earlier else {}
+        objects = objects_by_reference(new.environment)
+        rows = rows_by_name(new.run)
+        rowless = [obj for obj in objects.values() if isinstance(obj, Service) and "/".join(obj.key) not in rows]
+        for name, obj in objects.items():
+            if _is_skipped(obj, rowless) and not (name in before and _is_skipped(before[name], rowless)):
+                message = f"{name} may serve requests, but is not audited: it is a hook, a job, or has an owner"
+                remedy = "run it as a Deployment or StatefulSet, without a hook annotation"
                 yield self._difference(name, message, remedy, Location(Path(obj.file), obj.line))
 
     def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
         """Yield the changed files below `paths` that hold manifests but were not read. A new object fails."""
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
+        # Where the base has plain manifests, kubectl applies every file, whatever else refers to it.
+        applied = {self.tree.in_work_tree(file).parent for file in _plain_files(base)}
+        applied = {each for each in applied if not find_file(each) and not (each / "Chart.yaml").exists()}
+        accounted = _plain_files(self.environments) | _reported_files(self.environments)
         for file in self.tree.changed_files:
-            if file.suffix not in FILE_SUFFIXES or self._was_read(file) or not any(map(file.is_relative_to, audited)):
+            is_read = file in accounted if file.parent in applied else self._was_read(file)
+            if file.suffix not in FILE_SUFFIXES or is_read or not any(map(file.is_relative_to, audited)):
                 continue
             if objects := list(filter(_affects_services, self._documents(file))):
                 known = [] if file in read_before else self._documents(self.tree.counterpart(file))
                 is_new = not {each.reference for each in objects} <= {each.reference for each in known}
                 name = relative_path(str(file))
-                message = f"{name} defines {objects[0].reference.strip()}, but is in a place that is not audited"
-                remedy = "move it beside the other manifests, or out of the audited path"
+                message = f"{name} defines {objects[0].reference.strip()}, but is not audited as a manifest"
+                remedy = "move it where it is audited or into the overlay that uses it, or out of the audited path"
                 yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
 
     def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
@@ -221,11 +232,21 @@ def _evaluated(audit: Audited | None) -> set[str]:
 def _inputs(environments: Sequence[Environment]) -> set[Path]:
     """Return the files and directories that were read, or that are reported as a gap."""
     paths = {path for environment in environments for path in environment.read_paths}
-    for environment in environments:
-        snapshot = environment.snapshot
-        paths |= {Path(each.file) for each in objects_by_reference(environment).values()}
-        paths |= {Path(each.file) for each in snapshot.gaps} | {Path(each.file) for each in snapshot.problems}
-    return {path.absolute() for path in paths}
+    paths |= {Path(obj.file).absolute() for each in environments for obj in objects_by_reference(each).values()}
+    return paths | _reported_files(environments)
+
+
+def _reported_files(environments: Sequence[Environment]) -> set[Path]:
+    snapshots = [environment.snapshot for environment in environments]
+    files = [gap.file for each in snapshots for gap in each.gaps]
+    files += [problem.file for each in snapshots for problem in each.problems]
+    return {Path(file).absolute() for file in files}
+
+
+def _plain_files(environments: Sequence[Environment]) -> set[Path]:
+    """Return the files whose objects are evaluated as they are written."""
+    layers = (_layers(each, obj) for each in environments for obj in objects_by_reference(each).values())
+    return {file.absolute() for file, *outer in layers if not outer}
 
 
 def _layers(environment: Environment, obj: Object) -> list[Path]:
@@ -241,7 +262,11 @@ def _defining_file(layer: Path) -> Path | None:
     return next((file for file in candidates if file and os.path.isfile(file)), None)
 
 
-def _is_skipped(obj: Object) -> bool:
+def _is_skipped(obj: Object, services_without_row: Sequence[Service]) -> bool:
+    if isinstance(obj, Job) or (isinstance(obj, Pod) and is_hook(obj)):
+        labels = obj.spec.template.metadata.labels if isinstance(obj, Job) else obj.labels
+        selectors = (each.spec.selector for each in services_without_row if each.namespace == obj.namespace)
+        return any(selector and matches_map(selector, labels or {}) for selector in selectors)
     if isinstance(obj, ReplicaSet | ReplicationController):
         return obj.controller is not None or is_hook(obj)
     return isinstance(obj, Deployment | StatefulSet | DaemonSet) and is_hook(obj)

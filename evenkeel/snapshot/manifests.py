@@ -19,6 +19,7 @@ from evenkeel.kube.kinds import by_api, by_key, by_model, key
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.validation.manifest import validate
+from evenkeel.kube.validation.type_fields import is_untyped_object
 from evenkeel.snapshot import (
     admission_policies,
     custom_scalers,
@@ -118,9 +119,9 @@ class Reader:
         """Add one object, or the items of a List. Other documents, such as Helm values, are ignored."""
         api_version = unstructured.get_nested(raw, "apiVersion")
         name = unstructured.get_nested(raw, "kind")
-        if not isinstance(api_version, str) or not isinstance(name, str):
-            if is_untyped_workload(raw):
-                self.problems.append(Problem(file=file, line=line, message="a workload lacks `apiVersion` or `kind`"))
+        if not (isinstance(api_version, str) and api_version and isinstance(name, str) and name):
+            if is_untyped_object(raw):
+                self.problems.append(Problem(file=file, line=line, message="an object lacks `apiVersion` or `kind`"))
             return
         if isinstance(raw.get("items"), list):  # kubectl takes this for a List, whatever its kind
             type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
@@ -148,12 +149,6 @@ class Reader:
         obj.line = line
         obj.errors = validate(raw) or None
         self.objects.setdefault(kind.model, []).append(obj)
-
-
-def is_untyped_workload(raw: Any) -> bool:
-    """Return whether a document has a name, a selector and containers, but only one of `apiVersion` and `kind`."""
-    fields = ("metadata.name", "spec.selector", "spec.template.spec.containers")
-    return all(unstructured.get_nested(raw, path) for path in fields) and ("kind" in raw) != ("apiVersion" in raw)
 
 
 def _manifest_files(path: Path) -> Iterator[Path]:

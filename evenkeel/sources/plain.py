@@ -12,8 +12,9 @@ import yaml
 from evenkeel.inputs import bounded_file
 from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
+from evenkeel.kube.validation.type_fields import is_untyped_object
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.snapshot.manifests import FILE_SUFFIXES, is_untyped_workload, yaml_problem
+from evenkeel.snapshot.manifests import FILE_SUFFIXES, yaml_problem
 from evenkeel.sources.model import Document, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -65,8 +66,8 @@ def parse_text(repository: Repository, file: Path, text: str) -> Rendered:
 def manifests_in(value: Any) -> Iterator[Manifest]:
     """Yield a parsed document if it is an object, or its items if it has any: kubectl takes that for a List."""
     if not isinstance(value, dict) or not all(isinstance(value.get(key), str) for key in ("apiVersion", "kind")):
-        if is_untyped_workload(value) and isinstance(value.get("kind"), str):
-            yield value  # which is reported when it is decoded
+        if is_untyped_object(value):  # which is reported when it is decoded
+            yield value | {key: "" for key in ("apiVersion", "kind") if not isinstance(value.get(key), str)}
         return
     if not isinstance(value.get("items"), list):
         yield value

@@ -56,6 +56,9 @@ def test_every_rule_names_a_type_and_field_of_the_schema() -> None:
         ((*CONTAINER, "nodeSelector"), "further out"),
         ((*POD, "readinessProbe"), "further in"),
         (("spec", "selector", "app"), "matchLabels"),
+        (("spec", "updateStrategy"), "DaemonSetSpec"),
+        ((*CONTAINER, "readinessProbe", "initialDelay"), "did you mean initialDelaySeconds?"),
+        ((*CONTAINER, "healthCheck"), "did you mean readinessProbe?"),
     ],
 )
 def test_a_misspelt_or_misplaced_field_is_rejected(path: FieldPath, hint: str) -> None:
@@ -101,3 +104,37 @@ def test_many_uncertain_errors_do_not_hide_a_certain_one() -> None:
     found = errors(("spec", "strategy"), {f"future{number}": 1 for number in range(2 * MAX_ERRORS)} | {"tpye": "a"})
     assert len(found) == MAX_ERRORS + 1
     assert found[0].certain
+
+
+@pytest.mark.parametrize(
+    ("version", "kind", "is_rejected"),
+    [
+        ("Policy/v1", "PodDisruptionBudget", True),
+        ("app/v1", "Deployment", True),
+        ("apps/v1", "deploy", True),
+        ("apps/v1", "Statefulset", True),
+        ("v1", "Endpoint", True),
+        ("v1", "Template", False),
+        ("apps/v1", "DeploymentGroup", False),
+        ("serving.knative.dev/v1", "Service", False),
+        ("${VERSION}", "Ingress", False),
+    ],
+)
+def test_a_misspelt_type_is_told_from_a_custom_or_newer_one(version: str, kind: str, is_rejected: bool) -> None:
+    assert bool(validate({"apiVersion": version, "kind": kind, "metadata": {"name": "a"}})) is is_rejected
+
+
+@pytest.mark.parametrize(
+    ("kind", "path", "value"),
+    [
+        ("Deployment", ("metadata", "finalizers"), ["cleanup"]),
+        ("Deployment", (*POD, "resources"), {"requests": {"cpu": "1m"}}),
+        ("Deployment", (*POD, "schedulingGates"), [{"name": "a"}, {"name": "a"}]),
+        ("Deployment", (*CONTAINER, "securityContext"), {"procMount": "Unmasked"}),
+        ("Deployment", (*CONTAINER, "resources"), {"limits": {"cpu": 1, "hugepages-2Mi": "3Mi"}}),
+        ("Service", ("spec", "externalIPs"), ["127.0.0.1"]),
+        ("Service", ("spec", "ipFamilies"), ["IPv4", "IPv4"]),
+    ],
+)
+def test_a_value_that_the_recorded_mutants_lack_is_rejected(kind: str, path: FieldPath, value: Any) -> None:
+    assert any(error.certain for error in errors(path, value, kind))

@@ -59,6 +59,18 @@ kind: Kustomization
 metadata: {name: shop, namespace: flux-system}
 spec: {path: ./services, sourceRef: {kind: GitRepository, name: shop}}
 """
+SERVING_JOB = """\
+apiVersion: batch/v1
+kind: Job
+metadata: {name: pay, namespace: shop}
+spec:
+  template: {metadata: {labels: {app: pay}}, spec: {restartPolicy: Never, containers: [{name: a, image: "a:1"}]}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: pay, namespace: shop}
+spec: {selector: {app: pay}, ports: [{port: 80}]}
+"""
 FLUX = {"deploy/sync.yaml": SOURCE, "services/web.yaml": application()}
 WAIVER = "waivers:\n- {control: APP-01, justification: mine, owner: me, expires: 2999-01-01}\n"
 AUTOSCALER = """\
@@ -105,6 +117,20 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a source on another host": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example")}),
     "a source on another branch": (FLUX, {"deploy/sync.yaml": SOURCE.replace("main", "evil")}),
     "a .sourceignore": (FLUX, {".sourceignore": "web.yaml"}),
+    "a host in the fragment": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example#@git.example")}),
+    "an artifact as the source": (
+        FLUX,
+        {"deploy/sync.yaml": SOURCE.replace("GitRepository", "OCIRepository").replace("https://git", "oci://evil")},
+    ),
+    "a source that is not defined": (FLUX, {"deploy/sync.yaml": SOURCE.replace("ry, name: shop", "ry, name: other")}),
+    "a generator that refers to it": (
+        PLAIN,
+        {
+            "deploy/pay.yaml": application("pay", 1),
+            "deploy/x/kustomization.yaml": "configMapGenerator: [{name: x, files: [../pay.yaml]}]",
+        },
+    ),
+    "a new service that is a Job": (PLAIN, {"deploy/pay.yaml": SERVING_JOB}),
     "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
     "a chart that claims the directory": (
         PLAIN,

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.base import FieldError
 from evenkeel.kube.placeholders import is_placeholder
-from evenkeel.kube.validation import unknown_fields
+from evenkeel.kube.validation import type_fields, unknown_fields
 from evenkeel.kube.validation.object_rules import metadata_errors
 from evenkeel.kube.validation.rules import Part, missing
 from evenkeel.kube.validation.schema import ANYTHING, Shape, object_type, schema
@@ -33,14 +33,15 @@ Place = tuple[Any, Any, str] | None
 
 
 def validate(manifest: dict[str, Any]) -> list[FieldError]:
-    """Return what the API server would reject in a manifest. Custom resources and unserved versions have no errors.
+    """Return what the API server would reject in a manifest. Custom resources and removed versions have no errors.
 
     An error is uncertain if it depends on a `${variable}`, or if the field may be newer than the schema. No error has
     the value of a Secret, a ConfigMap or an environment variable.
     """
     type_name = schema().kinds.get(f"{manifest['apiVersion']} {manifest['kind']}")
     if type_name is None:
-        return []
+        error = type_fields.misspelling(manifest["apiVersion"], manifest["kind"]) if "metadata" in manifest else None
+        return [error] if error else []
     if "sops" in manifest:  # SOPS removes this when it decrypts the file
         manifest = {key: value for key, value in manifest.items() if key != "sops"}
     walk = _Walk()

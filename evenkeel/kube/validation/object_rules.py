@@ -30,6 +30,9 @@ from evenkeel.kube.validation.rules import (
 
 _DEFAULT_PROGRESS_DEADLINE_S = 600
 _HIGHEST_USER_PRIORITY = 1_000_000_000
+_FINALIZER = formats.matching(".*/.*|kubernetes|orphan|foregroundDeletion", "needs a domain, as in example.com/name")
+_STRICT_WITH_FINALIZERS = ("v1", "apps/v1", "autoscaling/v1", "autoscaling/v2", "networking.k8s.io/v1")
+_CLASS_ANNOTATION = "kubernetes.io/ingress.class"
 _POD_QUOTAS = {"pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"}
 _QUOTA_SCOPES = {
     **dict.fromkeys(("Terminating", "NotTerminating", "NotBestEffort", "PriorityClass"), _POD_QUOTAS),
@@ -53,6 +56,8 @@ def metadata_errors(manifest: Part, *, namespaced: bool) -> Errors:
         yield from (missing(f"metadata.ownerReferences[{index}].{field}") for field in absent)
     for index, finalizer in enumerate(metadata.get("finalizers", ())):
         yield from checked(f"metadata.finalizers[{index}]", finalizer, formats.qualified_name)
+        if manifest["apiVersion"] in _STRICT_WITH_FINALIZERS:
+            yield from checked(f"metadata.finalizers[{index}]", finalizer, _FINALIZER)
     if namespaced:
         yield from checked("metadata.namespace", metadata.get("namespace") or None, formats.dns_label)
     yield from labels_and_annotations(manifest)
@@ -256,6 +261,9 @@ def _service(spec: Part) -> Errors:
         yield from forbidden(spec, "for the type ExternalName", "clusterIP", "ipFamilies", "ipFamilyPolicy")
     elif not ports and not is_headless:
         yield missing("ports")
+    yield from distinct(spec, "ipFamilies")
+    for index, address in enumerate(spec.get("externalIPs", ())):
+        yield from checked(f"externalIPs[{index}]", address, _routable)
     if kind != "LoadBalancer":
         only_balanced = ("loadBalancerSourceRanges", "loadBalancerClass", "allocateLoadBalancerNodePorts")
         yield from forbidden(spec, "unless the type is LoadBalancer", *only_balanced)
@@ -278,6 +286,18 @@ def _service(spec: Part) -> Errors:
         yield from unique(spec, "ports", "name")
         yield from unique(spec, "ports", "port", lambda port: (port["port"], port.get("protocol") or "TCP"))
         yield from unique(spec, "ports", "nodePort", lambda port: (port["nodePort"], port.get("protocol") or "TCP"))
+
+
+def _routable(address: str) -> str:
+    parsed = None if formats.ip_address(address) else ipaddress.ip_address(address)
+    is_special = parsed is not None and (parsed.is_loopback or parsed.is_link_local or parsed.is_unspecified)
+    return "may not be a loopback, link-local or unspecified address" if is_special else ""
+
+
+def _ingress_class(ingress: Part) -> Errors:
+    name = ingress.get("spec", EMPTY).get("ingressClassName")
+    if name and ingress.get("metadata", EMPTY).get("annotations", EMPTY).get(_CLASS_ANNOTATION, name) != name:
+        yield FieldError("spec.ingressClassName", f"must equal the annotation {_CLASS_ANNOTATION}", name)
 
 
 def _ingress(spec: Part) -> Errors:
@@ -455,6 +475,7 @@ OBJECT_RULES: Mapping[str, Rule] = {
     "core.TopologySelectorTerm": lambda term: unique(term, "matchLabelExpressions", "key"),
     "networking.HTTPIngressPath": _ingress_path,
     "networking.IPBlock": _ip_block,
+    "networking.Ingress": _ingress_class,
     "networking.IngressBackend": _ingress_backend,
     "networking.IngressSpec": _ingress,
     "networking.NetworkPolicyPeer": _policy_peer,

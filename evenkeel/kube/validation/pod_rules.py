@@ -15,6 +15,7 @@ from evenkeel.kube.validation.rules import (
     Errors,
     Part,
     Rule,
+    amounts,
     checked,
     exactly_one,
     forbidden,
@@ -25,6 +26,8 @@ from evenkeel.kube.validation.rules import (
 
 _PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
 _DEFAULT_GRACE_PERIOD_S = 30
+_DELETION_COST_ANNOTATION = "controller.kubernetes.io/pod-deletion-cost"
+_APPARMOR_PREFIX = "container.apparmor.security.beta.kubernetes.io/"
 
 
 def references(spec: Part, path: str, claims: Collection[str] | None = None) -> Errors:
@@ -63,7 +66,10 @@ def _pod_spec(spec: Part) -> Errors:
             for field in container.keys() & {*_PROBES, "lifecycle"}:
                 yield FieldError(f"{path}.{field}", "needs restartPolicy: Always in an init container", incomplete=True)
     yield from _host_ports(spec)
+    yield from _pod_resources(spec)
+    yield from _isolation(spec)
     yield from unique(spec, "volumes", "name")
+    yield from unique(spec, "schedulingGates", "name")
     yield from unique(
         spec, "topologySpreadConstraints", "topologyKey", lambda c: (c["topologyKey"], c.get("whenUnsatisfiable"))
     )
@@ -73,6 +79,38 @@ def _pod_spec(spec: Part) -> Errors:
         yield FieldError("shareProcessNamespace", "may not be set together with hostPID")
     if not spec.get("serviceAccountName"):
         yield from checked("serviceAccount", spec.get("serviceAccount") or None, formats.dns_subdomain)
+
+
+def _pod_resources(spec: Part) -> Errors:
+    resources = spec.get("resources", EMPTY)
+    containers = [container.get("resources", EMPTY) for container in spec.get("containers", ())] if resources else []
+    for name, request in amounts(resources, "requests").items():
+        if request < sum(amounts(each, "requests").get(name, 0) for each in containers):
+            yield FieldError(f"resources.requests.{name}", "is less than the requests of the containers together")
+    for name, limit in amounts(resources, "limits").items():
+        if any(amounts(each, "limits").get(name, 0) > limit for each in containers):
+            yield FieldError(f"resources.limits.{name}", "is less than the limit of a container")
+
+
+def _isolation(spec: Part) -> Errors:
+    is_windows = spec.get("os", EMPTY).get("name") == "windows"
+    for path, owner in (("", spec), *((f"{path}.", container) for path, container in _containers(spec))):
+        context = owner.get("securityContext", EMPTY)
+        for field in sorted(context.keys() - {"windowsOptions", "runAsNonRoot"}) if is_windows else ():
+            if context[field] != []:
+                yield FieldError(f"{path}securityContext.{field}", "may not be set for Windows")
+        if context.get("procMount") == "Unmasked" and spec.get("hostUsers") is not False:
+            yield FieldError(f"{path}securityContext.procMount", "needs hostUsers: false", incomplete=True)
+
+
+def _template(template: Part) -> Errors:
+    yield from labels_and_annotations(template)
+    names = {container.get("name") for _, container in _containers(template.get("spec", EMPTY))}
+    for key, value in template.get("metadata", EMPTY).get("annotations", EMPTY).items():
+        if key == _DELETION_COST_ANNOTATION:
+            yield from checked(f"metadata.annotations[{key}]", value, _integer)
+        elif key.startswith(_APPARMOR_PREFIX) and key.removeprefix(_APPARMOR_PREFIX) not in names:
+            yield FieldError(f"metadata.annotations[{key}]", "names no container of the pod", key, incomplete=True)
 
 
 def _sleeps(lifecycle: Part, path: str, spec: Part) -> Errors:
@@ -109,6 +147,8 @@ def _container(container: Part) -> Errors:
     for index, mount in enumerate(container.get("volumeMounts", ())):
         if mount.get("subPath") and mount.get("subPathExpr"):
             yield FieldError(f"volumeMounts[{index}].subPathExpr", "may not be set together with subPath")
+        if mount.get("recursiveReadOnly") in ("Enabled", "IfPossible") and not mount.get("readOnly"):
+            yield FieldError(f"volumeMounts[{index}].recursiveReadOnly", "needs readOnly: true", incomplete=True)
         if mount.get("mountPropagation") == "Bidirectional" and not container.get("securityContext", EMPTY).get(
             "privileged"
         ):
@@ -127,6 +167,13 @@ def _resources(resources: Part) -> Errors:
     for name, limit in limits.items():
         if _is_extended(name) and quantity(limit).denominator != 1:
             yield FieldError(f"limits.{name}", "must be a whole number", limit)
+        page_size = name.removeprefix("hugepages-")
+        if (
+            page_size != name
+            and not (formats.quantity(page_size) or formats.positive_amount(page_size))
+            and quantity(limit) % quantity(page_size)
+        ):
+            yield FieldError(f"limits.{name}", "must be a multiple of the page size", limit)
 
 
 def _is_extended(resource: str) -> bool:
@@ -136,6 +183,18 @@ def _is_extended(resource: str) -> bool:
 def _variable(variable: Part) -> Errors:
     if "valueFrom" in variable and variable.get("value"):
         yield FieldError("valueFrom", "may not be set together with value")
+
+
+def _variable_source(source: Part) -> Errors:
+    yield from exactly_one(source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef")
+    if (path := source.get("fieldRef", EMPTY).get("fieldPath")) in ("metadata.labels", "metadata.annotations"):
+        yield FieldError("fieldRef.fieldPath", f"must name one entry, as in {path}['key']", path)
+
+
+def _resource_field(selector: Part) -> Errors:
+    divisor = quantity(selector.get("divisor", 0))
+    if divisor > 1 if selector.get("resource", "").endswith(".cpu") else 0 < divisor < 1:
+        yield FieldError("divisor", "is not a unit of this resource", selector["divisor"])
 
 
 def _at_most_one_source(volume: Part) -> Errors:
@@ -226,9 +285,7 @@ POD_RULES: Mapping[str, Rule] = {
     "core.DownwardAPIVolumeFile": lambda file: exactly_one(file, "fieldRef", "resourceFieldRef"),
     "core.EnvFromSource": lambda source: exactly_one(source, "configMapRef", "secretRef"),
     "core.EnvVar": _variable,
-    "core.EnvVarSource": lambda source: exactly_one(
-        source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef"
-    ),
+    "core.EnvVarSource": _variable_source,
     "core.LifecycleHandler": lambda hook: exactly_one(hook, "exec", "httpGet", "tcpSocket", "sleep"),
     "core.NodeSelector": _node_selector,
     "core.NodeSelectorRequirement": _requirement,
@@ -238,8 +295,9 @@ POD_RULES: Mapping[str, Rule] = {
     "core.PodDNSConfig": _dns_config,
     "core.PodSecurityContext": lambda context: unique(context, "sysctls", "name"),
     "core.PodSpec": _pod_spec,
-    "core.PodTemplateSpec": labels_and_annotations,
+    "core.PodTemplateSpec": _template,
     "core.Probe": lambda probe: exactly_one(probe, "exec", "httpGet", "tcpSocket", "grpc"),
+    "core.ResourceFieldSelector": _resource_field,
     "core.ResourceRequirements": _resources,
     "core.ScopedResourceSelectorRequirement": _requirement,
     "core.SeccompProfile": _security_profile,

@@ -18,6 +18,18 @@ _MAX_EXTRA_LETTERS = 2
 _FIELD_NAME = re.compile(r"[a-z][A-Za-z0-9]*")
 _MAP_OF_TYPE = {"meta.LabelSelector": "matchLabels", "meta.ObjectMeta": "labels or annotations"}
 """Types that all kinds share and that don't get new fields. A selector whose labels are dropped selects everything."""
+_CONFUSED_TYPES = (
+    {"apps.DeploymentSpec", "apps.StatefulSetSpec", "apps.DaemonSetSpec"},
+    {"core.PodSecurityContext", "core.SecurityContext"},
+    {"core.ContainerPort", "core.ServicePort", "networking.NetworkPolicyPort", "networking.ServiceBackendPort"},
+)
+"""Types that are so alike that the fields of one get copied into another."""
+_FOREIGN_NAMES = {
+    "core.Container": {"healthcheck": "readinessProbe", "entrypoint": "command", "environment": "env"},
+    "core.Probe": {"interval": "periodSeconds", "retries": "failureThreshold"},
+    "networking.IngressSpec": {"backend": "defaultBackend"},
+}
+"""The names that Docker Compose and removed API versions have for a field, in lower case."""
 
 
 def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping[str, str]]) -> str:
@@ -33,6 +45,12 @@ def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping
     transposed = [name for name in by_lower_case if sorted(name) == sorted(word)]
     if similar := transposed or get_close_matches(word, by_lower_case, 1, cutoff):
         return f"did you mean {by_lower_case[similar[0]]}?"
+    with_unit = (name for name in known if name.lower() == f"{word}seconds")
+    if meant := _FOREIGN_NAMES.get(enclosing[0], {}).get(word) or next(with_unit, ""):
+        return f"did you mean {meant}?"
+    relatives = (name for group in _CONFUSED_TYPES if enclosing[0] in group for name in sorted(group))
+    if relative := next((name for name in relatives if field in types[name]), ""):
+        return f"it belongs to a {relative.rpartition('.')[2]}"
     if enclosing[0] in _MAP_OF_TYPE:
         return f"it may belong under {_MAP_OF_TYPE[enclosing[0]]}"
     if "requests" in known and field in ("cpu", "memory", "storage"):

@@ -10,7 +10,7 @@ from evenkeel.sources.origins import checked_out_revisions, explain_other_reposi
 from evenkeel.sources.repository import Repository
 
 OTHER_REVISION = "it follows another Git revision, but this checkout was evaluated; audit a checkout of that revision"
-_DEFAULT_REVISIONS = ("", "HEAD", "main", "master")
+DEFAULT_REVISIONS = ("", "HEAD", "main", "master")
 _COMMIT = re.compile(r"[0-9a-f]{7,64}")
 
 
@@ -32,7 +32,7 @@ def is_checked_out(repository: Repository, revision: str) -> bool:
     It always stands for the default branch, because that is what a feature branch is merged into.
     """
     name = revision.removeprefix("refs/heads/").removeprefix("refs/tags/")
-    if name in _DEFAULT_REVISIONS:
+    if name in DEFAULT_REVISIONS:
         return True
     revisions = checked_out_revisions(repository)
     is_commit = _COMMIT.fullmatch(name) is not None

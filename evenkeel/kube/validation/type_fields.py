@@ -1,0 +1,63 @@
+"""Finds a misspelt `apiVersion` or `kind`, with which a built-in object would pass for a custom one, or for no object.
+
+Source: Kubernetes documentation, "Objects In Kubernetes", section "Required fields".
+"""
+
+from __future__ import annotations
+
+import re
+from difflib import get_close_matches
+from functools import cache
+from typing import Any
+
+from evenkeel.kube.objects.base import FieldError
+from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.unstructured import get_nested
+from evenkeel.kube.validation.schema import schema
+
+_KIND_NAME = re.compile(r"[A-Z][A-Za-z0-9]*")
+_SIMILARITY = 0.85
+_FORMER_GROUPS = ("extensions",)  # APP-33 says when it was removed
+
+
+@cache
+def _kinds_by_version() -> dict[str, list[str]]:
+    kinds: dict[str, list[str]] = {}
+    for version, _, kind in (key.partition(" ") for key in schema().kinds):
+        kinds.setdefault(version, []).append(kind)
+    return kinds
+
+
+def _versions_of(kind: str) -> list[str]:
+    return [version for version, kinds in _kinds_by_version().items() if kind in kinds]
+
+
+def is_untyped_object(raw: Any) -> bool:
+    """Return whether a document is meant as a built-in object, but its `apiVersion` or `kind` is absent or no text."""
+    if not get_nested(raw, "metadata.name") or "spec" not in raw:
+        return False
+    version, kind = (value if isinstance(value := raw.get(key), str) else "" for key in ("apiVersion", "kind"))
+    if version and kind:
+        return False
+    has_pods = bool(version or kind) and bool(get_nested(raw, "spec.template.spec.containers"))
+    return has_pods or version in _kinds_by_version() or bool(_versions_of(kind))
+
+
+@cache
+def misspelling(version: str, kind: str) -> FieldError | None:
+    """Return the error for a type that the schema lacks, or None if it may be custom, newer or removed."""
+    if is_placeholder(version) or is_placeholder(kind):
+        return None
+    if version in _kinds_by_version():
+        by_lower_case = {name.lower(): name for name in _kinds_by_version()[version]}
+        # New kinds are often named by adding a word to an old one, such as ResourceClaimTemplate.
+        candidates = [name for name in by_lower_case if len(kind) - len(name) <= 2]
+        if similar := get_close_matches(kind.lower(), candidates, 1, _SIMILARITY):
+            return FieldError("kind", f"is not a kind of {version}: did you mean {by_lower_case[similar[0]]}?", kind)
+        return None if _KIND_NAME.fullmatch(kind) else FieldError("kind", f"is not a kind of {version}", kind)
+    group = version.rpartition("/")[0]
+    known_groups = {*_FORMER_GROUPS, *(each.rpartition("/")[0] for each in _kinds_by_version())}
+    is_custom = "." in group and group == group.strip().lower() and "/" not in group
+    if group in known_groups or is_custom or not (served := _versions_of(kind)):
+        return None
+    return FieldError("apiVersion", f"is not served by Kubernetes: use {served[-1]}", version)
