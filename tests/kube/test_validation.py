@@ -138,3 +138,11 @@ def test_a_misspelt_type_is_told_from_a_custom_or_newer_one(version: str, kind: 
 )
 def test_a_value_that_the_recorded_mutants_lack_is_rejected(kind: str, path: FieldPath, value: Any) -> None:
     assert any(error.certain for error in errors(path, value, kind))
+
+
+@pytest.mark.parametrize(("claim", "is_rejected"), [("data", False), ("other", True)])
+def test_a_volume_that_a_claim_template_replaces_need_not_be_complete(claim: str, is_rejected: bool) -> None:
+    pod = {"volumes": [{"name": "data", "persistentVolumeClaim": {}}]}
+    spec = {"template": {"spec": pod}, "volumeClaimTemplates": [{"metadata": {"name": claim}}]}
+    found = validate({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec})
+    assert any(error.path.endswith("claimName") for error in found) is is_rejected

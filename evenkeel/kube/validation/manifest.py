@@ -12,7 +12,7 @@ from evenkeel.kube.objects.base import FieldError
 from evenkeel.kube.placeholders import is_placeholder
 from evenkeel.kube.validation import type_fields, unknown_fields
 from evenkeel.kube.validation.object_rules import metadata_errors
-from evenkeel.kube.validation.rules import Part, missing
+from evenkeel.kube.validation.rules import EMPTY, Part, missing
 from evenkeel.kube.validation.schema import ANYTHING, Shape, object_type, schema
 
 MAX_ERRORS = 100
@@ -48,7 +48,17 @@ def validate(manifest: dict[str, Any]) -> list[FieldError]:
     decoded = walk.object(type_name, True, manifest, None)
     kind = by_api(manifest["apiVersion"], manifest["kind"])
     walk.report(None, metadata_errors(decoded, namespaced=kind is not None and kind.namespaced))
-    return walk.certain + walk.uncertain
+    replaced = _replaced_volumes(decoded)
+    errors = walk.certain + walk.uncertain
+    return [each for each in errors if not (each.path.startswith(replaced) and (each.incomplete or each.value))]
+
+
+def _replaced_volumes(manifest: Part) -> tuple[str, ...]:
+    """Return the paths of the volumes that a StatefulSet replaces with its claims. They are only decoded."""
+    spec = manifest.get("spec", EMPTY) if manifest["kind"] == "StatefulSet" else EMPTY
+    claims = {claim.get("metadata", EMPTY).get("name") for claim in spec.get("volumeClaimTemplates", ())}
+    volumes = spec.get("template", EMPTY).get("spec", EMPTY).get("volumes", ())
+    return tuple(f"spec.template.spec.volumes[{i}]." for i, each in enumerate(volumes) if each.get("name") in claims)
 
 
 class _Walk:

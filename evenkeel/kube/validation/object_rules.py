@@ -31,7 +31,14 @@ from evenkeel.kube.validation.rules import (
 _DEFAULT_PROGRESS_DEADLINE_S = 600
 _HIGHEST_USER_PRIORITY = 1_000_000_000
 _FINALIZER = formats.matching(".*/.*|kubernetes|orphan|foregroundDeletion", "needs a domain, as in example.com/name")
-_STRICT_WITH_FINALIZERS = ("v1", "apps/v1", "autoscaling/v1", "autoscaling/v2", "networking.k8s.io/v1")
+_STRICT_WITH_FINALIZERS = (
+    "v1",
+    "apps/v1",
+    "autoscaling/v1",
+    "autoscaling/v2",
+    "networking.k8s.io/v1",
+    "scheduling.k8s.io/v1",
+)
 _CLASS_ANNOTATION = "kubernetes.io/ingress.class"
 _POD_QUOTAS = {"pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"}
 _QUOTA_SCOPES = {

@@ -26,6 +26,7 @@ from evenkeel.kube.validation.rules import (
 
 _PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
 _DEFAULT_GRACE_PERIOD_S = 30
+_RECURSION = formats.one_of("Disabled", "Enabled", "IfPossible")
 _DELETION_COST_ANNOTATION = "controller.kubernetes.io/pod-deletion-cost"
 _APPARMOR_PREFIX = "container.apparmor.security.beta.kubernetes.io/"
 
@@ -147,6 +148,7 @@ def _container(container: Part) -> Errors:
     for index, mount in enumerate(container.get("volumeMounts", ())):
         if mount.get("subPath") and mount.get("subPathExpr"):
             yield FieldError(f"volumeMounts[{index}].subPathExpr", "may not be set together with subPath")
+        yield from checked(f"volumeMounts[{index}].recursiveReadOnly", mount.get("recursiveReadOnly"), _RECURSION)
         if mount.get("recursiveReadOnly") in ("Enabled", "IfPossible") and not mount.get("readOnly"):
             yield FieldError(f"volumeMounts[{index}].recursiveReadOnly", "needs readOnly: true", incomplete=True)
         if mount.get("mountPropagation") == "Bidirectional" and not container.get("securityContext", EMPTY).get(

@@ -15,7 +15,7 @@ _SIMILARITY = 0.85
 _SHORT_NAME_SIMILARITY = 0.74  # one wrong letter in four
 _SHORT_NAME_LENGTH = 6
 _MAX_EXTRA_LETTERS = 2
-_FIELD_NAME = re.compile(r"[a-z][A-Za-z0-9]*")
+_FIELD_NAME = re.compile(r"[a-z][A-Za-z0-9]+")
 _MAP_OF_TYPE = {"meta.LabelSelector": "matchLabels", "meta.ObjectMeta": "labels or annotations"}
 """Types that all kinds share and that don't get new fields. A selector whose labels are dropped selects everything."""
 _CONFUSED_TYPES = (
@@ -56,7 +56,7 @@ def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping
     if "requests" in known and field in ("cpu", "memory", "storage"):
         return "it belongs under requests or limits"
     if not _FIELD_NAME.fullmatch(field):
-        return "the names of fields are in camel case"
+        return "the names of fields are words in camel case"
     if any(field in types[name] for name in enclosing[1:]):
         return "it belongs further out"
     children = _nested(known, types)
