@@ -25,7 +25,8 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
     new_gaps, edited_gaps = gaps.gap_differences(old_gaps, current_gaps, lines, strict=new.run.strict)
-    of_services = list(services.service_differences(old_run, new.run, objects_by_reference(new.environment)))
+    remaining = () if new_gaps else objects_by_reference(new.environment)  # a Service's pods may only be unread
+    of_services = list(services.service_differences(old_run, new.run, remaining))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
     reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
     distinct = [each for each in of_findings if not any(reason in each.message for reason in reasons)]
