@@ -38,7 +38,8 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     if not new_gaps:
         differences += findings.newly_unknown_controls(old_run, new.run)
     edits = ObjectEdits(old_environment, new.environment)
-    located = [attribute(each, edits, lines, tree) for each in _without_false_improvements(differences)]
+    differences = [settings.named_as_in_checkout(each, tree) for each in _without_false_improvements(differences)]
+    located = [attribute(each, edits, lines, tree) for each in differences]
     rows = services.rows_by_name(new.run).values()
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
     new_failures = sum(each.fails for each in of_findings) + sum(map(_failing_cells, of_services))

@@ -10,6 +10,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from msgspec import structs
+
 from evenkeel import profile as profiles
 from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object, read_waivers
 from evenkeel.inputs import work_tree
@@ -93,6 +95,17 @@ def under_review(environment: Environment, base: Environment | None) -> Environm
     if base is None:
         return replace(environment, base=Snapshot({}, source="manifests"), counted=True)
     return replace(environment, base=base.snapshot, counted=environment.counted or base.counted)
+
+
+def named_as_in_checkout(difference: Difference, tree: BaseTree) -> Difference:
+    """Return a difference about a test of the base with the test's path in the checkout, not in the temporary copy."""
+    copy = f"{relative_path(str(tree.head))}/"
+    checkout = f"{relative_path(str(tree.work_tree))}/".removeprefix("./")
+    texts = {name: getattr(difference, name).replace(copy, checkout) for name in ("subject", "message", "control")}
+    source = difference.source and structs.replace(
+        difference.source, file=difference.source.file.replace(copy, checkout)
+    )
+    return structs.replace(difference, source=source, **texts)
 
 
 def changed_waiver_annotations(base: Environment | None, environment: Environment) -> Iterator[Difference]:
