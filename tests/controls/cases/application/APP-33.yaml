@@ -111,6 +111,7 @@ cases:
       spec: {defaultBackend: {service: {name: web}}}
     finds:
     - Ingress shop/old spec.rules[0].http.paths[0].backend needs either service
+    - Ingress shop/older spec.backend is not a field
     - Ingress shop/older spec.rules is missing
     - Ingress shop/port spec.defaultBackend.service.port
 
