@@ -174,3 +174,15 @@ def test_gitlab_fingerprint_is_stable_when_a_finding_moves() -> None:
 
 def test_advice_is_not_annotated() -> None:
     assert annotations.gitlab([run(failed_control("web.yaml", "runs one pod", advice=True))]) == []
+
+
+def test_the_install_step_of_jenkins_runs_no_module_of_the_checkout(tmp_path: Path) -> None:
+    (step,) = re.findall(r"sh '(.*-m venv.*)'", (CI / "Jenkinsfile").read_text())
+    (tmp_path / "venv.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')")
+    variables = {"HOME": str(tmp_path / "home"), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+    result = subprocess.run(
+        ["sh", "-c", step], cwd=tmp_path, env=variables, capture_output=True, text=True, check=False
+    )
+    assert "EVENKEEL_PACKAGE" in result.stderr  # it stops before it installs anything
+    assert (tmp_path / "home/venv/bin/pip").exists()
+    assert not (tmp_path / "ran").exists()
