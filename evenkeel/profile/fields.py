@@ -59,6 +59,18 @@ class Scope(Section, frozen=True, dict=True):
         return matches_any_glob(namespace, self.system)
 
 
+class Environments(Section, frozen=True):
+    """The environments of a repository, as globs of their names, that decide the verdict. The others are only shown."""
+
+    gate: tuple[str, ...] = ("*",)
+    report_only: tuple[str, ...] = ()
+    """The environments that do not gate, even if `gate` matches them."""
+
+    def gates(self, name: str) -> bool:
+        """Return whether the environment with this name decides the verdict and the exit code."""
+        return matches_any_glob(name, self.gate) and not matches_any_glob(name, self.report_only)
+
+
 class Disruption(Section, frozen=True):
     """The contexts and namespaces, as globs, that faults may disrupt. The lab may always be disrupted."""
 
@@ -560,6 +572,7 @@ class Profile(Section, frozen=True):
     serverless: Serverless = Serverless()
     lifecycle: Lifecycle = Lifecycle()
     scope: Scope = Scope()
+    environments: Environments = Environments()
     disruption: Disruption = Disruption()
     stop: Stop = Stop()
     traffic: Traffic = Traffic()
