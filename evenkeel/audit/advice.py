@@ -41,8 +41,6 @@ class FindingClassifier:
                     if self.severity_by_cause.get(key) != HIGH:
                         self.severity_by_cause[key] = severity
         self.unknown_impact = {name for row in rows if _impact_is_unknown(row, confined) for name in row.workloads}
-        serving = {name for row in rows if not row.auxiliary for name in row.workloads}
-        self.auxiliary = {name for row in rows for name in row.workloads} - serving
         self.has_single_node = (SINGLE_NODE_CONTROL, ANY_OBJECT) in self.severity_by_cause
         self.explained: set[tuple[str, str]] = set()  # the controls and objects that already have a finding that counts
         self.reported_by: dict[tuple[str, str, str], str] = {}  # the first control, by object, field and value
@@ -70,9 +68,9 @@ class FindingClassifier:
         return cause_severity or control.severity
 
     def _is_irrelevant(self, control: Control, finding: Finding) -> bool:
-        """Return whether the finding is about a workload that no client needs, or only follows from a single node."""
+        """Return whether the finding is about a workload without pods, or only follows from a single node."""
         has_no_pods = isinstance(finding.subject, Workload) and finding.subject.scaled_to_zero
-        if (has_no_pods or finding.object in self.auxiliary) and (control.for_services or control.advice):
+        if has_no_pods and (control.for_services or control.advice):
             return True
         return control.needs_nodes and self.has_single_node
 

@@ -17,7 +17,6 @@ from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
 from evenkeel.audit import waivers as waiving
 from evenkeel.audit.advice import FindingClassifier
-from evenkeel.audit.application import auxiliary
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters import detection
@@ -105,7 +104,6 @@ class AuditSession:
             self._load(self.environment.snapshot)
             if (base := self.environment.base) is not None:
                 self.waivers.approved_annotations = waiving.annotations_by_object(base)
-                self.profile = auxiliary.limited_to_base(self.profile, base)
         elif self.option("snapshot"):
             from evenkeel.snapshot import saved  # imported late: only saved snapshots need its patterns
 

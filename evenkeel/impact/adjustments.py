@@ -6,12 +6,9 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.audit.application.auxiliary import is_auxiliary
 from evenkeel.impact import unseen_remedies
 from evenkeel.kube.objects.policy import ScaledObject
-from evenkeel.profile import Profile
 from evenkeel.result.matrix import Cell, Effect
-from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.build.quota_excess import quota_excess
 from evenkeel.simulation.model import Backend
 from evenkeel.snapshot import rejected_objects
@@ -20,11 +17,9 @@ from evenkeel.snapshot.snapshot import Snapshot
 SCALED_FROM_ZERO = "KEDA scales it from zero, so the number of its pods depends on the load"
 
 
-def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot, *, auxiliary: bool) -> list[Cell]:
-    """Return the cells without limits if the backend serves no client, and with `?` for each `ok` that is in doubt."""
+def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot) -> list[Cell]:
+    """Return the cells with `?` for each `ok` that is in doubt."""
     cells = [unseen_remedies.with_doubt(cell, backend, snapshot) for cell in cells]
-    if auxiliary:
-        cells = [cell if cell.blocked else replace(cell, allowed_s=None) for cell in cells]
     doubt = SCALED_FROM_ZERO if is_idle(backend) else _exceeded_quota(backend, snapshot)
     doubt = doubt or rejected_objects.doubt(snapshot, (*backend.services, *(each.object for each in backend.workloads)))
     return [
@@ -48,13 +43,6 @@ def is_scaled_from_zero(backend: Backend) -> bool:
     )
 
 
-def serves_no_client(backend: Backend, profile: Profile) -> bool:
-    """Return whether an outage of the backend is shown, but has no limit."""
-    if _is_secondary_address(backend):
-        return True
-    return bool(backend.workloads) and all(is_auxiliary(each, profile) for each in backend.workloads)
-
-
 def _exceeded_quota(backend: Backend, snapshot: Snapshot) -> str:
     """Return why some of the pods in the manifests would never be created, or an empty string."""
     own_namespace = backend.services[0].namespace if backend.services else backend.workloads[0].namespace
@@ -62,19 +50,3 @@ def _exceeded_quota(backend: Backend, snapshot: Snapshot) -> str:
         if namespace == own_namespace:
             return f"the pods of the namespace exceed {resource} of {quota}, so some are never created; raise the quota"
     return ""
-
-
-def _is_secondary_address(backend: Backend) -> bool:
-    """Return whether the backend is only another way to reach pods whose own Service has a row with a limit.
-
-    That is a headless Service through which StatefulSets find each other, or an operator's Service for its standbys.
-    """
-    if not backend.services or not backend.workloads:
-        return False
-    if all(service.headless for service in backend.services) and len(backend.workloads) > 1:
-        return all(
-            workload.kind == "StatefulSet" and not all(service.headless for service in workload.services)
-            for workload in backend.workloads
-        )
-    selectors = [service.spec.selector or {} for service in backend.services]
-    return all(map(stands_for_resource, backend.workloads)) and all("replica" in each.values() for each in selectors)

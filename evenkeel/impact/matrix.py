@@ -133,8 +133,7 @@ class _RowBuilder:
         objective = backend.election.product.name if backend.election is not None else "app"
         is_idle = adjustments.is_idle(backend)
         cells = self._simulated_cells(backend, objective) if backend.serving or is_idle else []
-        auxiliary = adjustments.serves_no_client(backend, self._profile)
-        cells = adjustments.adjust(cells, backend, self._snapshot, auxiliary=auxiliary)
+        cells = adjustments.adjust(cells, backend, self._snapshot)
         return Row(
             name=name,
             backend_summary="scaled from zero" if is_idle else self._summary(backend),
@@ -143,7 +142,6 @@ class _RowBuilder:
             owner=next(filter(None, map(owner, (*backend.services, *backend.workloads))), ""),
             probed_as="app" if backend.services else "",
             down_reason="" if backend.serving or is_idle else NO_READY_POD,
-            auxiliary=auxiliary,
             entry_point=any(service.reference in entry_points for service in backend.services),
             depends_on=graph.dependencies(backend.key),
             cells=dns.mark_dns_dependent(cells, (pod.info.spec for pod in backend.pods), dns_out),

@@ -410,8 +410,6 @@ class Application(Section, frozen=True):
     """The highest allowed backoffLimit of a Job."""
     critical: tuple[str, ...] = ()
     """The critical workloads, as globs of namespace/name. If empty, those reachable from outside are critical."""
-    may_be_auxiliary: frozenset[str] | None = None
-    """The only workloads, as namespace/name, that can be recognized as auxiliary. `--base` sets those of the base."""
 
 
 class Access(Section, frozen=True):

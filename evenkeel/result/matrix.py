@@ -220,9 +220,6 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
     waived: Annotated[bool, Meta(description="true: it is down now, but a waiver covers that")] = False
     shared: Annotated[bool, Meta(description="true: all other services depend on it, like the API and DNS")] = False
     gap: Annotated[bool, Meta(description="true: no service, but input that was not rendered or read")] = False
-    auxiliary: Annotated[
-        bool, Meta(description="true: its outage has no limit, because it fails no client's request, like an exporter")
-    ] = False
     entry_point: Annotated[
         bool, Meta(description="true: clients outside the cluster reach it, by a route, load balancer or node port")
     ] = False

@@ -124,7 +124,7 @@ class Environment:
     One that is not `counted` is evaluated, but is not a part of the headline, the verdict or the exit code.
     `rendered_from` says what its sources are, and `has_destination` whether the repository shows where they run.
     `read_paths` are the files and directories that were read for any environment of the input. `base` is the
-    environment before a change that is under review: only its annotations waive, and only its workloads are auxiliary.
+    environment before a change that is under review: only its annotations waive.
     """
 
     name: str

@@ -199,13 +199,6 @@ def test_missing_requests_count_once_per_workload_and_not_for_the_defaults_of_a_
         assert [finding.minor for finding in findings] == expected
 
 
-def test_an_auxiliary_workload_gets_advice_unless_it_is_invalid_or_takes_a_service_down() -> None:
-    auxiliary = Row(name="shop/cart", workloads=[CART], auxiliary=True, cells=HEALTHY_ROW.cells)
-    assert (outcome("APP-22", auxiliary).verdict, outcome("APP-22", HEALTHY_ROW).verdict) == ("advice", "fail")
-    assert outcome("APP-33", auxiliary).verdict == "fail"
-    assert outcome("APP-01", auxiliary, Row(name="shop/web", cells=outage_row().cells)).verdict == "fail"
-
-
 def test_what_needs_a_second_node_is_advice_while_there_is_only_one() -> None:
     one_node = outage_row(causes=[Cause(object="the cluster", what="has only one node", controls=["SYS-19"])])
     assert [outcome(control, one_node).verdict for control in ("SYS-19", "SYS-21")] == ["fail", "advice"]
@@ -221,13 +214,6 @@ def test_missing_requests_of_an_add_on_in_a_system_namespace_are_advice() -> Non
     workload, _ = web(2, spec={"containers": [{"name": "web", "image": "registry.example/web:1"}]})
     assert counts("APP-22", workload)
     assert not counts("APP-22", workload | {"metadata": {"name": "web", "namespace": "kube-system"}})
-
-
-@pytest.mark.parametrize(("extension", "auxiliary"), [("viz", True), ("jaeger", True), ("multicluster", False)])
-def test_a_mesh_extension_is_auxiliary_if_it_only_observes(extension: str, auxiliary: bool) -> None:
-    workload, service = web(1)
-    workload["metadata"]["labels"] = {"linkerd.io/extension": extension}
-    assert estimate_matrix(workload, service, live=False).rows[0].auxiliary is auxiliary
 
 
 def test_a_jmx_exporter_beside_a_server_needs_no_readiness_probe() -> None:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.report.matrix import headline
-from evenkeel.result.matrix import Effect, Scenario
+from evenkeel.result.matrix import Effect, Matrix, Scenario
 from tests.impact.clusters import Manifest, cell, estimate_matrix, shop_object, web
 
 SPREAD_OVER_NODES = {
@@ -151,19 +152,10 @@ def test_replicas_beyond_a_quota_earn_no_ok(pods: int, effect: Effect) -> None:
     assert cell(Scenario.POD, *web(2), quota, live=False).effect is effect
 
 
-def test_the_outage_of_a_flux_controller_is_shown_but_has_no_limit() -> None:
-    deployment, *others = web(1)
-    deployment["metadata"] |= {"name": "source-controller", "labels": {"app.kubernetes.io/part-of": "flux"}}
-    lost = cell(Scenario.NODE, deployment, *others, live=False)
-    assert lost.effect is Effect.OUT
-    assert not lost.exceeds_limit
-
-
 def test_the_headline_mentions_the_outages_that_are_allowed() -> None:
-    flux, _ = web(1, selector={"matchLabels": {"app": "flux"}})
-    flux["metadata"] |= {"name": "helm-controller", "labels": {"app.kubernetes.io/part-of": "flux"}}
-    flux["spec"]["template"]["metadata"]["labels"] = {"app": "flux"}
-    text = headline(estimate_matrix(flux, *web(1), live=False))
+    [row] = estimate_matrix(*web(1), live=False).rows
+    allowed = replace(row, name="shop/cart", workloads=[], cells=[replace(each, allowed_s=None) for each in row.cells])
+    text = headline(Matrix(rows=[row, allowed]))
     assert text == "If a node dies, 1 of 2 services goes down. That leaves out 1 allowed outage."
 
 

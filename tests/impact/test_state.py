@@ -168,12 +168,6 @@ def test_no_second_pod_is_offered_for_what_is_named_like_a_singleton(name: str) 
     assert cell_of(estimate_matrix(*app(name, 1), live=False), "pod", name).causes[0].patch is None
 
 
-def test_the_outage_of_an_idle_shell_has_no_limit_unless_it_has_a_service() -> None:
-    objects = web(1, spec=running(command=["sleep", "infinity"]))
-    assert not cell(Scenario.NODE, objects[0], live=False).exceeds_limit
-    assert cell(Scenario.NODE, *objects, live=False).exceeds_limit
-
-
 @pytest.mark.parametrize(
     "spec",
     [
@@ -244,22 +238,17 @@ def test_a_sharded_store_needs_a_replication_factor_besides_its_peers(image: str
 
 
 @pytest.mark.parametrize(
-    ("script", "first_name", "has_limit"),
+    ("script", "is_idle"),
     [
-        ('sleep infinity & PID=$!\ntrap "kill $PID" TERM\nwait', "web", False),
-        ("sleep infinity & consume-queue; wait", "web", True),
-        ("sleep infinity", "debug", True),
+        ("sleep infinity", True),
+        ('sleep infinity & PID=$!\ntrap "kill $PID" TERM\nwait', True),
+        ("sleep infinity & postgres; wait", False),
     ],
 )
-def test_an_idle_shell_may_handle_signals_and_have_sidecars(script: str, first_name: str, has_limit: bool) -> None:
-    spec = running(name=first_name, command=["/bin/sh", "-c", script])
-    spec["containers"].append({"name": "certificates", "image": "mirror.example/refresh:1"})
-    assert cell(Scenario.NODE, web(1, spec=spec)[0], live=False).exceeds_limit is has_limit
-
-
-def test_an_idle_shell_with_the_image_of_a_database_needs_no_volume() -> None:
-    objects = snapshot(web(1, spec=running(image="postgres:17", command=["sleep", "infinity"]))[0], live=False)
-    assert not evaluate_alone(catalogue.all_controls()["APP-25"], objects, profile.load("kubeadm")).findings
+def test_an_idle_shell_with_the_image_of_a_database_needs_no_volume(script: str, is_idle: bool) -> None:
+    objects = snapshot(web(1, spec=running(image="postgres:17", command=["/bin/sh", "-c", script]))[0], live=False)
+    findings = evaluate_alone(catalogue.all_controls()["APP-25"], objects, profile.load("kubeadm")).findings
+    assert bool(findings) is not is_idle
 
 
 @pytest.mark.parametrize(

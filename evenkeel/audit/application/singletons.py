@@ -71,11 +71,6 @@ def is_made_to_scale(workload: Workload) -> bool:
         return False
 
 
-def is_limited_to_one_pod(workload: Workload) -> bool:
-    """Return whether the workload's chart, autoscaler or update strategy keeps two of its pods from running at once."""
-    return _uses_recreate(workload) or bool(_pod_limit_risk(workload))
-
-
 def runs_stateless_images(workload: Workload) -> bool:
     """Return whether every container runs a proxy or another program that is known to keep no data."""
     containers = workload.spec.containers or ()

@@ -1,8 +1,7 @@
-"""Detects what serves no client requests: metrics-only Services, tools, and arbiters of replicated data stores."""
+"""Detects what serves no client requests: metrics-only Services, and arbiters of replicated data stores."""
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Collection, Mapping
 
@@ -13,26 +12,8 @@ from evenkeel.snapshot.views.mounts import has_persistent_mount
 from evenkeel.snapshot.views.ports import is_metrics_port
 from evenkeel.snapshot.views.routes import Routes
 from evenkeel.snapshot.views.services import Services
-from evenkeel.snapshot.views.software import image_name, is_idle
+from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
-
-_TOOL_NAME = re.compile(r"(^|-)(admin-?tools|tool-?box|nats-box|netshoot|dnsutils|load-?gen(erator)?)$")
-
-
-def is_tool(workload: Workload) -> bool:
-    """Return whether a workload without a Service is a shell for administrators or a load generator."""
-    containers = workload.spec.containers or []
-    if workload.services or not containers:
-        return False
-    first = containers[0]
-    if len(containers) > 1:  # only the name shows that the others are sidecars, and don't do the work
-        return is_idle(first) and workload.name.endswith(first.name)
-    return is_idle(first) or any(map(_TOOL_NAME.search, (workload.name, image_name(first.image))))
-
-
-def is_flux_controller(workload: Workload) -> bool:
-    """Return whether a workload is part of Flux, which runs one pod of each. Its outage only delays deployments."""
-    return workload.labels.get("app.kubernetes.io/part-of") == "flux" and workload.name.endswith("-controller")
 
 
 def metrics_only_service_ids(services: Services) -> Collection[int]:

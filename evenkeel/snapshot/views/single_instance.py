@@ -45,12 +45,6 @@ def single_instance_sign(workload: Workload) -> str:
     return next(_signs(workload), "")
 
 
-def runs_background_tasks(workload: Workload) -> bool:
-    """Return whether the workload looks like a scheduler, a poller or a bot, which starts its work by itself."""
-    commands = (" ".join([*(each.command or ()), *(each.args or ())]) for each in (workload.spec.containers or ())[:1])
-    return any(map(_TASK_COMMAND.search, commands)) or any(_task_names(workload)) or _may_be_chat_bot(workload)
-
-
 def _task_names(workload: Workload) -> Iterator[str]:
     for name in (workload.name, *(image_name(each.image) for each in (workload.spec.containers or ())[:1])):
         if (task := _TASK_NAME.search(name)) and not _CLIENT_NAME.search(name):
