@@ -34,7 +34,8 @@ from evenkeel.regressions.pairing import Audited, pair_environments
 from evenkeel.regressions.redirects import find_redirects
 from evenkeel.regressions.unaudited import Change
 from evenkeel.report import base_text, runs
-from evenkeel.result.base_comparison import BaseComparison, Direction, EnvironmentComparison
+from evenkeel.result.base_comparison import BaseComparison, EnvironmentComparison
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.model import Verdict
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment, SourceError

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
-from evenkeel.rehearsal.matrix import Comparison, Difference, severity
+from evenkeel.rehearsal.matrix import Comparison, Difference
 from evenkeel.rehearsal.outcome import Outcome, Result
 from evenkeel.rehearsal.runner import Rehearsal
 from evenkeel.report.matrix import format_effect
@@ -37,7 +37,9 @@ def _result_lines(result: Result, rehearsal: Rehearsal) -> Iterator[str]:
     outcomes = _outcomes(result, rehearsal)
     title = result.disruption.title
     stuck = sorted(
-        (name for name in outcomes if outcomes[name].effect is Effect.STUCK), key=lambda name: -severity(outcomes[name])
+        (name for name in outcomes if outcomes[name].effect is Effect.STUCK),
+        key=lambda name: outcomes[name].severity,
+        reverse=True,
     )
     names_by_label = {
         label: [name for name, outcome in outcomes.items() if outcome.effect is effect]

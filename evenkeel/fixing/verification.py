@@ -4,16 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from math import inf
 
 from evenkeel.fixing.model import Audited, State, Subject
+from evenkeel.result.cell_comparison import Direction, compare
 from evenkeel.result.matrix import Cell, Effect, Row
 from evenkeel.simulation.build.quota_excess import quota_excess
 from evenkeel.snapshot.views.workloads import all_workloads
 
-# A drain that is blocked harms no client, so it is better than an outage.
-_RANKS = {Effect.OK: 0, Effect.PART: 1, Effect.OUT: 3, Effect.STUCK: 4}
-_BLOCKED_RANK = 2
+_TOLERANCE = 1.0
+"""A fix must cost nothing, so any longer outage or greater share of failed requests counts."""
 
 
 @dataclass(frozen=True)
@@ -45,21 +44,13 @@ class Improvement:
         return {Subject(self.environment, reference) for reference in references}
 
 
-def severity(cell: Cell) -> tuple[int, bool, float, float]:
-    """Return a key that orders known cells from the best to the worst."""
-    if cell.effect is Effect.OK:
-        return 0, False, 0, 0
-    rank = _BLOCKED_RANK if cell.blocked else _RANKS[cell.effect]
-    return rank, not cell.possible, inf if cell.seconds is None else cell.seconds, cell.share or 1
-
-
 def improvements(before: State, after: State) -> Iterator[Improvement]:
     """Yield the cells that are better after the change. A cell that is or was unknown is never among them."""
     for name in (name for name in before if name in after):
         cells = {(row.name, cell.scenario): cell for row in after[name].rows for cell in row.cells}
         for row, old in [(each, cell) for each in before[name].rows for cell in each.cells]:
             new = cells.get((row.name, old.scenario))
-            if new and Effect.UNKNOWN not in (old.effect, new.effect) and severity(new) < severity(old):
+            if new and old.effect is not Effect.UNKNOWN and compare(old, new, _TOLERANCE) is Direction.BETTER:
                 yield Improvement(name, row, old, new)
 
 
@@ -122,16 +113,8 @@ def _worse_cells(before: Audited, after: Audited) -> Iterator[tuple[str, list[st
 
 
 def _worsening(old: Cell | None, new: Cell) -> str:
-    if new.effect is Effect.OK or (old is not None and old.effect is new.effect is Effect.UNKNOWN):
-        return ""
-    if new.effect is Effect.UNKNOWN:
-        return "become unknown"
-    if old is None or old.effect is Effect.UNKNOWN:
-        return "get worse"
-    (old_rank, _, old_seconds, _), (rank, _, seconds, _) = severity(old), severity(new)
-    # An outage of a dependency may have been hidden behind the service's own. Its own row shows whether it is new.
-    is_longer = rank == old_rank and seconds > old_seconds and not new.chain
-    return "get worse" if is_longer or severity(new) > severity(old) else ""
+    direction = compare(old or Cell(scenario=new.scenario, effect=Effect.OK), new, _TOLERANCE)
+    return "become unknown" if direction is Direction.UNKNOWN else "get worse" if direction is Direction.WORSE else ""
 
 
 def _new_findings(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:

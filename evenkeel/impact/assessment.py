@@ -70,8 +70,8 @@ def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[s
 
 
 def _worst_alternative(estimates: Sequence[Estimate]) -> Estimate:
-    worst = max(estimates, key=lambda estimate: estimate.rank)
-    varies = any(estimate.rank != worst.rank for estimate in estimates)
+    worst = max(estimates, key=lambda estimate: estimate.severity.rank)
+    varies = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
     return replace(worst, possible=True) if varies and worst.effect is not Effect.UNKNOWN else worst
 
 

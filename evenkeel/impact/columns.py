@@ -98,7 +98,7 @@ class Columns:
                 column.candidates[key].append(impact.overall)
                 if impact.outage.effect is not Effect.OK:
                     outages[key].append(impact.outage)
-        worst_outages = {key: max(estimates, key=_severity) for key, estimates in outages.items()}
+        worst_outages = {key: max(estimates, key=lambda each: each.severity) for key, estimates in outages.items()}
         for key, inherited in self._graph.propagate(worst_outages | self._graph.down_now).items():
             column.candidates[key] += inherited
         # The impact on manifests is merged from several disruptions, whose outages do not coincide.
@@ -114,9 +114,5 @@ def _worst(impacts: Iterable[Mapping[str, Impact]]) -> dict[str, Impact]:
     for impact_by_key in impacts:
         for key, impact in impact_by_key.items():
             pairs = zip(worst.get(key, impact), impact, strict=True)
-            worst[key] = Impact(*(max(pair, key=_severity) for pair in pairs))
+            worst[key] = Impact(*(max(pair, key=lambda each: each.severity) for pair in pairs))
     return worst
-
-
-def _severity(estimate: Estimate) -> tuple[int, float, bool, float]:
-    return estimate.rank, estimate.duration_s, not estimate.possible, estimate.failed_fraction

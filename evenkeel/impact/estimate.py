@@ -7,13 +7,11 @@ from math import inf
 
 from msgspec import Struct
 
-from evenkeel.result.matrix import Cause, Effect
+from evenkeel.result.matrix import Cause, Effect, Severity
 
 INDEFINITE_S = inf
 NEGLIGIBLE_OUTAGE_S = 1.0
 """The longest outage, in seconds, that counts as `ok`. Connections to a pod that has just ended always break."""
-_EFFECT_RANKS = {Effect.OK: 0, Effect.UNKNOWN: 1, Effect.PART: 2, Effect.OUT: 4, Effect.STUCK: 5}
-_UNKNOWN_OUTAGE_RANK = 3
 
 
 class Estimate(Struct, frozen=True):
@@ -35,23 +33,26 @@ class Estimate(Struct, frozen=True):
     system: str = ""  # the product with a leader, such as "postgresql", whose recovery objectives apply to the outage
 
     @property
-    def rank(self) -> int:
-        """The severity of the effect. An unknown one in which all requests may fail is worse than a partial outage."""
-        if self.effect is Effect.UNKNOWN and self.failed_fraction == 1:
-            return _UNKNOWN_OUTAGE_RANK
-        return _EFFECT_RANKS[self.effect]
+    def severity(self) -> Severity:
+        """The place in the order of `Cell.severity`, before any limit is known."""
+        return Severity.of(
+            self.effect,
+            blocked=self.blocked,
+            possible=self.possible,
+            seconds=self.duration_s,
+            share=self.failed_fraction,
+        )
 
-    def sort_key(self, limit_s: float | None = None) -> tuple[int, bool, bool, bool, bool, bool, float, float]:
-        """Return a key that orders estimates from the least to the most important.
+    def sort_key(self, limit_s: float | None = None) -> tuple[int, bool, bool, bool, bool, Severity]:
+        """Return a key whose greatest value selects the estimate that a cell shows.
 
-        Among equal effects, an outage longer than `limit_s` comes first, then a total one that certainly has no end,
-        then a service's own, then a certain one.
+        Among equal effects, the most useful explanation comes before the most severe one: an outage longer than
+        `limit_s`, then a total one that certainly has no end, then a service's own, then a certain one.
         """
+        severity = self.severity
         too_long = limit_s is not None and self.duration_s > limit_s
         endless = self.effect is Effect.OUT and self.duration_s == INDEFINITE_S and not self.possible
-        own = not self.chain
-        certain = not self.possible
-        return self.rank, too_long, endless, own, certain, not self.blocked, self.duration_s, self.failed_fraction
+        return severity.rank, too_long, endless, not self.chain, severity.certain, severity
 
 
 NO_IMPACT = Estimate()

@@ -70,7 +70,7 @@ class ServiceGraph:
         inherited: dict[str, list[Estimate]] = defaultdict(list)
         reached: set[tuple[str, bool, bool]] = set()
         roots = [key for key in outages if key in self._callers]
-        for root in sorted(roots, key=lambda key: (outages[key].rank, outages[key].duration_s), reverse=True):
+        for root in sorted(roots, key=lambda key: outages[key].severity, reverse=True):
             outage = outages[root]
             queue: deque[tuple[str, bool, tuple[str, ...]]] = deque([(root, not outage.possible, (self._names[root],))])
             while queue:

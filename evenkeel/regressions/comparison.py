@@ -12,7 +12,8 @@ from evenkeel.regressions.changed_lines import ChangedLine
 from evenkeel.regressions.object_edits import ObjectEdits
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.regressions.unaudited import Change
-from evenkeel.result.base_comparison import Difference, Direction, EnvironmentComparison
+from evenkeel.result.base_comparison import Difference, EnvironmentComparison
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.coverage import Coverage
 from evenkeel.result.matrix import Cell
 from evenkeel.result.model import Run, Verdict

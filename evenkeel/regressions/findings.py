@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.result.base_comparison import Difference, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.matrix import MATRIX_CONTROL
 from evenkeel.result.model import TESTS_LAYER, Control, Finding, Run, Verdict
 

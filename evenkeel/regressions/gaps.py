@@ -9,7 +9,8 @@ from pathlib import Path
 
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.changed_lines import ChangedLine
-from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.result.base_comparison import Difference, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.matrix import NO_WORKLOAD
 from evenkeel.result.model import Run

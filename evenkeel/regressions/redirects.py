@@ -12,7 +12,8 @@ from urllib.parse import urlsplit
 
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.regressions.base_tree import BaseTree
-from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.result.base_comparison import Difference, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.sources.gitops.argocd.checkout import DEFAULT_REVISIONS
 from evenkeel.sources.gitops.flux_sources import BOOTSTRAP_FILE
 from evenkeel.sources.model import Document, Environment, Manifest

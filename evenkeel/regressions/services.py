@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
-from evenkeel.report.changes import cell_change_kind
 from evenkeel.report.matrix import describe_cell
-from evenkeel.result.base_comparison import CellChange, Difference, Direction
+from evenkeel.result.base_comparison import CellChange, Difference
+from evenkeel.result.cell_comparison import Direction, compare
 from evenkeel.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.result.model import Run
 
-_TOLERANCE = 1.2
-"""The factor by which the duration or the share of failed requests must change to count."""
 _COMMON_FIRST = (Scenario.DRAIN, Scenario.NODE, Scenario.POD, Scenario.ROLLOUT)
 
 
@@ -62,32 +59,13 @@ def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]
     for cell in new.cells:
         before = old_cells.get(cell.scenario)
         if before is not None:
-            direction = _direction(before, cell)
+            lost_waiver = cell.fails and before.waived
+            direction = Direction.WORSE if lost_waiver else compare(before, cell)
         else:
             direction = Direction.WORSE if cell.exceeds_limit else Direction.UNKNOWN if is_unknown else None
         if direction:
             changes[direction].append(CellChange(before=before, after=cell))
     return changes
-
-
-def _direction(before: Cell, after: Cell) -> Direction | None:
-    if after.effect is Effect.UNKNOWN:
-        return None if before.effect is Effect.UNKNOWN else Direction.UNKNOWN
-    if after.fails and not before.fails:
-        return Direction.WORSE
-    if before.effect is Effect.UNKNOWN:
-        return Direction.BETTER if after.effect is Effect.OK else None
-    if kind := cell_change_kind(before, after):
-        return Direction(kind)
-    if after.effect is Effect.OK:
-        return None
-    if _impact(after) > _TOLERANCE * _impact(before):
-        return Direction.WORSE
-    return Direction.BETTER if _impact(before) > _TOLERANCE * _impact(after) else None
-
-
-def _impact(cell: Cell) -> float:
-    return (cell.share or 1) * (math.inf if cell.seconds is None else cell.seconds)
 
 
 def _about_row(row: Row, direction: Direction, message: str, *, fails: bool = False) -> Difference:
@@ -99,7 +77,7 @@ def _about_row(row: Row, direction: Direction, message: str, *, fails: bool = Fa
 def _about_cells(
     row: Row, direction: Direction, changes: list[CellChange], rows: dict[str, Row], *, counts: bool, is_new: bool
 ) -> Difference:
-    """Return one difference for these cells, worded after the one that matters most."""
+    """Return one difference for these cells, worded after the one that a reader meets first."""
     is_better = direction is Direction.BETTER
     cells = [change.before if is_better and change.before else change.after for change in changes]
     worst = _worst(cells)

@@ -18,7 +18,8 @@ from evenkeel.inputs import work_tree
 from evenkeel.profile import measurements
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import objects_by_reference
-from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.result.base_comparison import Difference, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment
 from evenkeel.wording import relative_path

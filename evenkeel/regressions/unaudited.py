@@ -25,7 +25,8 @@ from evenkeel.kube.selectors import matches_map
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.regressions.services import rows_by_name
-from evenkeel.result.base_comparison import Difference, Direction, SourceLine
+from evenkeel.result.base_comparison import Difference, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.snapshot.views.workloads import is_hook
 from evenkeel.sources import plain

@@ -17,7 +17,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.rehearsal.exclusions import workload_reference
 from evenkeel.rehearsal.outcome import Disruption, Need, Outcome, Result
-from evenkeel.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, Strength, TargetImpact
+from evenkeel.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, Severity, Strength, TargetImpact
 from evenkeel.snapshot.snapshot import Snapshot
 
 _BY_WORKLOAD = (Scenario.POD, Scenario.ROLLOUT)
@@ -42,12 +42,6 @@ class Comparison:
     matrix: Matrix
     worse: list[Difference] = field(default_factory=list)
     milder: list[Difference] = field(default_factory=list)
-
-
-def severity(impact: Cell | Outcome | TargetImpact) -> int:
-    """Return a number that grows with the impact. A blocked drain or rollout is milder than a lasting outage."""
-    lasting_outage = impact.effect is Effect.STUCK and not getattr(impact, "blocked", False)
-    return list(Effect).index(impact.effect) + lasting_outage
 
 
 def apply_results(
@@ -136,7 +130,7 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
             outcome = result.services.get(row.name)
         else:
             outcomes = [result.workloads[name] for name in row.workloads if name in result.workloads]
-            outcome = max(outcomes, key=severity, default=None)
+            outcome = max(outcomes, key=lambda each: each.severity, default=None)
             if outcome is not None and outcome.effect is Effect.PART:  # background work goes on with fewer pods
                 outcome = replace(outcome, effect=Effect.OK, share=None)
         if outcome is not None:
@@ -150,7 +144,7 @@ def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Sou
         for disruption, outcome in observations
     ]
     disruption, outcome = _worst(certain)
-    if severity(outcome) > severity(cell):
+    if outcome.severity.kind > cell.severity.kind:
         comparison.worse.append(Difference(row.name, cell, disruption, outcome))
         return _refuted(row, cell, disruption, outcome, certain)
     faithful = [observation for observation in observations if not source.stops_control_plane(observation[0])]
@@ -161,16 +155,16 @@ def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Sou
     if not has_worst_case and not source.all_rehearsed(row, cell.scenario, disruptions):
         return cell
     disruption, outcome = _worst(faithful)
-    if severity(outcome) < severity(cell) and not cell.possible:
+    if outcome.severity.kind < cell.severity.kind and not cell.possible:
         comparison.milder.append(Difference(row.name, cell, disruption, outcome))
-    if severity(outcome) != severity(cell):
+    if outcome.severity.kind != cell.severity.kind:
         return cell
     evidence = [_cause(row, disruption, outcome)] if outcome.reason and cell.effect is Effect.STUCK else []
     return replace(cell, basis=Basis.REHEARSED, causes=[*cell.causes, *evidence])
 
 
 def _worst(observations: Sequence[Observation]) -> Observation:
-    return max(observations, key=lambda observation: severity(observation[1]))
+    return max(observations, key=lambda observation: observation[1].severity)
 
 
 def _without_lasting_effect(outcome: Outcome) -> Outcome:
@@ -183,7 +177,7 @@ def _refuted(row: Row, cell: Cell, disruption: Disruption, outcome: Outcome, obs
     if by_target is not None:
         by_target = dict(by_target)
         for each, seen in observations:
-            if severity(seen) > severity(by_target.get(each.label, TargetImpact(effect=Effect.OK))):
+            if seen.severity.rank > Severity.of(by_target.get(each.label, TargetImpact(effect=Effect.OK)).effect).rank:
                 by_target[each.label] = TargetImpact(effect=seen.effect, share=seen.share)
     return Cell(
         scenario=cell.scenario,
@@ -226,7 +220,7 @@ def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[R
         for dependent, strength in dependents[name]:
             cells = list(by_name[dependent].cells)
             for index, cell in enumerate(cells):
-                if cell.scenario is scenario and severity(cell) < severity(source):
+                if cell.scenario is scenario and cell.severity.kind < source.severity.kind:
                     cells[index] = replace(
                         source,
                         basis=Basis.ESTIMATED,

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from evenkeel.result.matrix import Effect, Scenario
+from evenkeel.result.matrix import Effect, Scenario, Severity
 
 _NOUNS = {
     Scenario.DRAIN: "drain of",
@@ -65,6 +65,11 @@ class Outcome(Struct, frozen=True, kw_only=True, omit_defaults=True):
     need: Need | None = None
     ready_before: int = 0
     ready_after: int = 0
+
+    @property
+    def severity(self) -> Severity:
+        """The place in the order of `Cell.severity`. A rehearsal measures no duration, so only its `kind` compares."""
+        return Severity.of(self.effect, blocked=self.blocked)
 
 
 class Result(Struct, frozen=True, kw_only=True):

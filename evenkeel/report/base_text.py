@@ -9,7 +9,8 @@ from collections.abc import Iterator
 
 from evenkeel.report.matrix import format_cell
 from evenkeel.report.wording import count
-from evenkeel.result.base_comparison import BaseComparison, Difference, Direction, EnvironmentComparison, SourceLine
+from evenkeel.result.base_comparison import BaseComparison, Difference, EnvironmentComparison, SourceLine
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.model import Verdict
 from evenkeel.wording import join_truncated, one_line, strip_backticks
 

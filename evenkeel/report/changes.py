@@ -7,10 +7,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from math import inf
 
 from msgspec import Struct
 
-from evenkeel.result.matrix import Cell, Effect, Row
+from evenkeel.result.cell_comparison import Direction, compare
+from evenkeel.result.matrix import Cell, Row
 from evenkeel.result.measurement import is_node_or_zone
 from evenkeel.result.model import Change, Control, Finding, Run, RunDiff, Verdict
 
@@ -69,23 +71,20 @@ def matrix_changes(old_run: Run, new_run: Run) -> Iterator[Change]:
             continue
         old_cells = {cell.scenario: cell for cell in before.cells}
         for cell in row.cells:
-            if cell.scenario in old_cells and (kind := cell_change_kind(old_cells[cell.scenario], cell)):
-                yield Change(service=row.name, scenario=cell.scenario, worse=kind == "worse")
+            if cell.scenario in old_cells and (direction := _direction(old_cells[cell.scenario], cell)):
+                yield Change(service=row.name, scenario=cell.scenario, worse=direction is not Direction.BETTER)
 
 
 def _rows(run: Run) -> list[Row]:
     return run.matrix.rows if run.matrix is not None else []
 
 
-def cell_change_kind(before: Cell, after: Cell) -> str:
-    """Return "worse", "better" or an empty string. Becoming unknown is worse, as it is for a control."""
+def _direction(before: Cell, after: Cell) -> Direction | None:
+    """Compare the measurements if only one is over the limit, and otherwise the estimates, if their basis is equal."""
     if _measured_alike(before, after) and before.exceeds_limit != after.exceeds_limit:
-        return "worse" if after.exceeds_limit else "better"
-    old = before.estimate
-    new = after.estimate
-    if old.basis is not new.basis or _impact_rank(old) == _impact_rank(new):
-        return ""
-    return "worse" if new.effect is Effect.UNKNOWN or _impact_rank(new) > _impact_rank(old) else "better"
+        return Direction.WORSE if after.exceeds_limit else Direction.BETTER
+    old, new = before.estimate, after.estimate
+    return compare(old, new, tolerance=inf) if old.basis is new.basis else None
 
 
 def _measured_alike(before: Cell, after: Cell) -> bool:
@@ -93,11 +92,6 @@ def _measured_alike(before: Cell, after: Cell) -> bool:
     if before.measured is None or after.measured is None:
         return False
     return before.worst_case_target == after.worst_case_target or not is_node_or_zone(after.worst_case_target)
-
-
-def _impact_rank(cell: Cell) -> tuple[bool, bool, int, bool]:
-    """Return a key that sorts cells by impact, first by whether they exceed their limit."""
-    return cell.exceeds_limit, cell.is_outage, list(Effect).index(cell.effect), not cell.possible
 
 
 def control_changes(old_run: Run, new_run: Run) -> list[ControlChange]:

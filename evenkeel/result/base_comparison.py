@@ -2,22 +2,13 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
 from typing import Literal
 
 from msgspec import Struct
 
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.matrix import Cell
 from evenkeel.result.model import Verdict
-
-
-class Direction(StrEnum):
-    """How a difference counts. What can't be evaluated is `unknown`, and a removal or a new setting is `neutral`."""
-
-    WORSE = "worse"
-    UNKNOWN = "unknown"
-    BETTER = "better"
-    NEUTRAL = "neutral"
 
 
 class CellChange(Struct, kw_only=True, frozen=True):

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Annotated, Any
+from math import inf
+from typing import Annotated, Any, NamedTuple
 
 from msgspec import Meta, Struct, field
 from msgspec.structs import replace
@@ -53,6 +54,44 @@ class Effect(StrEnum):
     PART = "part"
     OUT = "out"
     STUCK = "stuck"
+
+
+_EFFECT_RANKS = {Effect.OK: 0, Effect.UNKNOWN: 1, Effect.PART: 2, Effect.OUT: 4, Effect.STUCK: 5}
+_UNKNOWN_OUTAGE_RANK = 3
+
+
+class Severity(NamedTuple):
+    """The place of an impact in the order of all impacts: the greater value is the worse one.
+
+    `seconds` is `math.inf` if someone must intervene, and `share` is the fraction of requests that fail, from 0 to 1.
+    """
+
+    over_limit: bool
+    rank: int
+    lasting_outage: bool
+    seconds: float
+    certain: bool
+    share: float
+
+    @classmethod
+    def of(
+        cls,
+        effect: Effect,
+        *,
+        over_limit: bool = False,
+        blocked: bool = False,
+        possible: bool = False,
+        seconds: float = 0,
+        share: float = 0,
+    ) -> Severity:
+        """Return the severity of an impact. An unknown one in which all requests may fail ranks above `part`."""
+        rank = _UNKNOWN_OUTAGE_RANK if effect is Effect.UNKNOWN and share == 1 else _EFFECT_RANKS[effect]
+        return cls(over_limit, rank, effect is Effect.STUCK and not blocked, seconds, not possible, share)
+
+    @property
+    def kind(self) -> tuple[int, bool]:
+        """The part of the order that says what happens, whatever its limit, duration and certainty."""
+        return self.rank, self.lasting_outage
 
 
 class Basis(StrEnum):
@@ -181,6 +220,20 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     def fails(self) -> bool:
         """Whether the impact exceeds the profile's limit, and no waiver covers it."""
         return self.exceeds_limit and not self.waived
+
+    @property
+    def severity(self) -> Severity:
+        """The key that orders cells from the best to the worst. `cell_comparison.compare` judges a change by it."""
+        if self.effect in (Effect.OK, Effect.UNKNOWN):
+            return Severity.of(self.effect)
+        return Severity.of(
+            self.effect,
+            over_limit=self.exceeds_limit,
+            blocked=self.blocked,
+            possible=self.possible,
+            seconds=inf if self.seconds is None else self.seconds,
+            share=self.share or 1,
+        )
 
     @property
     def is_outage(self) -> bool:

@@ -17,7 +17,8 @@ from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.inputs.git_history import HistoryError
 from evenkeel.regressions.base_tree import export_merge_base
 from evenkeel.report import base_text
-from evenkeel.result.base_comparison import BaseComparison, Difference, Direction
+from evenkeel.result.base_comparison import BaseComparison, Difference
+from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.model import Verdict
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_environments import CHART, write

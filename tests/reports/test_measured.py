@@ -227,7 +227,7 @@ def test_only_measurements_of_the_same_target_are_compared(
         (replace(LIMITED, worst_case_target="Node b", by_target={"Node b": LONG}), []),
         (replace(OK, basis=Basis.REHEARSED), []),
         (replace(OK, effect=Effect.UNKNOWN), [True]),
-        (replace(LIMITED, effect=Effect.STUCK, blocked=True), [False]),
+        (replace(LIMITED, effect=Effect.STUCK, blocked=True), [True]),
     ],
 )
 def test_another_target_or_basis_is_no_change_but_becoming_unknown_is_worse(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
-from math import inf
 
 from msgspec.structs import replace
 
@@ -15,7 +14,7 @@ from evenkeel.impact.estimate import Estimate, full_outage, needs_intervention
 from evenkeel.impact.matrix import has_row, row_name
 from evenkeel.impact.propagation import ServiceGraph
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import Cell, Effect, Scenario
+from evenkeel.result.matrix import Cell, Effect, Scenario, Severity
 from evenkeel.result.prediction import ServiceImpact
 from evenkeel.simulation.model import Backend, Cluster
 from evenkeel.simulation.node_lifecycle import unavailable_component
@@ -84,18 +83,10 @@ def control_plane_impacts(
         yield _impact("API", cells.worst_of(scenario, "api-write", NAMESPACE, [election]), shared=True)
 
 
-def importance(impact: ServiceImpact) -> tuple[bool, bool, bool, int, bool, bool, float]:
-    """Return a key that orders impacts from the least to the most important."""
-    cell = impact.cell
-    return (
-        impact.exceeds_limit,
-        impact.shared,
-        impact.in_scope,
-        list(Effect).index(cell.effect),
-        not cell.chain,
-        not cell.possible,
-        inf if cell.seconds is None else cell.seconds,
-    )
+def importance(impact: ServiceImpact) -> tuple[bool, bool, bool, int, bool, Severity]:
+    """Return a key that orders impacts for display, from the least to the most important."""
+    severity = impact.cell.severity
+    return impact.exceeds_limit, impact.shared, impact.in_scope, severity.rank, not impact.cell.chain, severity
 
 
 def _impact(name: str, cell: Cell, *, shared: bool = False, in_scope: bool = True) -> ServiceImpact:
