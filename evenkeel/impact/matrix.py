@@ -159,7 +159,7 @@ class _RowBuilder:
         if not backend.services and NO_SERVICES in self._snapshot.problems:
             return count
         if not backend.services:
-            return count + (", serves only metrics" if backend.workloads[0].services else ", no Service")
+            return count + ", no Service"
         arbiters = self._snapshot.derive(roles.find_arbiters).items()
         voters = sum(arbiter.effective_replicas for arbiter, data_store in arbiters if data_store in backend.workloads)
         return count + (f", {voters} more without data" if voters else "")

@@ -44,7 +44,7 @@ def test_only_the_gateway_is_exposed(entries: EntryPoints, expect: Expect) -> No
     """Services of type NodePort or LoadBalancer, Services with external IPs, and hostPorts are findings, unless they
     lead to a gateway (as ACC-07 defines it) or are in the profile's `access.entries`. Without a gateway, a single
     exposed object is accepted as the entry point. If there are several, all are findings, because the audit can't tell
-    which one is intended. Metrics ports and DaemonSets on the host network (node agents) are skipped.
+    which one is intended. DaemonSets on the host network (node agents) are skipped.
     """
     exposed = list(entries.bypassing_gateways())
     gateways = entries.gateways()

@@ -31,14 +31,14 @@ def test_selector_and_ports_match_pods(services: Services, snapshot: Snapshot, e
     """For every Service with a selector, except ExternalName, a pod or pod template in its namespace must have all of
     the selector's labels. A named targetPort must be declared, with the same protocol, by at least one container. A
     numeric one need not be declared, but is unknown if the containers declare only other ports for that protocol. In
-    manifests, a selector that matches nothing is unknown in three cases: custom resources or the cluster itself may
+    manifests, a selector that matches nothing is unknown in three cases: custom resources may
     create matching pods; a workload in the namespace may modify pods, as some do to label their leader; or every
     workload in the namespace has another Service, so that the pods seem to be defined elsewhere. So is a named
     port that an injected sidecar may declare.
     """
     for service in services.with_selector():
         backends = services.backends(service)
-        if not backends and (reason := _possible_pod_source(service.namespace, snapshot, services.profile)):
+        if not backends and (reason := _possible_pod_source(service.namespace, snapshot)):
             expect.uncertain(service, f"selects no pod in these manifests, but {reason}")
             continue
         message = "its selector matches no pod and no workload"
@@ -59,10 +59,8 @@ def test_selector_and_ports_match_pods(services: Services, snapshot: Snapshot, e
                 expect(service, False, message, path=f"spec.ports[{index}].targetPort", value=port.target)
 
 
-def _possible_pod_source(namespace: str, snapshot: Snapshot, profile: Profile) -> str:
+def _possible_pod_source(namespace: str, snapshot: Snapshot) -> str:
     """Return why pods that are not in the manifests may exist, or "" if there is no such reason."""
-    if not snapshot.live and profile.scope.is_system(namespace):
-        return "the cluster itself may create such pods"
     if owner := possible_owner(snapshot, namespace):
         return f"{owner} may create such pods"
     if not snapshot.live and namespace not in snapshot.derive(namespaces_with_unexposed_workloads):

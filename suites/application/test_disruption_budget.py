@@ -109,7 +109,8 @@ def test_pdbs_select_pods_and_do_not_overlap(
         if budgets.selects_any_pod(budget):
             expect(budget, True)
             continue
-        is_system_namespace = not snapshot.live and profile.scope.is_system(budget.namespace)
+        has_selector = budget.spec.selector is not None  # then the finding is advice, so a doubt excuses nothing
+        is_system_namespace = has_selector and not snapshot.live and profile.scope.is_system(budget.namespace)
         if owner := "the cluster itself" if is_system_namespace else possible_owner(snapshot, budget.namespace):
             expect.uncertain(budget, f"selects no pod in these manifests, but {owner} may create such pods")
             continue

@@ -17,17 +17,16 @@ from evenkeel.snapshot.views.rollout import rollout_bounds
     for_services=True,
     reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
     "when it can't respond.",
-    remedy="Add a readinessProbe that succeeds only when the container can serve requests.",
+    remedy="Add a readinessProbe that succeeds only when the container can serve requests. If that is a sidecar "
+    "for metrics, add the probe to the application instead: a failed exporter must not take the pod out of service.",
     source="S0-4, S0-20",
 )
 def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: Expect) -> None:
     """Every container or sidecar that a Service port targets must have a readinessProbe. If no container declares that
     port, at least one container of the pod must have the probe. If no Service selects the pods, the containers that
-    declare a port are checked. Ports whose name is or contains metrics, prom or prometheus (such as http-metrics) are
-    ignored, and so are those of kube-rbac-proxy, which guards metrics, and of Prometheus exporters that run as
-    sidecars. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. It is advice without
-    a Service, and for a single pod that an update stops first: no other pod could get the requests instead. It is
-    also advice for a sidecar beside a container that has the probe, and counts once per workload.
+    declare a port are checked. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. It is
+    advice without a Service, and for a single pod that an update stops first: no other pod could get the requests
+    instead. It is also advice for a sidecar beside a container that has the probe, and counts once per workload.
     """
     for workload in workloads.all():
         if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:

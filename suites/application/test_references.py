@@ -13,11 +13,10 @@ from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.placeholders import is_placeholder
 from evenkeel.snapshot.views.ports import ISTIO_AUTO_IMAGE
-from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import is_hook
 
-UTILITY_IMAGES = frozenset({"alpine", "bash", "busybox", "curl"})
-OFFICIAL_IMAGES = UTILITY_IMAGES | {
+OFFICIAL_IMAGES = {
+    *("alpine", "bash", "busybox", "curl"),
     *("adminer", "caddy", "cassandra", "centos", "consul", "couchdb", "debian", "docker", "drupal", "fedora", "ghost"),
     *("golang", "haproxy", "httpd", "influxdb", "mariadb", "memcached", "mongo", "mongo-express", "mysql", "nats"),
     *("neo4j", "nextcloud", "nginx", "node", "php", "phpmyadmin", "postgres", "python", "rabbitmq", "redis", "redmine"),
@@ -47,8 +46,7 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
     init containers, of workloads, Jobs, bare pods and, in manifests, Knative Services. An image that a build tool
     (ko://…) or Istio's injector (auto) replaces is unknown. So is, in manifests, a plain name without a tag that is no
     well-known image, which Skaffold or Kustomize fills in. The report notes how many images have a digest. Only the
-    first container of a workload counts; sidecars, init containers, utilities such as busybox, Jobs and bare pods get
-    advice.
+    first container of a workload counts; sidecars, init containers, Jobs and bare pods get advice.
     """
     total = 0
     with_digest = 0
@@ -72,7 +70,7 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
                 pinned = digest or tag.lower() not in MUTABLE_TAGS
                 name = f"container {container.name}: " if container.name else ""
                 message = f"{name}image tag {tag!r} can move to another version"
-                counts = is_service and container is main and image_name(reference) not in UTILITY_IMAGES
+                counts = is_service and container is main
                 field = f"{path}.{container_path}.image"
                 expect(subject, pinned, message, path=field, value=reference, minor=not counts)
     if total:

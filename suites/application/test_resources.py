@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import chain
 
-from evenkeel.audit.application import controllers, resources
+from evenkeel.audit.application import resources
 from evenkeel.audit.application.resource_settings import (
     ResourceSetting,
     config_maps_named_after,
@@ -15,7 +15,6 @@ from evenkeel.audit.application.resource_settings import (
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.pod import Container
-from evenkeel.snapshot.snapshot import Unreadable
 from evenkeel.snapshot.views.references import config_maps
 
 
@@ -38,14 +37,12 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
     settings in its variables, arguments and ConfigMaps (memory-limit, -Xmx, --max-old-space-size, GOMEMLIMIT) must not
     exceed its limit, and a heap must be below it. A ConfigMap that no container reads counts for the workload that it
     is named after. A container that has a memory request gets only advice about what else is missing. So do
-    sidecars, add-ons in system namespaces, and a chart without values: by convention, its installer sets resources.
-    So do controllers and webhooks, and DaemonSets and single pods without a Service.
+    sidecars, and a chart without values: by convention, its installer sets resources.
     """
     defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
     for workload in workloads.long_running():
         defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
-        is_add_on = workloads.profile.scope.is_system(workload.namespace) or _is_in_background(workload)
-        is_excused = is_add_on or workload.reference in snapshot.chart_defaults
+        is_excused = workload.reference in snapshot.chart_defaults
         for container_path, container in workload.containers:
             amounts = resources.effective_amounts(container, defaults)
             missing = resources.missing_resources(amounts, workload.spec)
@@ -63,16 +60,6 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
                 message = f"{source} sets {setting.text}, but the limit of container {container.name} is {limit}"
                 path = f"{container_path}.resources.limits.{setting.resource}"
                 expect(workload, setting.fits_limit(limit), message, path=path, value=limit)
-
-
-def _is_in_background(workload: Workload) -> bool:
-    if not workload.services and (workload.kind == "DaemonSet" or workload.effective_replicas == 1):
-        return True
-    try:
-        is_controller = controllers.is_controller(workload) or controllers.serves_webhooks(workload)
-        return is_controller and all(service.spec.type == "ClusterIP" for service in workload.services)
-    except Unreadable:
-        return False
 
 
 def _missing_in_pods(workload: Workload, name: str) -> list[str]:

@@ -6,9 +6,9 @@ from evenkeel.audit.application import probes, singletons
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.snapshot.views.ports import serving_containers
+from evenkeel.snapshot.views.ports import containers_behind, serving_containers
 from evenkeel.snapshot.views.rollout import find_budget_violation, rollout_bounds
-from evenkeel.snapshot.views.routes import routed_services
+from evenkeel.snapshot.views.routes import routed_ports
 from evenkeel.snapshot.views.shutdown import shutdown_config
 from evenkeel.snapshot.views.workloads import Workload
 
@@ -186,7 +186,6 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
     for a single pod, and if an update stops all pods anyway.
     """
     limits = profile.application
-    routed = routed_services(workloads.snapshot, profile)
     for workload in workloads.long_running():
         is_reported = False
         grace_s = workload.spec.grace_seconds
@@ -219,7 +218,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                 and shutdown.drain_timeout_s is None
             ):
                 detail = "it has no preStop hook and no flag for a graceful shutdown"
-                if any(service.key in routed for service in workload.services):
+                if container_path in _routed_container_paths(workload, profile):
                     message = f"{name} may stop while a proxy or load balancer still sends it requests: {detail}"
                     minor = is_reported or workload.effective_replicas == 1 or _is_down_in_updates(workload)
                     is_reported = True
@@ -237,6 +236,19 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
             )
             enough = not measurable or serving_s >= limits.deregister_s
             expect(workload, enough, message, path=f"{container_path}.lifecycle.preStop", value=serving_s)
+
+
+def _routed_container_paths(workload: Workload, profile: Profile) -> set[str]:
+    """Return the field paths of the containers to which an Ingress or a Gateway API route leads."""
+    routed = workload.snapshot.derive(routed_ports, profile)
+    services = [service for service in workload.services if service.key in routed]
+    ports = [
+        port
+        for service in services
+        for port in service.spec.ports or ()
+        if not routed[service.key].isdisjoint((port.port, port.name, None))
+    ]
+    return {path for path, _ in containers_behind(workload, ports)} if services else set()
 
 
 def _is_down_in_updates(workload: Workload) -> bool:

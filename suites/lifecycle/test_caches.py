@@ -24,7 +24,7 @@ def test_caches_are_replicated(workloads: Workloads, expect: Expect) -> None:
     (RedisFailover, RedisReplication with RedisSentinel, RedisCluster) the same is read from their fields, and a
     standalone Redis fails. Memcached, whose instances share nothing, needs `min_replicas`. The maxmemory setting
     (memcached's -m, 64 MB by default) must be set and below the container's memory limit; in Redis units, 1m is 10⁶ and
-    1mb is 2²⁰. LCM-02 checks Argo CD's own Redis.
+    1mb is 2²⁰.
     """
     caches.check_operator_resources(workloads, expect)
     caches.check_plain_workloads(workloads, expect)

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, View, Workload, Workloads, control
-from evenkeel.audit.lifecycle import access_keys, access_rights, argocd, kubevela
+from evenkeel.audit.fixtures import Expect, View, Workloads, control
+from evenkeel.audit.lifecycle import access_keys, access_rights
 from evenkeel.snapshot.snapshot import Unreadable
-
-DELIVERY_TOOLS = ("flux", "argocd")
-"""`app.kubernetes.io/part-of` of tools that deliver applications, and so need the right to create anything."""
-OCM_NAMESPACE_PREFIX = "open-cluster-management"
 
 
 @control(
@@ -27,9 +23,8 @@ def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expec
     and KubeVela, and by the names in `lifecycle.cluster_keys`), unless they are rotated or belong to a cluster that
     this one provisions. No service account of a workload may be bound, directly or through a group, to cluster-admin or
     to a rule that can write every resource (`*`) of all API groups, or of a group that allows privilege escalation
-    (core, apps, batch, extensions, rbac.authorization.k8s.io, admissionregistration.k8s.io). Delivery tools (Argo CD,
-    Flux, KubeVela, the agents of Open Cluster Management) are accepted, and the report notes them. A role that is not
-    in the manifests is unknown.
+    (core, apps, batch, extensions, rbac.authorization.k8s.io, admissionregistration.k8s.io). Waive this for a tool that
+    deploys applications, such as Argo CD or Flux. A role that is not in the manifests is unknown.
     """
     _check_secrets(workloads, expect)
     checked_accounts: set[tuple[str, str]] = set()
@@ -37,11 +32,6 @@ def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expec
         account = (workload.namespace, workload.spec.effective_service_account)
         bindings = access_rights.unrestricted_bindings(workload)
         expect(workload, True)
-        if bindings and _is_delivery_tool(workload):
-            expect.note(
-                f"accepted: {workload.reference} has unrestricted RBAC permissions, because it deploys applications"
-            )
-            continue
         account_name = f"service account {'/'.join(account)} (of {workload.reference})"
         for binding, path, value, scope in bindings if account not in checked_accounts else ():
             if scope:
@@ -75,10 +65,3 @@ def _check_secrets(view: View, expect: Expect) -> None:
                 )
     except Unreadable as error:
         expect.uncertain("Secrets", str(error))
-
-
-def _is_delivery_tool(workload: Workload) -> bool:
-    labels = {**workload.pod_labels, **workload.labels}
-    if labels.get("app.kubernetes.io/part-of") in DELIVERY_TOOLS or workload.namespace.startswith(OCM_NAMESPACE_PREFIX):
-        return True
-    return bool(argocd.component_name(workload) or kubevela.core_controllers([workload]))

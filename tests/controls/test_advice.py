@@ -11,7 +11,7 @@ from evenkeel.audit.expect import Expect, Finding
 from evenkeel.audit.verdict import Outcome, compute_outcome
 from evenkeel.result.matrix import NO_WORKLOAD, Cause, Cell, Effect, Matrix, Row, Scenario
 from tests.controls.arguments import evaluate_alone
-from tests.impact.clusters import Manifest, container, estimate_matrix, shop_object, snapshot, web
+from tests.impact.clusters import Manifest, container, shop_object, snapshot, web
 
 CART = "Deployment shop/cart"
 SINGLE_REPLICA = Cause(object=CART, what="runs one pod", controls=["APP-01"])
@@ -210,16 +210,17 @@ def test_an_empty_revision_history_is_advice_in_manifests() -> None:
     assert counts("APP-34", *web(2, paused=True))
 
 
-def test_missing_requests_of_an_add_on_in_a_system_namespace_are_advice() -> None:
-    workload, _ = web(2, spec={"containers": [{"name": "web", "image": "registry.example/web:1"}]})
-    assert counts("APP-22", workload)
-    assert not counts("APP-22", workload | {"metadata": {"name": "web", "namespace": "kube-system"}})
+def test_a_sidecar_to_which_no_route_leads_needs_neither_a_readiness_probe_nor_a_pre_stop_hook() -> None:
+    main = container() | {"ports": [{"containerPort": 80}], "lifecycle": {"preStop": {"sleep": {"seconds": 5}}}}
+    sidecar = {"name": "jmx", "image": "registry.example/jmx:1", "ports": [{"containerPort": 5556}]}
+    workload, service = web(2, spec={"containers": [main, sidecar]})
+    service["spec"]["ports"] = [{"name": "web", "port": 80}, {"name": "jmx", "port": 5556}]
 
+    def ingress(port: int) -> Manifest:
+        backend = {"service": {"name": "web", "port": {"number": port}}}
+        return shop_object("Ingress", "web", "networking.k8s.io/v1", spec={"defaultBackend": backend})
 
-def test_a_jmx_exporter_beside_a_server_needs_no_readiness_probe() -> None:
-    exporter = {"name": "jmx", "image": "registry.example/jmx-exporter:1", "ports": [{"containerPort": 5556}]}
-    workload, service = web(2, spec={"containers": [container(), exporter]})
-    service["spec"]["ports"] = [{"port": 80}, {"port": 5556}]
-    for objects in ([workload], [workload, service]):
-        control = catalogue.all_controls()["APP-04"]
-        assert not evaluate_alone(control, snapshot(*objects, live=False), profile.load("kubeadm")).findings
+    assert not counts("APP-04", workload, service)
+    routed_to_main = snapshot(workload, service, ingress(80), live=False)
+    assert not evaluate_alone(catalogue.all_controls()["APP-20"], routed_to_main, profile.load("kubeadm")).findings
+    assert counts("APP-20", workload, service, ingress(5556))

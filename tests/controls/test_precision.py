@@ -80,8 +80,8 @@ def test_findings_about_a_workload_without_pods_are_advice() -> None:
     assert [counts("APP-28", *running(replicas, image="nginx")) for replicas in (0, 1)] == [False, True]
 
 
-def test_missing_requests_of_a_single_pod_without_a_service_are_advice() -> None:
-    assert (counts("APP-22", running(1)[0]), counts("APP-22", *running(1))) == (False, True)
+def test_missing_requests_of_a_single_pod_count_also_without_a_service() -> None:
+    assert counts("APP-22", running(1)[0])
 
 
 @pytest.mark.parametrize(("group", "expected"), [("certificates.example", False), ("apps", True)])

@@ -152,12 +152,13 @@ def test_a_data_store_without_a_known_client_is_a_gap() -> None:
     assert graph(*objects, deployment("web", {"DB_HOST": "db"})).gaps == []
 
 
-def test_what_a_dashboard_shows_is_soft() -> None:
-    assert edges(DB, deployment("web", {"DB_HOST": "db"}, image="grafana/grafana:12")) == {"web -> db soft"}
+def test_no_name_of_an_image_or_a_service_makes_a_dependency_soft() -> None:
+    assert edges(DB, deployment("web", {"DB_HOST": "db"}, image="grafana/grafana:12")) == {"web -> db inferred"}
+    assert edges(service("jaeger"), deployment("web", {"URL": "http://jaeger"})) == {"web -> jaeger inferred"}
 
 
 def test_only_a_part_of_a_telemetry_system_needs_that_system() -> None:
-    clients = [deployment(name, {"URL": "http://prometheus"}) for name in ("web", "prometheus-adapter")]
+    clients = [deployment(name, {"PROMETHEUS_URL": "http://prometheus"}) for name in ("web", "prometheus-adapter")]
     assert edges(service("prometheus"), *clients) == {
         "web -> prometheus soft",
         "prometheus-adapter -> prometheus inferred",

@@ -94,7 +94,7 @@ def test_each_call_is_an_edge_with_its_metric_as_evidence(observed: Observations
 
     assert {(edge.source, edge.target, edge.strength, metric(edge.evidence)) for edge in observed.edges} == {
         ("Deployment shop/web", "Service shop/cart", "inferred", "istio_requests_total"),
-        ("Deployment shop/web", "Service shop/jaeger", "soft", "istio_requests_total"),
+        ("Deployment shop/web", "Service shop/jaeger", "inferred", "istio_requests_total"),
         ("Deployment shop/web", "api.example.com:443", "inferred", "istio_requests_total"),
         ("Deployment shop/cart", "Service shop/db", "inferred", "istio_tcp_connections_opened_total"),
         ("Deployment shop/cart", "Service shop/tax", "inferred", "traces_service_graph_request_total"),

@@ -62,21 +62,13 @@ def test_a_second_replica_is_not_recommended_for_a_single_instance_database() ->
     assert "set spec.replicas to 2" in cell(Scenario.POD, *web(1), live=False).causes[0].remedy
 
 
-def test_a_service_that_exposes_only_metrics_is_not_probed() -> None:
-    workload, service = web(1)
+def test_a_port_named_metrics_hides_no_row_but_a_shared_row_is_named_after_the_other_service() -> None:
+    workload, service = web(1, "DaemonSet")
+    del workload["spec"]["replicas"]
     service["spec"]["ports"] = [{"name": "http-metrics", "port": 9100}]
-    [row] = estimate_matrix(workload, service, live=False).rows
-    assert (row.backend_summary, row.probed_as) == ("1 pod, serves only metrics", "")
-    api_service = shop_object(
-        "Service", "api", spec={"selector": {"app": "web"}, "ports": [{"name": "http", "port": 80}]}
-    )
-    assert [row.name for row in estimate_matrix(workload, service, api_service, live=False).rows] == ["shop/api"]
-    ingress = shop_object(
-        "Ingress", "web", "networking.k8s.io/v1", spec={"defaultBackend": {"service": {"name": "web"}}}
-    )
-    assert estimate_matrix(workload, service, ingress, live=False).rows[0].backend_summary == "1 pod", (
-        "an Ingress routes clients to it"
-    )
+    assert [row.name for row in estimate_matrix(workload, service, live=False).rows] == ["shop/web"]
+    other = shop_object("Service", "www", spec={"selector": {"app": "web"}, "ports": [{"name": "http", "port": 80}]})
+    assert [row.name for row in estimate_matrix(workload, service, other, live=False).rows] == ["shop/www"]
 
 
 def shards(*specs: Manifest) -> list[Manifest]:

@@ -21,7 +21,9 @@ def service(port_name: str) -> Manifest:
 
 
 def may_change(resource: str) -> list[Manifest]:
-    rules = [{"apiGroups": ["", "coordination.k8s.io"], "resources": [resource, "leases"], "verbs": ["watch", "update"]}]
+    rules = [
+        {"apiGroups": ["", "coordination.k8s.io"], "resources": [resource, "leases"], "verbs": ["watch", "update"]}
+    ]
     subjects = [{"kind": "ServiceAccount", "name": "web", "namespace": "shop"}]
     binding = shop_object("RoleBinding", "web", RBAC, roleRef={"kind": "Role", "name": "web"}, subjects=subjects)
     return [shop_object("Role", "web", RBAC, rules=rules), binding]

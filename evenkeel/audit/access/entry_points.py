@@ -14,7 +14,6 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import DaemonSet
 from evenkeel.profile import matches_any_glob
 from evenkeel.snapshot.snapshot import View, cached_per_snapshot
-from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, Workloads
@@ -87,7 +86,7 @@ def _host_ports(workload: Workload) -> Iterator[tuple[str, int]]:
     for container_path, container in workload.containers:
         for path, port in with_field_paths(f"{container_path}.ports", container.ports):
             host_port = port.host_port or (port.container_port if workload.spec.host_network else 0)
-            if host_port and not is_metrics_port_name(port.name):
+            if host_port:
                 yield f"{path}.hostPort", host_port
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from evenkeel.audit.access import registries
 from evenkeel.audit.application import controllers
 from evenkeel.audit.application.spread import uses_host_port
-from evenkeel.audit.lifecycle import argocd, caches, databases, queues
+from evenkeel.audit.lifecycle import caches, databases, queues
 from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES, node_local_backing
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
@@ -36,8 +36,8 @@ _SINGLETON_NAME = re.compile(r"(^|[-.])(coordinator|master|primary|jobmanager|na
 
 def responsible_control(workload: Workload) -> str:
     """Return the id of the product-specific control that checks the workload's replica count, or ""."""
-    if workload.object.controller is not None or argocd.component_name(workload):
-        return ""  # checked through its operator's resource, or only on a cluster
+    if workload.object.controller is not None:
+        return ""  # checked through its operator's resource
     return RESPONSIBLE_CONTROL_BY_IMAGE.get(_main_program_name(workload), "")
 
 

@@ -8,7 +8,7 @@ from fractions import Fraction
 from typing import Any
 
 from evenkeel.audit.expect import Expect, Subject
-from evenkeel.audit.lifecycle import argocd, members
+from evenkeel.audit.lifecycle import members
 from evenkeel.audit.lifecycle.members import MIN_REDUNDANT_MEMBERS
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.stateful import RedisCluster, RedisFailover, RedisReplication, RedisSentinel, RedisStandalone
@@ -101,12 +101,12 @@ def check_operator_resources(view: View, expect: Expect) -> None:
 
 
 def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
-    """Check Redis, Valkey and Memcached workloads that no operator manages. LCM-02 checks Argo CD's Redis."""
+    """Check Redis, Valkey and Memcached workloads that no operator manages."""
     by_namespace: dict[str, list[Software]] = defaultdict(list)  # by namespace, where Sentinels find their Redis
     for software in find_without_operator(workloads.all(), REDIS_IMAGES | SENTINEL_IMAGES | MEMCACHED_IMAGES):
         if software.name in MEMCACHED_IMAGES:
             _check_memcached(software, workloads.profile.min_replicas, expect)
-        elif not argocd.component_name(software.workload):
+        else:
             by_namespace[software.workload.namespace].append(software)
     for instances in by_namespace.values():
         sentinels = [software.workload for software in instances if any(_sentinel_flags(software))]

@@ -194,14 +194,14 @@ def _addresses(inventory: Inventory, component: Component, search: TextSearch) -
                 yield setting
                 continue
             mentions, is_complete = search.search(setting.key, setting.text)
-            if not is_complete and not telemetry.is_observer(container.image):
+            if not is_complete:
                 yield Gap(TOO_LARGE, f"{component.reference} {setting.field}")
             for mention in mentions:
                 if _is_never_called(mention):
                     continue
                 named = inventory.services.search(mention.host, component.namespace, domains)
                 service = inventory.services.follow_aliases(named)
-                if named is None and _is_missing_dependency(container, mention):
+                if named is None and _is_missing_dependency(mention):
                     yield Gap(UNKNOWN_SERVICE, f"{component.reference} {setting.field}")
                 elif service is not None and (mention.certain or _has_port(service, mention.port)):
                     yield Address(container, setting, mention, service)
@@ -217,11 +217,10 @@ def _is_never_called(mention: Mention) -> bool:
     return not NOT_CALLED_WORDS.isdisjoint(context) or ("proxy" in context and not context.isdisjoint(("no", "non")))
 
 
-def _is_missing_dependency(container: Container, mention: Mention) -> bool:
+def _is_missing_dependency(mention: Mention) -> bool:
     if not is_cluster_host(mention.host) or mention.host.startswith("kubernetes.default."):
         return False
-    service_name = mention.host.partition(".")[0]
-    return not telemetry.is_observer(container.image) and not telemetry.is_telemetry("", service_name, mention.context)
+    return not telemetry.is_telemetry("", mention.context)
 
 
 def _has_port(service: Service, port: int) -> bool:
@@ -260,9 +259,7 @@ def _soft_reason(component: Component, address: Address) -> str:
     """Return why running pods keep serving without the Service, or an empty string if they probably don't."""
     container = address.container
     context = address.mention.context
-    if telemetry.is_observer(container.image):
-        return TELEMETRY
-    if telemetry.is_telemetry(component.object.name, address.service.name, context):
+    if telemetry.is_telemetry(component.object.name, context):
         return TELEMETRY
     if not BROWSER_WORDS.isdisjoint(_own_context(address.mention)) and context.isdisjoint(("backend", "upstream")):
         return "a URL for browsers"

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from evenkeel.dependencies import telemetry
 from evenkeel.dependencies.detections import Detection
 from evenkeel.dependencies.inventory import Component, Inventory
 from evenkeel.kube.objects.istio import AuthorizationPolicy, Sidecar
@@ -88,9 +87,5 @@ def _allowed_accounts(policy: AuthorizationPolicy) -> Iterator[tuple[str, str]]:
 def _edges(clients: list[Component], service: Service, evidence: str) -> Iterator[Edge]:
     for client in clients:
         images = [container.image for container in client.spec.containers or ()]
-        if client.is_behind(service) or all(image_name(image) in GATEWAY_IMAGES for image in images):
-            continue
-        if telemetry.is_observer(images[0]) or telemetry.is_telemetry(client.object.name, service.name, frozenset()):
-            yield Edge(client.reference, service.reference, Strength.SOFT, f"{evidence} (telemetry)")
-        else:
+        if not client.is_behind(service) and not all(image_name(image) in GATEWAY_IMAGES for image in images):
             yield Edge(client.reference, service.reference, Strength.INFERRED, evidence)

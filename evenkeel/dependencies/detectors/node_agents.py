@@ -25,7 +25,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
             for variable, port in _node_addresses(container):
                 if agent := agents.get(port):
                     context = frozenset(key_words(variable))
-                    is_soft = telemetry.is_telemetry(component.object.name, agent.object.name, context)
+                    is_soft = telemetry.is_telemetry(component.object.name, context)
                     evidence = f"{component.reference}: env {variable} names port {port} of its node"
                     yield Edge(
                         component.reference, agent.reference, Strength.SOFT if is_soft else Strength.INFERRED, evidence

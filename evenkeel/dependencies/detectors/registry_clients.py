@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import lru_cache
 
-from evenkeel.dependencies import telemetry
 from evenkeel.dependencies.detections import Detection, Gap
 from evenkeel.dependencies.inventory import Component, Inventory
 from evenkeel.dependencies.settings import Setting, container_settings
@@ -32,9 +31,8 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
 
 def _settings(inventory: Inventory, component: Component) -> Iterator[Setting]:
     for container in component.spec.containers or ():
-        if not telemetry.is_observer(container.image):
-            settings = container_settings(inventory.snapshot, component, container)
-            yield from (each for each in settings if isinstance(each, Setting))
+        settings = container_settings(inventory.snapshot, component, container)
+        yield from (each for each in settings if isinstance(each, Setting))
 
 
 @lru_cache(maxsize=16_384)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from evenkeel.dependencies import telemetry
 from evenkeel.dependencies.detections import Gap
 from evenkeel.dependencies.inventory import Component, Inventory
 from evenkeel.kube.objects.networking import Service
@@ -25,7 +24,7 @@ def call_edge(caller: Component, target: Service | Component | str, evidence: st
     """Yield the edge of a call to a Service, a workload or an external address; none for a call among peers.
 
     Traffic does not show whether the caller can do without the target, so the strength is `inferred` unless it is
-    telemetry or the configuration of a sidecar. An external host without a port is a gap, as no fault can block it.
+    the configuration of a sidecar. An external host without a port is a gap, as no fault can block it.
     """
     if target is caller or (isinstance(target, Service) and caller.is_behind(target)):
         return
@@ -33,18 +32,10 @@ def call_edge(caller: Component, target: Service | Component | str, evidence: st
         yield Gap(UNKNOWN_PORT, f"{caller.reference} on {target}")
         return
     reference = target if isinstance(target, str) else target.reference
-    if reason := _soft_reason(caller, reference.rpartition("/")[2]):
-        yield Edge(caller.reference, reference, Strength.SOFT, f"{evidence} ({reason})")
+    if reference.rpartition("/")[2].startswith(MESH_CONTROL_PLANES):
+        yield Edge(caller.reference, reference, Strength.SOFT, f"{evidence} (the mesh's control plane)")
     else:
         yield Edge(caller.reference, reference, Strength.INFERRED, evidence)
-
-
-def _soft_reason(caller: Component, target_name: str) -> str:
-    # One exporter beside an application does not make all of the pod's calls telemetry.
-    is_observer = any(telemetry.is_observer(container.image) for container in (caller.spec.containers or [])[:1])
-    if is_observer or telemetry.is_telemetry(caller.object.name, target_name, frozenset()):
-        return "telemetry"
-    return "the mesh's control plane" if target_name.startswith(MESH_CONTROL_PLANES) else ""
 
 
 def find_workload(inventory: Inventory, namespace: str, name: str) -> Component | None:

@@ -35,10 +35,9 @@ def build_backends(
     """
     services = Services(snapshot, profile)
     arbiters = snapshot.derive(roles.find_arbiters)
-    metrics_only_ids = roles.metrics_only_service_ids(services)
     groups: dict[object, tuple[list[SimulatedPod], list[Service], list[Workload]]] = {}
-    for service in sorted(snapshot.list_objects(Service), key=lambda service: (service.headless, service.name)):
-        if not service.spec.selector or id(service) in metrics_only_ids:
+    for service in sorted(snapshot.list_objects(Service), key=_naming_order):
+        if not service.spec.selector:
             continue
         selected = [pod for pod in _selected_pods(service, pods, snapshot) if pod.owner.workload not in arbiters]
         members = _without_other_programs(_with_named_ports(selected, service), service)
@@ -66,6 +65,12 @@ def build_backends(
     return backends
 
 
+def _naming_order(service: Service) -> tuple[bool, bool, str]:
+    """Return a sort key that puts the Service of a backend's clients first, because its row is named after that."""
+    ports = service.spec.ports or ()
+    return service.headless, bool(ports) and all(is_metrics_port_name(port.name) for port in ports), service.name
+
+
 def _selected_pods(service: Service, pods: LabelIndex[SimulatedPod], snapshot: Snapshot) -> Iterable[SimulatedPod]:
     selector = service.spec.selector or {}
     if snapshot.live:
@@ -84,11 +89,7 @@ def _with_named_ports(pods: list[SimulatedPod], service: Service) -> list[Simula
 
     If each pod lacks some port, all are returned, and their owners are marked as not modelled.
     """
-    wanted = {
-        port.target
-        for port in service.spec.ports or ()
-        if isinstance(port.target, str) and not is_metrics_port_name(port.target)
-    }
+    wanted = {port.target for port in service.spec.ports or () if isinstance(port.target, str)}
     if not wanted:
         return pods
     served = {pod: wanted & _port_names(pod) for pod in pods}
@@ -107,7 +108,7 @@ def _without_other_programs(pods: list[SimulatedPod], service: Service) -> list[
     """
     if service.headless or len({pod.owner for pod in pods}) < 2:
         return pods
-    wanted = {port.target for port in service.spec.ports or () if not is_metrics_port_name(port.name)}
+    wanted = {port.target for port in service.spec.ports or ()}
     wanted &= set().union(*map(declared_ports, pods))
     serving = {pod for pod in pods if wanted and wanted <= declared_ports(pod)}
     images = {image for pod in serving for image in _image_names(pod)}
@@ -131,9 +132,12 @@ def _service_backend(
     selector = services[0].spec.selector or {}
     if POD_NAME_LABEL in selector:
         election = None
-    if len(pods) > 1 and not services[0].headless and services[0].spec.publish_not_ready_addresses:
+    unfiltered = [service for service in services if not service.headless and service.spec.publish_not_ready_addresses]
+    if len(pods) > 1 and unfiltered:
         for owner in owners:
-            reason = f"{services[0].reference} has publishNotReadyAddresses, so pods get requests that they can't serve"
+            reason = (
+                f"{unfiltered[0].reference} has publishNotReadyAddresses, so pods get requests that they can't serve"
+            )
             owner.unmodelled = owner.unmodelled or reason
     follows_leader = election is not None and len(owners) == 1 and len(pods) == 1 < len(owners[0].pods)
     if election is not None and len(owners) == 1 and len(pods) < len(owners[0].pods):

@@ -6,7 +6,6 @@ from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Backend, Doubt, SimulatedPod
 from evenkeel.snapshot.views import replication
-from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.workloads import Workload
 
 _ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION}: replicated)"
@@ -40,7 +39,7 @@ def _doubt_about_ports(backend: Backend) -> Doubt | None:
     if len(backend.workloads) < 2 or backend.election is not None:
         return None
     for service in (service for service in backend.services if not service.headless):
-        for port in (port for port in service.spec.ports or () if not is_metrics_port_name(port.name)):
+        for port in service.spec.ports or ():
             others = [pod for pod in backend.pods if port.target not in declared_ports(pod)]
             if 0 < len(others) < len(backend.pods):
                 reason = f"{service.reference} also selects {others[0].owner.reference}, which does not declare port"

@@ -1,43 +1,15 @@
-"""Detects what serves no client requests: metrics-only Services, and arbiters of replicated data stores."""
+"""Detects the arbiters of replicated data stores, which vote in elections but serve no requests."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 
-from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import StatefulSet
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.mounts import has_persistent_mount
-from evenkeel.snapshot.views.ports import is_metrics_port
-from evenkeel.snapshot.views.routes import Routes
-from evenkeel.snapshot.views.services import Services
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
-
-
-def metrics_only_service_ids(services: Services) -> Collection[int]:
-    """Return the `id()` of each Service that has only metrics ports and is not the target of any route.
-
-    Services with other ports are never included, because no object shows who calls them. The result is empty if the
-    routes cannot be read.
-    """
-    candidates = [
-        service for service in services.with_selector() if _has_only_metrics_ports(service, services.workloads(service))
-    ]
-    try:
-        routed = {target.service for target in Routes(services.snapshot, services.profile).targets()}
-    except Unreadable:
-        return ()
-    return {id(service) for service in candidates if service.key not in routed}
-
-
-def _has_only_metrics_ports(service: Service, workloads: Collection[Workload]) -> bool:
-    ports = service.spec.ports or ()
-    if not ports or service.spec.type != "ClusterIP":
-        return False
-    containers = [container for workload in workloads for container in workload.containers]
-    return bool(workloads) and all(is_metrics_port(port, containers) for port in ports)
 
 
 def find_arbiters(snapshot: Snapshot) -> Mapping[Workload, Workload]:

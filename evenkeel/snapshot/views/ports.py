@@ -53,22 +53,14 @@ def check_target_port(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[b
 @cached_per_snapshot
 def serving_containers(workload: Workload) -> ContainersWithPaths:
     """Return the containers of a workload that receive requests from outside their pod. APP-04 describes the rules."""
-    containers = [entry for entry in workload.containers if entry[1].image != ISTIO_AUTO_IMAGE]
-    services = workload.services
-    if not services:
-        serving = [
-            entry
-            for entry in containers
-            if any(
-                not _serves_metrics(entry[1], port, is_sidecar=entry is not containers[0])
-                for port in entry[1].ports or ()
-            )
-        ]
-        return serving if workload.replicated else []
-    service_ports = [port for service in services for port in service.spec.ports or ()]
-    ports = [port for port in service_ports if not is_metrics_port(port, containers)]
-    if service_ports and not ports:
-        return []
+    if workload.services:
+        return containers_behind(workload, [port for service in workload.services for port in service.spec.ports or ()])
+    return [entry for entry in _own_containers(workload) if entry[1].ports] if workload.replicated else []
+
+
+def containers_behind(workload: Workload, ports: Sequence[ServicePort]) -> ContainersWithPaths:
+    """Return the containers that these Service ports target, or the likeliest one if none declares such a port."""
+    containers = _own_containers(workload)
     targeted = [
         (path, container)
         for path, container in containers
@@ -80,8 +72,15 @@ def serving_containers(workload: Workload) -> ContainersWithPaths:
     return probed[:1] or containers[:1]
 
 
+def _own_containers(workload: Workload) -> ContainersWithPaths:
+    return [entry for entry in workload.containers if entry[1].image != ISTIO_AUTO_IMAGE]
+
+
 def is_metrics_port(port: ServicePort, containers: ContainersWithPaths) -> bool:
-    """Return whether a Service port serves metrics, by its name, the container port's name or the container's image."""
+    """Return whether a Service port seems to serve metrics, by its name or by the container that it targets.
+
+    This is a guess. It may choose between remedies, but must not exempt anything from a check.
+    """
     if is_metrics_port_name(port.name):
         return True
     return any(

@@ -52,12 +52,17 @@ class Routes(View):
 
 def routed_services(snapshot: Snapshot, profile: Profile) -> set[tuple[str, str]]:
     """Return the namespace and name of the Services that a route is known to send outside requests to."""
-    services = set()
+    return set(routed_ports(snapshot, profile))
+
+
+def routed_ports(snapshot: Snapshot, profile: Profile) -> dict[tuple[str, str], set[int | str | None]]:
+    """Return the `RouteTarget.port` values of the routes for outside requests, by the key of their Service."""
+    ports: dict[tuple[str, str], set[int | str | None]] = {}
     with suppress(Unreadable):
         for target in Routes(snapshot, profile).targets():
             if not (isinstance(target.route, Route) and is_mesh_route(target.route)):
-                services.add(target.service)
-    return services
+                ports.setdefault(target.service, set()).add(target.port)
+    return ports
 
 
 def is_mesh_route(route: Route) -> bool:

@@ -29,9 +29,7 @@ objects:
   spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 
 cases:
-  passes-behind-the-gateway:
-    change:
-      Deployment shop/web spec.template.spec.containers[0].ports: [{containerPort: 9100, hostPort: 9100, name: metrics}]
+  passes-behind-the-gateway: {}
 
   passes-node-agents:
     change:

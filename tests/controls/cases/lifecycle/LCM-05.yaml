@@ -60,7 +60,7 @@ cases:
     change:
       ClusterRoleBinding web subjects: [{kind: Group, name: system:serviceaccounts:ops}]
 
-  passes-it-delivers:
+  fails-whatever-its-labels-say:
     objects:
     - apiVersion: apps/v1
       kind: StatefulSet
@@ -80,6 +80,7 @@ cases:
       metadata: {name: web}
       roleRef: {kind: ClusterRole, name: cluster-admin}
       subjects: [{kind: ServiceAccount, name: web, namespace: argocd}]
+    finds: ClusterRoleBinding web cluster-admin
 
   passes-provisioned-cluster:
     change:

@@ -138,7 +138,7 @@ cases:
       Deployment shop/sentinel spec.replicas: 2
     finds: Deployment shop/sentinel spec.replicas 2
 
-  skips-exporter-and-argocd:
+  skips-exporter:
     objects:
     - apiVersion: apps/v1
       kind: Deployment
@@ -152,6 +152,10 @@ cases:
             containers:
             - name: redis-exporter
               image: oliver006/redis_exporter:v1.77
+
+  fails-whatever-its-labels-say:
+    finds: [Deployment argocd/argocd-redis spec.replicas, Deployment argocd/argocd-redis maxmemory]
+    objects:
     - apiVersion: apps/v1
       kind: Deployment
       metadata:

@@ -36,8 +36,8 @@ cases:
         readinessProbe: {tcpSocket: {port: 8080}}
       Service shop/web spec.ports[0].targetPort: 8080
 
-  # The exporter beside it has a port in the same Service, but only for metrics
-  passes-exporter-beside-it:
+  # Only advice, because the application has a probe
+  fails-exporter-beside-it:
     change:
       Deployment shop/web spec.template.spec.containers:
       - name: web
@@ -46,6 +46,7 @@ cases:
         readinessProbe: {httpGet: {path: /ready, port: http}}
       - {name: exporter, image: registry.example/exporter:1, ports: [{containerPort: 9121}]}
       Service shop/web spec.ports: [{name: http, port: 80, targetPort: http}, {name: metrics, port: 9121}]
+    finds: Deployment shop/web exporter
 
   fails-behind-a-service:
     change:
@@ -61,10 +62,9 @@ cases:
       Service shop/web spec.ports: [{name: http, port: 80, targetPort: http}, {name: metrics, port: 9090}]
     finds: Deployment shop/web containers[0].readinessProbe
 
-  # Serving metrics to other programs is its purpose
   fails-behind-a-service-about-metrics:
     change:
-      Service shop/web spec.ports: [{name: metricsapi, port: 9666}]
+      Service shop/web spec.ports: [{name: metrics, port: 9666}]
     finds: Deployment shop/web containers[0].readinessProbe
 
   fails-declared-port-without-service:
@@ -86,33 +86,7 @@ cases:
       Service shop/web spec.ports[0].targetPort: 8080
     finds: Deployment shop/web web
 
-  # The Service is for Prometheus alone
-  skips-behind-a-service-for-metrics:
-    change:
-      Deployment shop/web spec.template.spec.containers[0].ports:
-      - {containerPort: 9090, name: http-metrics}
-      - {containerPort: 9091, name: healthz}
-      Service shop/web spec.ports: [{port: 9090}]
-
-  # The proxy lets only Prometheus read the metrics
-  skips-guard-of-metrics:
-    change:
-      Deployment shop/web spec.template.spec.containers:
-      - {name: web, image: registry.example/web:1}
-      - name: guard
-        image: registry.example/kube-rbac-proxy:1
-        ports: [{containerPort: 8443, name: https}]
-      Service shop/web spec.ports: [{name: https, port: 8443, targetPort: https}]
-
-  # With a probe, a failed exporter would take the application out of its Service
-  skips-exporter-sidecar:
-    change:
-      Deployment shop/web spec.template.spec.containers:
-      - {name: web, image: registry.example/web:1}
-      - {name: stats, image: registry.example/redis_exporter:1, ports: [{containerPort: 9121, name: redisexp}]}
-      Service shop/web spec.ports: [{name: redisexp, port: 9121}]
-
-  fails-sidecar-that-exports-something-else:
+  fails-sidecar-behind-the-service:
     change:
       Deployment shop/web spec.template.spec.containers:
       - {name: web, image: registry.example/web:1}
@@ -124,15 +98,6 @@ cases:
   skips-injected-proxy:
     change:
       Deployment shop/web spec.template.spec.containers[0].image: auto
-
-  skips-undeclared-port-for-metrics:
-    change:
-      Service shop/web spec.ports: [{name: metrics, port: 9090}]
-
-  skips-metrics-port-only:
-    change:
-      Deployment shop/web spec.template.spec.containers[0].ports: [{containerPort: 9090, name: metrics}]
-      Service shop/web: null
 
   skips-worker-without-ports:
     change:

@@ -1,0 +1,119 @@
+"""Guesses from names which workloads matter less, for `evenkeel init` to propose. No verdict may use this module."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import dataclass
+
+from evenkeel.audit.application import controllers
+from evenkeel.audit.application.spread import uses_host_port
+from evenkeel.dependencies.graph import build_graph
+from evenkeel.profile import Profile
+from evenkeel.result.dependencies import DependencyGraph
+from evenkeel.result.matrix import Strength
+from evenkeel.simulation.build.custom_resources import with_operands
+from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.snapshot.views.replication import names_data_store
+from evenkeel.snapshot.views.software import image_name
+from evenkeel.snapshot.views.workloads import Workload, Workloads
+
+_CONSOLES = frozenset(
+    {
+        *("adminer", "akhq", "cloudbeaver", "flower", "kafdrop", "pgadmin4", "pgweb", "phpmyadmin"),
+        *("grafana", "hubble-ui", "jaeger-query", "karma", "kiali", "kibana", "opencost"),
+        *("goldilocks", "headlamp", "kube-ops-view", "mailcatcher", "maildev", "mailhog", "mailpit"),
+    }
+)
+_CONSOLE_SUFFIX = re.compile(r"[-_]?(ui|admin|commander|express|insight|console|dashboards?)$")
+_EXPORTER = re.compile(r"[-_.](exporter|state-metrics)$")
+_STAGE = re.compile(r"(^|-)(dev|develop|development|stage|staging|stg|test|qa|uat|preview|preprod|sandbox)(?=$|-)")
+_PRODUCTION = re.compile(r"(^|-)(prod|production|prd)(?=$|-)")
+_RECOVERY_RESOURCES = frozenset({"nodes", "volumeattachments", "bindings", "pods/binding"})
+"""A controller that changes one of these takes part in replacing other pods, so its outage prolongs theirs."""
+_READ_VERBS = frozenset({"get", "list", "watch"})
+
+
+@dataclass(frozen=True)
+class Proposal:
+    """A workload, as `namespace/name`, that may belong in the tier `best-effort`.
+
+    `reason` is a clause such as "its image is a console". `exposed` is true if evidence speaks against the guess:
+    clients outside the cluster reach the workload, or another service needs it.
+    """
+
+    workload: str
+    reason: str
+    exposed: bool
+
+
+def propose_best_effort(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
+    """Return the staging copies and the single consoles, exporters and controllers in scope, sorted by name.
+
+    The result is empty if the workloads could not be read.
+    """
+    try:
+        snapshot = snapshot.derive(with_operands)
+        workloads = Workloads(snapshot, profile).replicated_nonzero()
+        graph = snapshot.derive(build_graph, profile)
+        originals = {_without_stage(each): each for each in workloads if not any(map(_STAGE.search, each.key))}
+        proposals = {
+            Proposal("/".join(workload.key), reason, _is_exposed(workload, graph))
+            for workload in workloads
+            if (reason := _copy_reason(workload, originals.get(_without_stage(workload))) or _role_reason(workload))
+        }
+    except Unreadable:
+        return []
+    return sorted(proposals, key=lambda proposal: proposal.workload)
+
+
+def _without_stage(workload: Workload) -> tuple[str, ...]:
+    return tuple(_PRODUCTION.sub("", _STAGE.sub("", name)).strip("-") for name in workload.key)
+
+
+def _copy_reason(workload: Workload, original: Workload | None) -> str:
+    """A word is not enough, as `link-preview` beside `link` shows: a copy also runs the program of its original."""
+    if original is None or not any(map(_STAGE.search, workload.key)) or _main_image(workload) != _main_image(original):
+        return ""
+    return f"it looks like a staging copy of {'/'.join(original.key)}"
+
+
+def _role_reason(workload: Workload) -> str:
+    if workload.effective_replicas != 1:
+        return ""  # its owner wants it to be redundant
+    image = _main_image(workload)
+    subject = _CONSOLE_SUFFIX.sub("", image)
+    if image in _CONSOLES or workload.kind.lower() in _CONSOLES or (subject != image and names_data_store(subject)):
+        return "its image is a console"
+    if _EXPORTER.search(image):
+        return "its image is an exporter of metrics"
+    with suppress(Unreadable):
+        if _is_background_controller(workload):
+            return "it looks like a controller without a webhook, whose outage only delays its work"
+    return ""
+
+
+def _is_background_controller(workload: Workload) -> bool:
+    permissions = controllers.permissions(workload)
+    writes = (rule for rule in permissions.rules if not _READ_VERBS.issuperset(rule.verbs or ()))
+    if not permissions.is_controller or any(_RECOVERY_RESOURCES.intersection(rule.resources or ()) for rule in writes):
+        return False
+    # Permissions alone prove little, because workloads share service accounts.
+    looks_like_one = controllers.has_controller_name(workload) or (
+        controllers.uses_leader_election(workload) and not workload.services
+    )
+    # Many operators register their webhooks only once they run.
+    has_webhook_port = any("webhook" in port.name for each in workload.services for port in each.spec.ports or ())
+    return looks_like_one and not has_webhook_port and not controllers.serves_webhooks(workload)
+
+
+def _is_exposed(workload: Workload, graph: DependencyGraph) -> bool:
+    references = {workload.reference, *(service.reference for service in workload.services)}
+    if uses_host_port(workload) or not references.isdisjoint(graph.entry_points):
+        return True
+    needs = (edge for edge in graph.edges if edge.strength is not Strength.SOFT or edge.at_start)
+    return any(edge.target in references and edge.source not in references for edge in needs)
+
+
+def _main_image(workload: Workload) -> str:
+    return next((image_name(container.image) for container in workload.spec.containers or ()), "")
