@@ -170,7 +170,7 @@ def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
 
     # Evenkeel's other fixtures are not used, because the project may have its own `cluster`.
     session = get_session(request.config)
-    if session.cluster is None or not session.option("allow_disruption"):
+    if session.input.cluster is None or not session.option("allow_disruption"):
         pytest.skip("it disrupts a cluster: permit that with --allow-disruption --context NAME")
     monkey = sys.modules.get("gevent.monkey")
     if monkey is not None and monkey.is_module_patched("threading"):
@@ -180,6 +180,6 @@ def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
         )
     from evenkeel.chaos import runner
 
-    settings = settings_from_options(session.cluster, request.config)
+    settings = settings_from_options(session.input.cluster, request.config)
     yield Chaos(settings, request)
     runner.clean_up(settings)

@@ -167,8 +167,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
         return (yield)
     session = get_session(pyfuncitem.config)
     expect = pyfuncitem.funcargs.get("expect")
-    if session.loaded_snapshot is not None:
-        session.loaded_snapshot.reset_kinds_read()
+    if session.input.loaded_snapshot is not None:
+        session.input.loaded_snapshot.reset_kinds_read()
     started = time.perf_counter()
     error: BaseException | None = None
     try:
@@ -182,8 +182,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
         control,
         expect if isinstance(expect, Expect) else None,
         error,
-        snapshot=session.loaded_snapshot,
-        waivers=session.waivers,
+        snapshot=session.input.loaded_snapshot,
+        waivers=session.input.waivers,
         classifier=session.classifier,
     )
     outcome.duration_s = time.perf_counter() - started
@@ -224,9 +224,9 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     session = get_session(item.config)
     if control is None:
         return
-    if control.live and not session.live:
+    if control.live and not session.input.live:
         outcome = verdict.compute_outcome(control, None, NoCluster("needs a live cluster"))
-    elif control.cluster_wide and session.namespace:
+    elif control.cluster_wide and session.input.namespace:
         outcome = verdict.compute_outcome(control, None, Unreadable(NEEDS_CLUSTER))
     else:
         return
@@ -253,7 +253,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 @pytest.hookimpl(trylast=True)  # errors belong at the end of the output
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Print an error line for each input that could not be read."""
-    for problem in get_session(config).input_problems():
+    for problem in get_session(config).input.problems():
         terminalreporter.write_line(printable(f"ERROR: {problem}"), red=True)
 
 
@@ -263,25 +263,25 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
 @pytest.fixture(scope="session")
 def snapshot(pytestconfig: pytest.Config) -> Snapshot:
     """The snapshot that all controls of the run check."""
-    return get_session(pytestconfig).snapshot
+    return get_session(pytestconfig).snapshot()
 
 
 @pytest.fixture(scope="session")
 def profile(pytestconfig: pytest.Config) -> Profile:
     """The profile of the run, with its thresholds and scope."""
-    return get_session(pytestconfig).profile
+    return get_session(pytestconfig).input.profile
 
 
 @pytest.fixture(scope="session")
 def waivers(pytestconfig: pytest.Config) -> Waivers:
     """The waivers of this run."""
-    return get_session(pytestconfig).waivers
+    return get_session(pytestconfig).input.waivers
 
 
 @pytest.fixture(scope="session")
 def cluster(pytestconfig: pytest.Config) -> Cluster:
     """The cluster, for tests that change it. Skips where only manifests or a snapshot were given."""
-    connected = get_session(pytestconfig).cluster
+    connected = get_session(pytestconfig).input.cluster
     if connected is None:
         pytest.skip("needs a cluster: --cluster=lab or --kubeconfig FILE")
     return connected

@@ -6,15 +6,15 @@ Every result is attached to the test as `("evenkeel.experiment", {...})`, an ent
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import msgspec
 import pytest
 
-from evenkeel.audit.options import LOCUST_OPTIONS
+from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.wording import one_line
 
 if TYPE_CHECKING:
     from evenkeel.chaos.checks.audits import Audits
@@ -29,21 +29,10 @@ Run = Callable[..., "Result"]
 
 def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
     """Return the settings for experiments on `cluster` that the options of this pytest run select."""
-    from evenkeel.chaos import runner
+    from evenkeel.chaos.settings import from_options, option_names
 
     option = get_session(config).option
-    forwarded = ("profile", "app", "app_url", "app_expect", "app_rate", "prometheus_url", "grafana_url")
-    safety = ("accept_outage", "stop_after_outage", "stop_on_query", "stop_on_alert")
-    return runner.settings_for(
-        cluster,
-        context_named_by_user=bool(option("context")),
-        allow_disruption=True,
-        run_directory=str(Path(option("run_dir")).absolute()) if option("run_dir") else "",
-        app_header=option("app_header"),
-        app_ca=option("app_ca"),
-        data_url=option("data"),
-        **{name: option(name) for name in (*forwarded, *safety, *LOCUST_OPTIONS)},
-    )
+    return from_options({name: option(name) for name in option_names() & OPTIONS.keys()}).for_cluster(cluster)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -54,12 +43,51 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError("--allow-disruption: faults must not run in parallel with other tests; add -n 0")
 
 
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Check `--data`, and that no other run disrupts the cluster. This comes before the recorder writes any file.
+
+    Raises:
+        pytest.UsageError: `--data` names no supported system, or another run is in progress.
+    """
+    config = session.config
+    if config.getoption("collectonly"):
+        return
+    if config.getoption("evenkeel_allow_disruption", default=False):
+        cluster = get_session(config).input.cluster
+        if cluster is not None:  # None after an interrupt while connecting
+            _refuse_if_busy(cluster)
+    if url := config.getoption("evenkeel_data", default=""):
+        _check_data_url(url)
+
+
+def _refuse_if_busy(cluster: Cluster) -> None:
+    from evenkeel.chaos import runner
+    from evenkeel.safety.lease import LeaseBusyError
+
+    try:
+        runner.refuse_if_busy(cluster)
+    except LeaseBusyError as error:
+        raise pytest.UsageError(
+            f"{error}. A read-only run, without --allow-disruption, is possible at any time"
+        ) from error
+
+
+def _check_data_url(url: str) -> None:
+    from evenkeel.data.catalogue import find
+    from evenkeel.data.system import DataError
+
+    try:
+        find(url)
+    except DataError as error:
+        raise pytest.UsageError(one_line(str(error))) from error
+
+
 def pytest_collection_finish(session: pytest.Session) -> None:
     """End the session before any test runs if every experiment would be refused. Raises `pytest.UsageError` then."""
     config = session.config
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
-    cluster = get_session(config).cluster
+    cluster = get_session(config).input.cluster
     if cluster is None or not any("disruption" in getattr(item, "fixturenames", ()) for item in session.items):
         return
     from evenkeel.chaos.procedure import preparation

@@ -168,33 +168,21 @@ def busiest_target(name: str, settings: Settings) -> str:
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:
     """Return the settings that select an already opened cluster. `others` are further fields of `Settings`."""
-    reference = cluster.reference()
-    return Settings(
-        cluster=reference["provider"],
-        kubeconfig=reference.get("kubeconfig", ""),
-        context=reference.get("context", ""),
-        namespace=cluster.confined_to,
-        **others,
-    )
+    return Settings(**others).for_cluster(cluster)
 
 
-def check_reachable(settings: Settings, *, alone: bool) -> bool:
-    """Return True if the cluster's API responds. Missing permissions are left for preflight to report.
-
-    Raises:
-        ClusterError: The cluster does not exist or does not respond.
-        LeaseBusyError: `alone` is set, and another run is in progress.
-    """
-    cluster = settings.open_cluster()
-    rest = Rest.for_cluster(cluster)
+def check_reachable(cluster: Cluster) -> None:
+    """Raise `ClusterError` unless the cluster's API responds. Missing permissions are left for preflight to report."""
     try:
-        rest.request("GET", "/version")
+        Rest.for_cluster(cluster).request("GET", "/version")
     except RestError as error:
         raise ClusterError(f"cluster {cluster.name!r} does not respond: {error}; check the kubeconfig") from error
-    with suppress(RestError):
-        if alone:
-            lease.refuse_if_busy(rest, run_namespace.namespace(cluster))
-    return True
+
+
+def refuse_if_busy(cluster: Cluster) -> None:
+    """Raise `LeaseBusyError` while another run disrupts the cluster, because each would measure the other's faults."""
+    with suppress(RestError):  # missing permissions are reported before the first experiment
+        lease.refuse_if_busy(Rest.for_cluster(cluster), run_namespace.namespace(cluster))
 
 
 def clean_up(settings: Settings) -> None:

@@ -28,9 +28,10 @@ from evenkeel.snapshot import live
 from evenkeel.snapshot.snapshot import Snapshot
 
 TRUE_VALUES = ("1", "yes", "true", "on")
+_FIELDS_BY_OPTION = {"run_dir": "run_directory", "data": "data_url"}  # all others have the name of their option
 
 
-class Settings(msgspec.Struct, frozen=True, kw_only=True):
+class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The options of a run. All fields are plain data, so that they can be passed in a configuration."""
 
     cluster: str = "kubeconfig"  # EVENKEEL_CLUSTER: provider
@@ -70,6 +71,17 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     def __repr__(self) -> str:
         """Show only a few fields: tracebacks print arguments, and URLs may contain a password."""
         return f"Settings(cluster={self.cluster!r}, context={self.context!r}, app={self.app!r})"
+
+    def for_cluster(self, cluster: Cluster) -> Settings:
+        """Return a copy that selects an already opened cluster, and the namespace that it is confined to."""
+        reference = cluster.reference()
+        return msgspec.structs.replace(
+            self,
+            cluster=reference["provider"],
+            kubeconfig=reference.get("kubeconfig", ""),
+            context=reference.get("context", ""),
+            namespace=cluster.confined_to,
+        )
 
     @property
     def applications(self) -> tuple[Application, ...]:
@@ -142,22 +154,45 @@ def _load_profile(requested: str, provider: str, kubeconfig: str, context: str) 
     return detection.select_profile(requested, discovery.read_facts(cluster, connect(cluster)))
 
 
+def option_names() -> set[str]:
+    """Return the names of the options that `from_options` accepts."""
+    derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user"}
+    return set(Settings.__struct_fields__) - derived | set(_FIELDS_BY_OPTION)
+
+
+def from_options(options: Mapping[str, Any]) -> Settings:
+    """Return the settings for the options of a command, of pytest or of the environment, by their `option_names`.
+
+    An option that is missing or None has its default. Numbers may be given as text.
+
+    Raises:
+        ValueError: An option is unknown or has an invalid value.
+    """
+    values = {
+        _FIELDS_BY_OPTION.get(name, name): str(value) if isinstance(value, Path) else value
+        for name, value in options.items()
+        if value is not None
+    }
+    values["context_named_by_user"] = bool(values.get("context"))
+    if directory := values.get("run_directory"):
+        values["run_directory"] = str(Path(directory).absolute())  # a test may change the working directory
+    return msgspec.convert(values, Settings, strict=False)
+
+
 def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
-    """Return the settings from environment variables, most of which are named EVENKEEL_ plus the field's name.
+    """Return the settings from $KUBECONFIG, and from the variables named EVENKEEL_ plus an option's name.
 
     Raises:
         ValueError: A variable has an invalid value.
     """
-    variables = {field: f"EVENKEEL_{field.upper()}" for field in Settings.__struct_fields__}
-    variables |= {"kubeconfig": "KUBECONFIG", "run_directory": "EVENKEEL_RUN_DIR", "data_url": "EVENKEEL_DATA"}
-    values: dict[str, Any] = {field: environment[name] for field, name in variables.items() if name in environment}
+    variables = {name: f"EVENKEEL_{name.upper()}" for name in option_names()} | {"kubeconfig": "KUBECONFIG"}
+    values: dict[str, Any] = {option: environment[name] for option, name in variables.items() if name in environment}
     # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
     values["cluster"] = clusters.select(values.get("cluster", ""), None, values.get("context"))
     values["app_header"] = values.get("app_header", "").splitlines()
     values["edges"] = list(filter(None, values.get("edges", "").split(",")))
-    values["context_named_by_user"] = bool(values.get("context"))
     for switch in ("allow_disruption", "accept_outage"):
         values[switch] = values.get(switch, "").lower() in TRUE_VALUES
     for repeatable in ("stop_on_query", "stop_on_alert"):
         values[repeatable] = [values[repeatable]] if values.get(repeatable) else []
-    return msgspec.convert(values, Settings, strict=False)
+    return from_options(values)

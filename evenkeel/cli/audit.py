@@ -182,20 +182,19 @@ def save(
     Of these, only numbers, object names and the keywords that controls look for are kept.
     """
     from evenkeel.audit import keywords
-    from evenkeel.clusters import discovery, open_cluster
+    from evenkeel.audit.opening import InputError, InputOptions, connect
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.dependencies.graph import detect_graph
-    from evenkeel.kube.client import connect
     from evenkeel.result.model import NEEDS_CLUSTER
-    from evenkeel.snapshot import evidence, live, saved
+    from evenkeel.snapshot import evidence, saved
 
-    with exit_on_error(ClusterError, OSError, ValueError):
-        target_cluster = open_cluster(clusters.select(cluster, kubeconfig, context), kubeconfig, context)
-        client = connect(target_cluster)
-        snapshot = live.read(client, discovery.connect(target_cluster, client, namespace))
+    with exit_on_error(InputError, ClusterError, OSError, ValueError):
+        connection = connect(InputOptions(cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace))
+        snapshot = connection.read()
         known_words = keywords.control_keywords(suites or ())
         size = saved.save(snapshot, file, tuple(evidence.COLLECTORS), known_words, detect_graph(snapshot))
-    source = f"namespace {snapshot.namespace} of {target_cluster.name}" if snapshot.namespace else target_cluster.name
+    name = connection.cluster.name
+    source = f"namespace {snapshot.namespace} of {name}" if snapshot.namespace else name
     typer.echo(f"{file}: {len(snapshot)} objects of {source}, {size / 1024:.0f} KiB")
     for model, reason in snapshot.unreadable.items():
         if not reason.endswith(NEEDS_CLUSTER):

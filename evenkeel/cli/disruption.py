@@ -5,7 +5,6 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -61,26 +60,16 @@ def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Comma
     return options.with_options(DISRUPTION_OPTIONS | extra_options, "settings", _build_settings)
 
 
-def _build_settings(
-    cluster: str, kubeconfig: Path | None, context: str, run_dir: Path | None, data: str = "", **others: Any
-) -> Settings:
-    """Build the settings from option values. Those in `others` have the same names and types as their settings."""
+def _build_settings(**values: Any) -> Settings:
+    """Build the settings from the values of a command's options. Without a kubeconfig, they select the lab."""
     from evenkeel import clusters
-    from evenkeel.chaos.settings import Settings
+    from evenkeel.chaos.settings import from_options
 
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
     logging.getLogger("urllib3").setLevel(logging.ERROR)  # its warnings quote responses, which may echo credentials
     with exit_on_error(ValueError):
-        provider = clusters.select(cluster, kubeconfig, context, fallback="lab")
-    return Settings(
-        cluster=provider,
-        kubeconfig=str(kubeconfig or ""),
-        context=context,
-        context_named_by_user=bool(context),
-        run_directory=str(run_dir or ""),
-        data_url=data,
-        **others,
-    )
+        provider = clusters.select(values["cluster"], values["kubeconfig"], values["context"], fallback="lab")
+        return from_options(values | {"cluster": provider})
 
 
 @contextmanager
@@ -114,7 +103,11 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
             monitoring.check_options(settings)
             if settings.data_url:
                 find(settings.data_url)
-            connected = runner.check_reachable(settings, alone=allowed)
+            cluster = settings.open_cluster()
+            runner.check_reachable(cluster)
+            if allowed:
+                runner.refuse_if_busy(cluster)
+            connected = True
             if traffic := traffic_preflight.check(settings):
                 print_stderr(wrap_to_terminal(f"traffic during each fault: {traffic}", hanging=2))
             with progress.reporting_to(lambda line: print_stderr(wrap_to_terminal(line, hanging=6))):

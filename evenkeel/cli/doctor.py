@@ -37,17 +37,15 @@ def doctor(
     if markdown:
         typer.echo(support_table_markdown(), nl=False)
         return
-    from evenkeel import clusters
+    from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.chaos import doctor
-    from evenkeel.clusters import detection, discovery
     from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.kube.client import connect
 
-    with exit_on_error(ClusterError, ValueError):
-        provider = clusters.select(cluster, kubeconfig, context)
-        target_cluster = clusters.open_cluster(provider, kubeconfig, context)
-        facts = discovery.connect(target_cluster, connect(target_cluster), namespace)
-        selected = detection.select_profile(profile, facts)
-        target_cluster.configure_node_access(selected.nodes)
-        diagnosis = doctor.examine(target_cluster, facts["distribution"], selected.name)
+    source = InputOptions(cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, profile=profile)
+    with exit_on_error(InputError, ClusterError, ValueError):
+        opened = open_input(source)
+        assert opened.connection is not None, "options without files select a cluster"
+        diagnosis = doctor.examine(
+            opened.connection.cluster, opened.connection.facts["distribution"], opened.profile.name
+        )
     print_result(diagnosis, diagnosis_text(diagnosis), json=output == "json")

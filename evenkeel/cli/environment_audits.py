@@ -11,7 +11,8 @@ import pytest
 from evenkeel.cli import suite_runner
 from evenkeel.cli.output import EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, DelayedProgress, worst_exit_code
 from evenkeel.cli.suite_runner import AuditResult
-from evenkeel.report import recorder, runs
+from evenkeel.report import runs
+from evenkeel.report.stash import ORIGIN_KEY
 from evenkeel.result.model import Origin
 from evenkeel.sources.model import Environment
 
@@ -23,7 +24,7 @@ class _SameOrigin:
     origin: Origin
 
     def pytest_configure(self, config: pytest.Config) -> None:
-        config.stash[recorder.ORIGIN_KEY] = self.origin
+        config.stash[ORIGIN_KEY] = self.origin
 
 
 def audit_all(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from pathlib import Path
 
 import typer
 from msgspec.structs import replace
@@ -28,8 +27,11 @@ from evenkeel.proving import recording
 from evenkeel.proving.findings import Findings
 from evenkeel.proving.plan_run import PlanRun
 from evenkeel.report.matrix import format_estimate
+from evenkeel.report.writer import RunWriter
 from evenkeel.result import model
 from evenkeel.result.plan import Omission, PlanResult, Untested
+
+WRITE_HINT = "; the report could not be written"
 
 
 def preview(plan_run: PlanRun) -> int:
@@ -46,12 +48,15 @@ def preview(plan_run: PlanRun) -> int:
 def execute(plan_run: PlanRun) -> int:
     """Run the faults, write the report, and return the exit code."""
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
-        report, directory = recording.start_run(plan_run.estimates.snapshot, plan_run.settings)
-    plan_run.settings = replace(plan_run.settings, run_directory=str(directory))
+        writer = recording.start_run(plan_run.estimates.snapshot, plan_run.settings)
+    plan_run.settings = replace(plan_run.settings, run_directory=str(writer.directory))
 
     def save_result(fault: PlannedFault) -> None:
         _record_dependencies(plan_run, fault)
-        _save(plan_run, report, directory, plan_run.untested("the run has not got to it"))
+        _add_results(writer.run, plan_run, plan_run.untested("the run has not got to it"))
+        with exit_on_error(OSError, hint=WRITE_HINT):
+            writer.save()
+        writer.render()
 
     stop_reason = "the run was interrupted"
     try:
@@ -65,8 +70,8 @@ def execute(plan_run: PlanRun) -> int:
     except (ClusterError, UsageError) as error:
         stop_reason = f"the run ended early: {error}"
         interrupted = False
-        report.problems.append(stop_reason)
-    return _conclude(plan_run, report, directory, plan_run.untested(stop_reason), interrupted=interrupted)
+        writer.run.problems.append(stop_reason)
+    return _conclude(plan_run, writer, plan_run.untested(stop_reason), interrupted=interrupted)
 
 
 def _namespace_prefix(plan_run: PlanRun) -> str:
@@ -98,20 +103,14 @@ def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
         print_stderr(wrap_to_terminal(f"WARNING: {error}"))
 
 
-def _save(
-    plan_run: PlanRun, report: model.Run, directory: Path, untested: list[Untested], exit_code: int | None = None
-) -> Path:
+def _add_results(report: model.Run, plan_run: PlanRun, untested: list[Untested]) -> None:
     findings = plan_run.findings
     report.experiments = findings.experiments
     report.matrix = findings.with_measurements(plan_run.estimates.matrix)
     report.plan = PlanResult(tested=list(findings.tested.values()), untested=untested, weaknesses=findings.weaknesses)
-    with exit_on_error(OSError, hint="; the report could not be written"):
-        return recording.save(report, directory, exit_code)
 
 
-def _conclude(
-    plan_run: PlanRun, report: model.Run, directory: Path, untested: list[Untested], *, interrupted: bool
-) -> int:
+def _conclude(plan_run: PlanRun, writer: RunWriter, untested: list[Untested], *, interrupted: bool) -> int:
     findings = plan_run.findings
     prefix = _namespace_prefix(plan_run)
     code, reason = exit_status(findings, untested, named=bool(plan_run.scope.columns), interrupted=interrupted)
@@ -122,13 +121,16 @@ def _conclude(
         _echo("\n".join(sections))
     else:
         _echo(prove_text.namespace_summary(findings, untested, _gap_lines(plan_run), prefix) + "\n")
-    for problem in report.problems:
+    for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")
-    report.state = model.State.INTERRUPTED if interrupted else model.State.FINISHED
-    report.finished = model.timestamp()
     if findings.calls and plan_run.settings.dependencies_path.exists():
         typer.echo(f"To commit: {plan_run.settings.dependencies_path}")
-    typer.echo(f"Report: {_save(plan_run, report, directory, untested, code)}")
+    _add_results(writer.run, plan_run, untested)
+    with exit_on_error(OSError, hint=WRITE_HINT):
+        writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
+    typer.echo(f"Report: {writer.report_path}")
+    for error in writer.errors:
+        print_stderr(f"ERROR: {error}")
     if code:
         _echo(f"Exit code {code}: {reason}.")
     return code

@@ -9,14 +9,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from evenkeel import clusters
 from evenkeel.cli import options
 from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
 from evenkeel.snapshot import gc_pause
 
 if TYPE_CHECKING:
     from evenkeel.impact.prediction.targets import Request
-    from evenkeel.snapshot.snapshot import Snapshot
+    from evenkeel.sources.model import Environment
 
 app = typer.Typer()
 
@@ -59,32 +58,34 @@ def simulate(
 
     Exit codes: 0 nothing failed, 1 the drain is blocked or an outage exceeds its limit, 4 invalid input.
     """
+    from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.cli import simulate_text
-    from evenkeel.clusters.detection import select_profile
+    from evenkeel.cli.environments import EnvironmentReader
     from evenkeel.impact.prediction.predict import predict
     from evenkeel.impact.prediction.targets import RequestError
-    from evenkeel.profile import ProfileError, measurements
     from evenkeel.result.base_types import Verdict
     from evenkeel.snapshot.snapshot import Unreadable
 
-    if manifests and (snapshot or cluster or kubeconfig or context):
-        exit_with_error("--manifests can't be combined with a cluster or a snapshot; leave one out")
-    if snapshot and (cluster or kubeconfig or context):
-        exit_with_error("--snapshot and a cluster can't be simulated at the same time; leave one out")
     request = _request(drains or (), nodes or (), zones or (), more_names or (), selector, fail=fail, spot=spot)
-    with gc_pause.paused(), exit_on_error(ProfileError, RequestError):
-        # This reports a mistake in either file before anything slow is read.
-        measurements.apply(select_profile(profile, {}), dependencies, profile)
-        if manifests:
-            state = _restrict(_load_dump(manifests, environment), namespace, ", ".join(manifests))
-        elif snapshot:
-            state = _restrict(_load(snapshot), namespace, str(snapshot))
-        else:
-            state = _read(cluster, kubeconfig, context, namespace)
+    source = InputOptions(
+        cluster=cluster,
+        kubeconfig=kubeconfig,
+        context=context,
+        namespace=namespace,
+        snapshot=snapshot,
+        manifests=manifests or (),
+        environment=[environment] if environment else (),
+        render=EnvironmentReader().render_options() if manifests else None,
+        profile=profile,
+        dependencies=dependencies,
+    )
+    with gc_pause.paused(), exit_on_error(InputError, RequestError):
+        _show_progress(f"reading {source.file_names or 'the cluster'}")
+        opened = open_input(source, _only_dump)
+        state = opened.snapshot(evidence=False)
         _show_progress(f"simulating on {len(state):,} objects")
         try:
-            selected = measurements.apply(select_profile(profile, state.cluster), dependencies, profile)
-            prediction = predict(state, selected, request)
+            prediction = predict(state, opened.profile, request)
         except Unreadable as error:
             exit_with_error(f"nothing can be simulated: {error}; `evenkeel snapshot role` prints the permissions")
     if output == "json":
@@ -132,47 +133,16 @@ def _request(
     return Request(Scenario.DRAIN if drains else Scenario.NODE, names)
 
 
-def _load_dump(paths: Sequence[str], environment: str) -> Snapshot:
-    from evenkeel.cli.environments import EnvironmentReader
+def _only_dump(environments: Sequence[Environment]) -> Environment:
+    """Return the one cluster dump. Raises `RequestError` if there is none, and `SelectionError` for several."""
     from evenkeel.impact.prediction.predict import NEEDS_REAL_NODES
-    from evenkeel.sources.selection import SelectionError, only_environment
+    from evenkeel.impact.prediction.targets import RequestError
+    from evenkeel.sources.selection import only_environment
 
-    environments = EnvironmentReader(environment=[environment] if environment else []).read(paths)
     dumps = [candidate for candidate in environments if candidate.snapshot.live]
     if not dumps:
-        exit_with_error(NEEDS_REAL_NODES)
-    with exit_on_error(SelectionError):
-        return only_environment(dumps).snapshot
-
-
-def _load(file: Path) -> Snapshot:
-    from evenkeel.inputs.limits import LimitError
-    from evenkeel.snapshot import saved
-
-    _show_progress(f"reading {file}")
-    with exit_on_error(OSError, LimitError, saved.SnapshotFileError):
-        return saved.load(file)
-
-
-def _restrict(snapshot: Snapshot, namespace: str, file: str) -> Snapshot:
-    if namespace in ("", snapshot.namespace):
-        return snapshot
-    if not any(resource.namespace == namespace for objects in snapshot.objects.values() for resource in objects):
-        exit_with_error(f"{file} contains no objects of namespace {namespace}: check --namespace")
-    return snapshot.restrict_to_namespace(namespace)
-
-
-def _read(provider: str, kubeconfig: Path | None, context: str, namespace: str) -> Snapshot:
-    from evenkeel.clusters import discovery, open_cluster
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.kube.client import connect
-    from evenkeel.snapshot import live
-
-    with exit_on_error(ClusterError, OSError, ValueError):
-        cluster = open_cluster(clusters.select(provider, kubeconfig, context), kubeconfig, context)
-        _show_progress(f"reading {cluster.name}")
-        client = connect(cluster)
-        return live.read(client, discovery.connect(cluster, client, namespace), evidence=False)
+        raise RequestError(NEEDS_REAL_NODES)
+    return only_environment(dumps)
 
 
 def _show_progress(message: str) -> None:

@@ -116,7 +116,7 @@ def audit(
     recorded = recorder.get_recorder(watcher.config) if watcher.config is not None else None
     if recorded is None:
         return AuditResult(exit_code)
-    errors = [*recorded.run.problems, *recorded.errors, *filter(None, [watcher.interruption])]
+    errors = [*recorded.run.problems, *recorded.writer.errors, *filter(None, [watcher.interruption])]
     rejected = exit_code == EXIT_BAD_INPUT and not errors
     return AuditResult(exit_code, None if rejected else recorded.run, errors)
 
@@ -130,10 +130,6 @@ class _EnvironmentSupplier:
     @pytest.hookimpl(tryfirst=True)
     def pytest_configure(self, config: pytest.Config) -> None:
         config.stash[ENVIRONMENT_KEY] = self.environment
-        config.stash[recorder.SOURCES_KEY] = {
-            "rendered_from": self.environment.rendered_from,
-            "has_destination": self.environment.has_destination,
-        }
 
 
 def audit_environment(

@@ -15,7 +15,6 @@ import msgspec
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, quote_name
-from evenkeel.prober.config import Target
 
 NAMESPACE = "reference"  # the namespace of the reference application; the manifests repeat it
 LABEL = "app.kubernetes.io/name"  # the pod label whose value is the system's name
@@ -109,6 +108,16 @@ class ApiPermission(msgspec.Struct, frozen=True):
     name: str = ""  # the name of one object, or empty for all objects of the resource
 
 
+class LeaderProbe(msgspec.Struct, frozen=True):
+    """A request that succeeds only while a system has a leader. A `tcp://` URL sends just the body."""
+
+    url: str
+    method: str = "GET"
+    headers: dict[str, str] = {}
+    body: str = ""  # `{seq}` becomes the number of the request
+    expect: str = ""  # a successful response's body contains this text
+
+
 class LeaderBasedSystem(Protocol):
     """A replicated system whose members elect a leader, which faults can kill."""
 
@@ -129,7 +138,7 @@ class LeaderBasedSystem(Protocol):
         """A function that returns the name of the pod that the members agree is their leader, or raises `RestError`."""
 
     @property
-    def probe(self) -> Callable[[SystemAccess], Target] | None:
+    def probe(self) -> Callable[[SystemAccess], LeaderProbe] | None:
         """A function that returns a probe which succeeds only while there is a leader; None if there is none."""
 
     @property

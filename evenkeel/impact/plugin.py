@@ -14,6 +14,7 @@ from evenkeel.audit.violations import MatrixAudit
 from evenkeel.impact import coverage, matrix, what_if
 from evenkeel.inputs import limits
 from evenkeel.profile import Profile
+from evenkeel.report.stash import COVERAGE_KEY, MATRIX_KEY
 from evenkeel.result.matrix import MATRIX_CONTROL, Matrix, WhatIf
 from evenkeel.result.measurement import with_measurements
 from evenkeel.snapshot.snapshot import Snapshot
@@ -62,11 +63,11 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     """Complete the matrix before the reports are written: add measurements, waivers and whether it was evaluated."""
     config = session.config
     audit = get_session(config)
-    if audit.loaded_snapshot is None:
+    if audit.input.loaded_snapshot is None:
         return
     evaluated = any(outcome.control.id == MATRIX_CONTROL for outcome in audit.outcomes)
-    final_matrix = _matrix_audit(config, audit.loaded_snapshot).with_waivers()
-    config.evenkeel_matrix = msgspec.structs.replace(final_matrix, evaluated=evaluated)  # type: ignore[attr-defined]
+    final_matrix = _matrix_audit(config, audit.input.loaded_snapshot).with_waivers()
+    config.stash[MATRIX_KEY] = msgspec.structs.replace(final_matrix, evaluated=evaluated)
 
 
 @pytest.fixture
@@ -81,7 +82,7 @@ def _matrix_audit(config: pytest.Config, snapshot: Snapshot) -> MatrixAudit:
     recorder = config.pluginmanager.get_plugin("evenkeel-recorder")
     experiments = recorder.experiments if recorder is not None else []
     measured = with_measurements(config.stash[ESTIMATES], experiments)
-    return MatrixAudit(measured, snapshot, audit.waivers, audit.outcomes, experiments)
+    return MatrixAudit(measured, snapshot, audit.input.waivers, audit.outcomes, experiments)
 
 
 def _estimate_once(config: pytest.Config) -> None:
@@ -89,32 +90,35 @@ def _estimate_once(config: pytest.Config) -> None:
     run.
     """
     audit = get_session(config)
-    if audit.loaded_snapshot is None or ESTIMATES in config.stash:
+    if audit.input.loaded_snapshot is None or ESTIMATES in config.stash:
         return
-    scale = max(1, len(audit.loaded_snapshot) // OBJECTS_PER_CPU_LIMIT)
+    scale = max(1, len(audit.input.loaded_snapshot) // OBJECTS_PER_CPU_LIMIT)
     limit = dataclasses.replace(limits.MAX_CONTROL_CPU_S, default=scale * limits.MAX_CONTROL_CPU_S.default)
     try:
         with limits.cpu_time_limit(limit, "the estimate took more than"):
-            failure_matrix = matrix.estimate_matrix(audit.loaded_snapshot, audit.profile)
+            failure_matrix = matrix.estimate_matrix(audit.input.loaded_snapshot, audit.input.profile)
             if changes := config.stash[WHAT_IF_CHANGES]:
                 arguments = list(config.getoption("evenkeel_if"))
                 failure_matrix = msgspec.structs.replace(
-                    failure_matrix, what_if=_estimate_what_if(audit.loaded_snapshot, audit.profile, changes, arguments)
+                    failure_matrix,
+                    what_if=_estimate_what_if(audit.input.loaded_snapshot, audit.input.profile, changes, arguments),
                 )
     except limits.LimitError as error:
         failure_matrix = Matrix(reason=str(error))
     except Exception as error:
         failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
-    audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.namespace))
+    audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace))
     audit.has_evaluated_service = failure_matrix.has_evaluated_service
-    if audit.environment is not None:
-        problems = audit.input_problems()
-        audit.coverage = coverage.measure_coverage(audit.loaded_snapshot, audit.profile, failure_matrix, problems)
-        config.evenkeel_coverage = audit.coverage  # type: ignore[attr-defined]
+    if audit.input.environment is not None:
+        problems = audit.input.problems()
+        audit.coverage = coverage.measure_coverage(
+            audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems
+        )
+        config.stash[COVERAGE_KEY] = audit.coverage
         failure_matrix = coverage.with_gap_rows(failure_matrix, audit.coverage.gaps)
     config.stash[ESTIMATES] = failure_matrix
     # This is what run.json has if the run is killed.
-    config.evenkeel_matrix = msgspec.structs.replace(failure_matrix, evaluated=False)  # type: ignore[attr-defined]
+    config.stash[MATRIX_KEY] = msgspec.structs.replace(failure_matrix, evaluated=False)
 
 
 def _estimate_what_if(

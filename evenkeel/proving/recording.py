@@ -1,17 +1,15 @@
-"""Writes the run.json and the reports of a run, and reads the results of earlier runs."""
+"""Begins the record of a run, and reads the results of earlier runs."""
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 
 import msgspec
 
-from evenkeel.audit.session import profile_header
+from evenkeel.audit.header import profile_header
 from evenkeel.chaos.settings import Settings
-from evenkeel.confidentiality import private_files
-from evenkeel.installation.version import own_version
-from evenkeel.report import formats, origin, runs
+from evenkeel.report import origin, runs
+from evenkeel.report.writer import Header, RunWriter
 from evenkeel.result import model
 from evenkeel.result.plan import Tested
 from evenkeel.snapshot.snapshot import Snapshot
@@ -32,26 +30,12 @@ def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
     ]
 
 
-def start_run(snapshot: Snapshot, settings: Settings) -> tuple[model.Run, Path]:
-    """Return an empty run and its directory. Raises `OSError` if that can't be created."""
-    directory = Path(settings.run_directory).absolute() if settings.run_directory else runs.new_run_directory()
-    private_files.make_directory(directory)
-    run = model.Run(
-        id=runs.id_for_directory(directory),
-        started=model.timestamp(),
-        tool=model.Tool(version=own_version()),
-        origin=model.Origin(operator=origin.operator(), command=origin.redacted_command(sys.argv)),
-        cluster=msgspec.convert(snapshot.cluster, model.Cluster),
-        profile=msgspec.convert(profile_header(settings.load_profile()), model.Profile),
-    )
-    save(run, directory)
-    runs.update_latest_link(directory)
-    return run, directory
-
-
-def save(run: model.Run, directory: Path, exit_code: int | None = None) -> Path:
-    """Write run.json and all reports, and return the path of the HTML page. Raises `OSError`."""
-    run.summarize(exit_code)
-    digest = runs.digest(runs.write_run(run, directory))
-    paths = {name: write(run, directory, digest) for name, write in formats.FORMATS.items()}
-    return paths["html"]
+def start_run(snapshot: Snapshot, settings: Settings) -> RunWriter:
+    """Begin an empty run, in a new directory unless the settings name one. Raises `OSError` if that isn't writable."""
+    directory = Path(settings.run_directory) if settings.run_directory else runs.new_run_directory()
+    writer = RunWriter(directory, origin.collect())
+    writer.set_header(Header(snapshot.cluster, profile_header(settings.load_profile())))
+    writer.save()
+    writer.render()
+    writer.mark_as_latest()
+    return writer

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -18,6 +18,7 @@ from evenkeel.rehearsal.copying import check_complete
 from evenkeel.rehearsal.matrix import Comparison
 from evenkeel.rehearsal.plan import Selection, make_plan
 from evenkeel.rehearsal.runner import Rehearsal
+from evenkeel.report.stash import HEADER_KEY
 
 
 @dataclass(eq=False)
@@ -39,14 +40,14 @@ class RehearsalPlugin:
         audit = get_session(session.config)
         self.progress("reading the cluster and estimating the failure matrix")
         try:
-            check_complete(audit.snapshot)
-            estimate = estimate_matrix(audit.snapshot, audit.profile)
-            make_plan(audit.snapshot, estimate, self.selection)
+            check_complete(audit.snapshot())
+            estimate = estimate_matrix(audit.snapshot(), audit.input.profile)
+            make_plan(audit.snapshot(), estimate, self.selection)
             if self.binaries_dir is not None:
                 binaries.in_directory(self.binaries_dir)
         except RehearsalError as error:
             raise pytest.UsageError(str(error)) from error
-        self.rehearsal = Rehearsal(audit.snapshot, audit.profile, estimate)
+        self.rehearsal = Rehearsal(audit.snapshot(), audit.input.profile, estimate)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> None:
@@ -62,7 +63,8 @@ class RehearsalPlugin:
             self.comparison = self.rehearsal.comparison()
             config.stash[ESTIMATES] = self.comparison.matrix
             get_session(config).classifier = FindingClassifier(self.comparison.matrix)
-            config.evenkeel_header["problems"] += self.rehearsal.errors  # type: ignore[attr-defined]
+            header = config.stash[HEADER_KEY]
+            config.stash[HEADER_KEY] = replace(header, problems=[*header.problems, *self.rehearsal.errors])
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:

@@ -13,8 +13,6 @@ from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path
 
-import pytest
-
 from evenkeel.confidentiality import redact
 from evenkeel.inputs import bounded_file, git_history
 from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
@@ -26,25 +24,19 @@ MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
 SHA256_LENGTH = 64
 
 
-def collect(config: pytest.Config) -> Origin:
-    """Return the provenance of the run. Whatever cannot be determined is left empty."""
-    paths = config.getoption("evenkeel_manifests", default=None) or []
+def collect(manifests: Sequence[str] = (), approved_by: str = "") -> Origin:
+    """Return the provenance of a run on the paths `manifests`. Whatever cannot be determined is left empty."""
     folders = [
-        manifest if manifest.is_dir() else manifest.parent for path in paths if (manifest := Path(path)).exists()
+        manifest if manifest.is_dir() else manifest.parent for path in manifests if (manifest := Path(path)).exists()
     ]
     commit, changed = git_state(folders[0]) if folders else ("", False)
     return Origin(
-        operator=operator(),
-        approved_by=config.getoption("evenkeel_approved_by", default=None) or "",
+        operator=f"{_user()}@{platform.node()}",
+        approved_by=approved_by,
         command=redacted_command(sys.argv),
         commit=commit,
         changed=changed,
     )
-
-
-def operator() -> str:
-    """Return who started this process, as user@machine."""
-    return f"{_user()}@{platform.node()}"
 
 
 def _user() -> str:

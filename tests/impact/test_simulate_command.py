@@ -118,7 +118,7 @@ def test_nodes_can_be_lost_by_selector_zone_or_capacity_type(
         (["--drain", "a1", "--node", "b1"], "--drain and --node can't be combined"),
         (["--drain", "a1", "--fail"], "--fail needs --selector"),
         (["--spot", "a1"], "--spot takes no names"),
-        (["--drain", "a1", "--manifests", "."], "--manifests can't be combined"),
+        (["--drain", "a1", "--manifests", "."], "only one of these can be checked at a time: manifests and snapshot"),
         (["--drain", "a1", "-n", "other"], "no objects of namespace other"),
     ],
 )

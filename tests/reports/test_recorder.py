@@ -18,16 +18,19 @@ PLUGINS = ("-p", "no:locust", "-p", "evenkeel.report.recorder")  # Locust's plug
 CONFTEST = """
     import pytest
 
+    from evenkeel.report.stash import HEADER_KEY
+    from evenkeel.report.writer import Header
+
     def pytest_addoption(parser):
         parser.addoption("--run-dir", dest="evenkeel_run_dir")
         parser.addoption("--timings", dest="evenkeel_timings")
         parser.addoption("--strict-verdicts", dest="evenkeel_strict_verdicts", action="store_true")
 
     def pytest_configure(config):
-        config.evenkeel_header = {
-            "cluster": {"name": "toy", "provider": "lab", "nodes": [{"name": "master-1", "role": "control-plane"}]},
-            "profile": {"name": "lab", "values": {"min_replicas": 2}},
-        }
+        config.stash[HEADER_KEY] = Header(
+            cluster={"name": "toy", "provider": "lab", "nodes": [{"name": "master-1", "role": "control-plane"}]},
+            profile={"name": "lab", "values": {"min_replicas": 2}},
+        )
 """
 
 SUITE_PRELUDE = """

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from evenkeel.clusters.systems import ApiPermission, SystemAccess
+from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 _STATUS = "api/v2/status"
 
@@ -39,9 +38,9 @@ def leader(access: SystemAccess) -> str:
     raise RestError("no Alertmanager replica reports any peers; retry when its pods are Ready")
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe of the status API, which any member can serve, even one that has just started."""
-    return probe_target("alertmanager", f"http://{access.address(SYSTEM.node_port)}/{_STATUS}", expect='"versionInfo"')
+    return LeaderProbe(f"http://{access.address(SYSTEM.node_port)}/{_STATUS}", expect='"versionInfo"')
 
 
 SYSTEM = LeaderElectedSystem(

@@ -5,10 +5,9 @@ from __future__ import annotations
 import json
 
 from evenkeel.artifacts.conda import Package
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.clusters.systems import LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import program
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 PACKAGE = Package(
     name="consul", version="1.7.3", sha256="5c607f76479bf0f838ab7af294e2c8c8bc84cb7a0eb8f04ea86903642712a116"
@@ -25,10 +24,10 @@ def leader(access: SystemAccess) -> str:
     return next((server["Node"] for server in servers if server["Leader"]), "")
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe that writes a key, which Consul acknowledges only once a majority has it."""
     url = f"http://{access.address(SYSTEM.node_port)}/v1/kv/evenkeel/probe"
-    return probe_target("consul", url, method="PUT", body="1", expect="true")
+    return LeaderProbe(url, method="PUT", body="1", expect="true")
 
 
 SYSTEM = LeaderElectedSystem(

@@ -11,10 +11,9 @@ from typing import Any
 
 from evenkeel.artifacts import products
 from evenkeel.clusters import versions
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.clusters.systems import LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import program
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 _INITIAL_KEY = "traefik/http/services/none/loadBalancer/passHostHeader"
 
@@ -42,11 +41,11 @@ def leader(access: SystemAccess) -> str:
     )
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe that writes a key, which etcd acknowledges only once a majority has it."""
     url = f"http://{access.address(SYSTEM.node_port)}/v3/kv/put"
     body = json.dumps(_key_value("evenkeel/probe", "1"))
-    return probe_target("etcd", url, method="POST", body=body, expect='"revision"')
+    return LeaderProbe(url, method="POST", body=body, expect='"revision"')
 
 
 SYSTEM = LeaderElectedSystem(

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from evenkeel.clusters.systems import ApiPermission, SystemAccess
+from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 _PATRONI_PORT = 30103  # node port of Patroni's own API
 
@@ -44,9 +43,9 @@ def leader(access: SystemAccess) -> str:
     return str(holder)
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe of Patroni's /primary, which responds with 200 only while it has the lock and accepts writes."""
-    return probe_target("postgresql", f"http://{access.address(_PATRONI_PORT)}/primary")
+    return LeaderProbe(f"http://{access.address(_PATRONI_PORT)}/primary")
 
 
 SYSTEM = LeaderElectedSystem(

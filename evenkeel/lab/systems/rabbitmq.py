@@ -7,10 +7,9 @@ import shutil
 from base64 import b64encode
 from pathlib import Path
 
-from evenkeel.clusters.systems import ApiPermission, SystemAccess
+from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 QUEUE = "orders"
 _MANAGEMENT_PORT = 30105  # node port of its management API
@@ -60,11 +59,10 @@ def leader(access: SystemAccess) -> str:
     return str(json.loads(_queue_request(access)).get("leader", "")).partition("@")[2].partition(".")[0]
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe that publishes a message and waits until a majority of the queue's members has it."""
     body = {"properties": {"delivery_mode": 2}, "routing_key": QUEUE, "payload": "{seq}", "payload_encoding": "string"}
-    return probe_target(
-        "rabbitmq",
+    return LeaderProbe(
         f"http://{access.address(_MANAGEMENT_PORT)}/api/exchanges/%2F/amq.default/publish",
         method="POST",
         headers=_authorization(access),

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import re
 
-from evenkeel.clusters.systems import LABEL, ApiPermission, SystemAccess
+from evenkeel.clusters.systems import LABEL, ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 IMAGE = packages.image(
     "docker.io/library/redis:7",
@@ -34,10 +33,10 @@ def leader(access: SystemAccess) -> str:
     return next((service["metadata"]["name"] for service in services if service["spec"]["clusterIP"] == match[1]), "")
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe that writes a key, which only the leader accepts."""
     body = f"AUTH {access.secret('redis')}\r\nSET evenkeel {{seq}}\r\nQUIT\r\n"
-    return probe_target("redis", f"tcp://{access.address(SYSTEM.node_port)}", body=body, expect="+OK\r\n+OK\r\n+OK")
+    return LeaderProbe(f"tcp://{access.address(SYSTEM.node_port)}", body=body, expect="+OK\r\n+OK\r\n+OK")
 
 
 SYSTEM = LeaderElectedSystem(

@@ -10,11 +10,10 @@ import msgspec
 import yaml
 
 from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.systems import ApiPermission, SystemAccess
+from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.quantities import quantity
 from evenkeel.lab import systems
 from evenkeel.lab.artifacts.extras.extra import ExtraImage
-from evenkeel.prober.config import Target
 
 
 class NotBuiltError(ClusterError):
@@ -125,15 +124,10 @@ class LeaderElectedSystem(System, frozen=True, kw_only=True):
 
     leader: Callable[[SystemAccess], str]
     """Return the name of the pod that the members agree is their leader, or raise `RestError`."""
-    probe: Callable[[SystemAccess], Target] | None = None
+    probe: Callable[[SystemAccess], LeaderProbe] | None = None
     """Return a probe through the clients' Service that succeeds only while there is a leader, or raise `RestError`.
 
     This is None if no single request can show that. Then only the check of acknowledged writes shows an outage.
     """
     write_check_suffix: str | None = None  # appended to `url` to check acknowledged writes; None if unsupported
     permissions: tuple[ApiPermission, ...] = ()  # what `leader` and `probe` need
-
-
-def probe_target(system: str, url: str, **options: Any) -> Target:
-    """Return a probe target for the system that sends ten requests a second."""
-    return Target(name=system, kind=system, url=url, interval_s=0.1, **options)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from evenkeel.clusters.systems import ApiPermission, SystemAccess
+from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
-from evenkeel.lab.systems.system import LeaderElectedSystem, probe_target
-from evenkeel.prober.config import Target
+from evenkeel.lab.systems.system import LeaderElectedSystem
 
 
 def _prepare(root: Path) -> None:
@@ -42,9 +41,9 @@ def leader(access: SystemAccess) -> str:
     raise RestError("no ZooKeeper member reports a leader; retry after the election")
 
 
-def probe(access: SystemAccess) -> Target:
+def probe(access: SystemAccess) -> LeaderProbe:
     """Return a probe with the `srvr` command, which fails on a member without a quorum."""
-    return probe_target("zookeeper", f"tcp://{access.address(SYSTEM.node_port)}", body="srvr", expect="Mode: ")
+    return LeaderProbe(f"tcp://{access.address(SYSTEM.node_port)}", body="srvr", expect="Mode: ")
 
 
 SYSTEM = LeaderElectedSystem(

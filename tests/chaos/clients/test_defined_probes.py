@@ -18,7 +18,7 @@ import yaml
 from msgspec.structs import replace
 
 from evenkeel import profile
-from evenkeel.audit.session import profile_header
+from evenkeel.audit.header import profile_header
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import health
 from evenkeel.chaos.procedure import clients

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from typer.testing import CliRunner
 
 from evenkeel import profile as profiles
-from evenkeel.audit.session import profile_header
+from evenkeel.audit.header import profile_header
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Check, Target, timestamp
 from evenkeel.chaos.settings import Settings

@@ -32,6 +32,7 @@ from evenkeel.timing.waiting import attempts
 
 LEADER_POLLER_NAME = "leaders"
 
+PROBE_INTERVAL_S = 0.1
 _SYSTEMS = leader_based_systems().values()
 # The default target comes first: a system that can lose data, and whose clients can be probed.
 TARGETS = {
@@ -179,7 +180,8 @@ def client_targets(context: ExperimentContext) -> list[Target]:
     if context.cluster.node_port_url(system.node_port) is None or system.probe is None:
         return []
     workload = f"StatefulSet {access.namespace}/{system.name}"
-    return [msgspec.structs.replace(system.probe(access), application=workload)]
+    request = msgspec.structs.asdict(system.probe(access))
+    return [Target(name=system.name, kind=system.name, interval_s=PROBE_INTERVAL_S, application=workload, **request)]
 
 
 def write_check_url(context: ExperimentContext) -> str:

@@ -1,0 +1,41 @@
+"""Describes an input and its profile for run.json."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from evenkeel.audit.opening import Input
+from evenkeel.confidentiality import redact
+from evenkeel.profile import Profile
+from evenkeel.report.writer import Header
+
+
+def run_header(opened: Input) -> Header:
+    """Return the header of a run on this input, with what has been read of it so far."""
+    cluster = dict(opened.connection.facts) if opened.connection is not None else {}
+    if name := opened.options.file_names:
+        cluster = {"name": name, "provider": "snapshot" if opened.live else "manifests"}
+    if opened.loaded_snapshot is not None:
+        cluster |= opened.loaded_snapshot.cluster
+    if (environment := opened.environment) is not None:
+        cluster |= {"rendered_from": environment.rendered_from, "has_destination": environment.has_destination}
+        if opened.options.environment:
+            cluster["environment"] = environment.name
+            cluster["declared_as"] = environment.declared_as
+            cluster |= {"purpose": environment.purpose, "counted": environment.counted}
+    return Header(cluster, profile_header(opened.profile), [str(problem) for problem in opened.problems()])
+
+
+def profile_header(profile: Profile) -> dict[str, Any]:
+    """Return the name and the values of `profile` for run.json, without secrets."""
+    values = msgspec.to_builtins(profile)
+    for metadata_key in ("name", "extends", "description"):
+        del values[metadata_key]
+    values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
+    values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
+    values["traffic"]["host"] = redact.address(profile.traffic.host)
+    probes = {service: [probe.redacted() for probe in definitions] for service, definitions in profile.probes.items()}
+    values["probes"] = msgspec.to_builtins(probes)
+    return {"name": profile.name, "values": values}

@@ -1,0 +1,296 @@
+"""Opens what a command evaluates: a cluster, a saved snapshot, a dump or manifests, with its profile and waivers."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from evenkeel import clusters
+from evenkeel.audit import waivers as waiving
+from evenkeel.audit.waivers import Waivers
+from evenkeel.clusters import detection
+from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.inputs.limits import LimitError
+from evenkeel.kube.decode import Problem
+from evenkeel.profile import Profile, ProfileError, measurements
+from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.sources import selection
+from evenkeel.sources.model import Environment, SourceError
+from evenkeel.wording import one_line, relative_path
+
+if TYPE_CHECKING:
+    from evenkeel.kube.client import Client
+    from evenkeel.sources.repository import RenderOptions
+
+NO_CLUSTER = "none"
+"""The provider of an input that is not a running cluster."""
+NO_INPUT_MESSAGE = (
+    "nothing to check: give --manifests PATH, --snapshot FILE, --kubeconfig FILE, --context NAME or --cluster=lab"
+)
+
+
+class InputError(Exception):
+    """An option or a file is invalid, or the cluster is unreachable. The message is one line for the user."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class InputOptions:
+    """The options that select an input. Without any, it is the kubeconfig's current context, as for kubectl."""
+
+    cluster: str = ""  # a provider, or `NO_CLUSTER`
+    kubeconfig: Path | str | None = None
+    context: str = ""
+    fallback: str = clusters.BY_KUBECONFIG  # the provider on a machine without a kubeconfig
+    namespace: str = ""
+    snapshot: Path | str | None = None
+    manifests: Sequence[str] = ()
+    environment: Sequence[str] = ()  # names or globs
+    render: RenderOptions | None = None
+    rendered: Environment | None = None  # if it is given, `manifests` only name the input and are not read
+    profile: str = ""
+    waivers: str = ""
+    dependencies: str = ""
+    prometheus_url: str = ""
+
+    @property
+    def has_manifests(self) -> bool:
+        """Whether manifests or a dump were given."""
+        return bool(self.manifests) or self.rendered is not None
+
+    @property
+    def file_names(self) -> str:
+        """The files as the user named them, or an empty string for a cluster."""
+        return ", ".join(map(str, self.manifests)) or str(
+            self.snapshot or (self.rendered.name if self.rendered else "")
+        )
+
+    @cached_property
+    def provider(self) -> str:
+        """The name of the cluster's provider, or `NO_CLUSTER`. Raises `InputError` if the options name two clusters."""
+        names_cluster = self.cluster or self.kubeconfig or self.context
+        if self.cluster == NO_CLUSTER or ((self.has_manifests or self.snapshot) and not names_cluster):
+            return NO_CLUSTER
+        with _as_input_error(ValueError):
+            return clusters.select(self.cluster, self.kubeconfig, self.context, fallback=self.fallback)
+
+
+@dataclass(frozen=True)
+class Connection:
+    """A cluster that has responded, its API client, and the facts of `discovery.connect`."""
+
+    cluster: Cluster
+    client: Client
+    facts: Mapping[str, Any]
+
+    def read(self, *, evidence: bool = True) -> Snapshot:
+        """Read the cluster's objects, which takes seconds. `evidence` adds what is not an object, as etcd's status."""
+        from evenkeel.snapshot import live  # imported late: the cluster clients load slowly
+
+        return live.read(self.client, self.facts, evidence=evidence)
+
+
+@dataclass
+class Input:
+    """An opened input. Files are loaded at once, and a cluster's objects are read by `snapshot`."""
+
+    options: InputOptions
+    profile: Profile = field(default_factory=lambda: Profile(name="kubeadm"))
+    waivers: Waivers = field(default_factory=Waivers)
+    connection: Connection | None = None
+    environment: Environment | None = None  # of manifests or a dump
+    loaded_snapshot: Snapshot | None = None
+
+    @property
+    def cluster(self) -> Cluster | None:
+        """The running cluster, or None if the input is files."""
+        return self.connection.cluster if self.connection is not None else None
+
+    @property
+    def live(self) -> bool:
+        """Whether the input is a cluster, or a snapshot of one."""
+        return self.connection is not None or (self.loaded_snapshot is not None and self.loaded_snapshot.live)
+
+    @property
+    def namespace(self) -> str:
+        """The only namespace that the input covers, or an empty string."""
+        if self.cluster is not None:
+            return self.cluster.confined_to
+        return self.loaded_snapshot.namespace if self.loaded_snapshot is not None else ""
+
+    def snapshot(self, *, evidence: bool = True) -> Snapshot:
+        """Return the snapshot. The first call reads a cluster, and the dependencies that its Prometheus shows.
+
+        Raises:
+            InputError: No cluster, snapshot or manifests were given.
+        """
+        if self.loaded_snapshot is None:
+            if self.connection is None:
+                raise InputError(NO_INPUT_MESSAGE)
+            snapshot = self.connection.read(evidence=evidence)
+            self.loaded_snapshot = _with_observations(snapshot, self.profile, self.connection.client)
+        return self.loaded_snapshot
+
+    def problems(self) -> list[Problem]:
+        """Return the manifests that could not be read, with file and line, or why a cluster was unreadable."""
+        snapshot = self.loaded_snapshot
+        if snapshot is None:
+            return []
+        if self.environment is not None:
+            # Like a cluster, a dump may hold objects that can't be decoded. They only make some verdicts unknown.
+            problems = [problem for problem in snapshot.problems if not (self.live and problem.kind)]
+            invalid = [gap for gap in snapshot.gaps if gap.invalid]
+            problems += [Problem(file=gap.file, line=gap.line, message=gap.reason) for gap in invalid]
+            return [msgspec.structs.replace(problem, file=relative_path(problem.file)) for problem in problems]
+        if len(snapshot) or not snapshot.unreadable:
+            return []
+        ((reason, _),) = Counter(snapshot.unreadable.values()).most_common(1)
+        from evenkeel.kube.raw import is_list_forbidden
+
+        if is_list_forbidden(reason):
+            reason += ". With rights in one namespace only, name it with --namespace"
+        return [Problem(message=f"nothing of the cluster could be read: {reason}")]
+
+
+def open_input(
+    options: InputOptions, choose: Callable[[Sequence[Environment]], Environment] = selection.only_environment
+) -> Input:
+    """Validate the options, and load the files that they name or connect to the cluster.
+
+    `choose` picks one of the environments that the options select in manifests. If the options select nothing at all,
+    the input has neither a snapshot nor a cluster.
+
+    Raises:
+        InputError: An option or a file is invalid, or the cluster is unreachable.
+    """
+    _check_single_source(options)
+    opened = Input(options, *read_policy(options, {}))  # reports a mistake in a file before anything slow is read
+    if options.has_manifests:
+        opened.environment = options.rendered or _read_environment(options, choose)
+        _use_snapshot(opened, opened.environment.snapshot)
+        if (base := opened.environment.base) is not None:
+            opened.waivers.approved_annotations = waiving.annotations_by_object(base)
+    elif options.snapshot:
+        _use_snapshot(opened, _load_snapshot(Path(options.snapshot)))
+    elif options.provider != NO_CLUSTER:
+        _use_connection(opened, connect(options, opened.profile))
+    return opened
+
+
+def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> tuple[Profile, Waivers]:
+    """Return the profile and the waivers for a cluster with these `facts`, which are empty for manifests.
+
+    Raises:
+        InputError: A file is missing or invalid.
+    """
+    provider = clusters.provider(clusters.BY_KUBECONFIG if options.provider == NO_CLUSTER else options.provider)
+    with _as_input_error(ProfileError, waiving.WaiverError):
+        profile = detection.select_profile(options.profile, facts)
+        profile = measurements.apply(profile, options.dependencies, options.profile, map(Path, options.manifests))
+        file = options.waivers or provider.waivers
+        waivers = waiving.read_waivers(Path(file)) if file else Waivers()
+    waivers.annotations = profile.annotation_waivers
+    return profile.with_prometheus_url(options.prometheus_url), waivers
+
+
+def connect(options: InputOptions, profile: Profile | None = None) -> Connection:
+    """Connect to the cluster that the options select, and confine it to their namespace.
+
+    `profile` says how its nodes are reached.
+
+    Raises:
+        InputError: The cluster can't be found or does not respond, or the namespace can't be read.
+    """
+    from evenkeel.clusters import discovery  # imported late: the cluster clients load slowly
+    from evenkeel.kube import client as clients
+
+    with _as_input_error(ClusterError, OSError, ValueError):
+        cluster = clusters.open_cluster(options.provider, options.kubeconfig, options.context)
+        if profile is not None:
+            cluster.configure_node_access(profile.nodes)
+        client = clients.connect(cluster)
+        return Connection(cluster, client, discovery.connect(cluster, client, options.namespace))
+
+
+def _check_single_source(options: InputOptions) -> None:
+    given = {
+        "manifests": options.has_manifests,
+        "snapshot": bool(options.snapshot),
+        f"a cluster ({options.provider})": options.provider != NO_CLUSTER,
+    }
+    sources = [name for name, is_given in given.items() if is_given]
+    if len(sources) > 1:
+        raise InputError(f"only one of these can be checked at a time: {' and '.join(sources)}; leave out the others")
+
+
+def _read_environment(options: InputOptions, choose: Callable[[Sequence[Environment]], Environment]) -> Environment:
+    from evenkeel.sources.environments import read_environments  # imported late: a cluster needs no renderers
+    from evenkeel.sources.repository import RenderOptions
+
+    with _as_input_error(OSError, LimitError, SourceError, selection.SelectionError):
+        environments = read_environments(options.manifests, options.render or RenderOptions())
+        return choose(selection.select_environments(environments, options.environment))
+
+
+def _load_snapshot(file: Path) -> Snapshot:
+    from evenkeel.snapshot import saved  # imported late: only saved snapshots need its patterns
+
+    with _as_input_error(OSError, LimitError, saved.SnapshotFileError):
+        return saved.load(file)
+
+
+def _use_snapshot(opened: Input, snapshot: Snapshot) -> None:
+    """Use a snapshot from files, with the profile that suits it. A dump counts as a saved snapshot."""
+    if snapshot.live:
+        opened.loaded_snapshot = _restrict_to_namespace(snapshot, opened.options)
+        opened.profile, opened.waivers = read_policy(opened.options, opened.loaded_snapshot.cluster)
+    elif opened.options.namespace:
+        raise InputError("--namespace needs a cluster or a snapshot; for manifests, set the profile's `scope`")
+    else:
+        opened.loaded_snapshot = snapshot
+        opened.profile = opened.profile.for_manifests()
+
+
+def _restrict_to_namespace(snapshot: Snapshot, options: InputOptions) -> Snapshot:
+    namespace = options.namespace
+    if namespace in ("", snapshot.namespace):
+        return snapshot
+    if not any(resource.namespace == namespace for objects in snapshot.objects.values() for resource in objects):
+        raise InputError(f"{options.file_names} contains no objects of namespace {namespace}: check --namespace")
+    return snapshot.restrict_to_namespace(namespace)
+
+
+def _use_connection(opened: Input, connection: Connection) -> None:
+    """Use a running cluster, with the profile that suits it."""
+    opened.connection = connection
+    opened.profile, opened.waivers = read_policy(opened.options, connection.facts)
+    if not opened.profile.prometheus.url:
+        opened.profile = opened.profile.with_prometheus_url(connection.cluster.external_urls().prometheus)
+
+
+def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> Snapshot:
+    """Add the dependencies that the profile's Prometheus shows, if there is one."""
+    if not profile.prometheus.url:
+        return snapshot
+    from evenkeel.dependencies.observation import observe_dependencies
+    from evenkeel.prometheus.client import Prometheus
+
+    return snapshot.with_observations(observe_dependencies(snapshot, lambda: Prometheus(profile.prometheus, client)))
+
+
+@contextmanager
+def _as_input_error(*error_types: type[Exception]) -> Iterator[None]:
+    """Convert the given exceptions into an `InputError`."""
+    try:
+        yield
+    except error_types as error:
+        message = one_line(str(error))
+        if isinstance(error, OSError) and error.filename and not message.startswith(str(error.filename)):
+            message = f"{error.filename}: {error.strerror or message}"
+        raise InputError(message) from error

@@ -1,0 +1,129 @@
+"""Writes the run.json of a run while it goes on, and its reports. Every command that records a run uses this."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from evenkeel.confidentiality import private_files
+from evenkeel.installation.version import own_version
+from evenkeel.report import changes, runs
+from evenkeel.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
+
+
+@dataclass(frozen=True)
+class Header:
+    """The `cluster`, `profile` and `problems` of a run, as plain values that are not yet validated."""
+
+    cluster: Mapping[str, Any] = field(default_factory=dict)
+    profile: Mapping[str, Any] = field(default_factory=dict)
+    problems: Sequence[str] = ()
+
+
+class RunWriter:
+    """One run and its directory. The caller adds results to `run`; without a directory, nothing is written."""
+
+    def __init__(self, directory: Path | None, origin: Origin, *, since: Path | None = None) -> None:
+        """Begin an empty run. `since` is the run to compare with, instead of the newest comparable one.
+
+        Raises:
+            NoRunError: `since` names no run.
+            OSError: The directory can't be created.
+        """
+        self._started_monotonic = time.monotonic()
+        self.directory = None if directory is None else directory.absolute()
+        self._since = None if since is None else runs.read_run(runs.find_run_file(since))
+        self._replaced: Run | None = None  # the run that was in the directory before
+        if self.directory is not None:
+            with suppress(runs.NoRunError):
+                self._replaced = runs.read_run(self.directory / runs.RUN_FILE)
+            private_files.make_directory(self.directory)
+        self.run = Run(
+            id=runs.new_id() if self.directory is None else runs.id_for_directory(self.directory),
+            started=timestamp(),
+            tool=Tool(version=own_version()),
+            origin=origin,
+        )
+        self._page: Path | None = None
+        self.errors: list[str] = []  # errors in recording or rendering, each once
+
+    @property
+    def report_path(self) -> Path | None:
+        """The HTML page if it was written, or else run.json; None without a directory."""
+        return None if self.directory is None else self._page or self.directory / runs.RUN_FILE
+
+    def add_error(self, message: str) -> None:
+        """Note an error that does not end the run."""
+        if message not in self.errors:
+            self.errors.append(message)
+
+    def set_header(self, header: Header) -> None:
+        """Record what the run evaluates. A header that does not match the schema becomes one of `errors`."""
+        try:
+            self.run.cluster = msgspec.convert(header.cluster, Cluster)
+            self.run.profile = msgspec.convert(header.profile, Profile)
+            self.run.problems = msgspec.convert(header.problems, list[str])
+        except msgspec.ValidationError as error:
+            self.add_error(f"the run's header does not match the schema of run.json: {error}")
+
+    def save(self, exit_code: int | None = None, *, durable: bool = False) -> None:
+        """Summarize the run and write run.json, with `durable` also to the disk itself. Raises `OSError`."""
+        self.run.summarize(exit_code)
+        if self.directory is not None:
+            runs.write_run(self.run, self.directory, durable=durable)
+
+    def mark_as_latest(self) -> None:
+        """Point the link `latest` at this run. Raises `OSError`."""
+        if self.directory is not None:
+            runs.update_latest_link(self.directory)
+
+    def render(self) -> None:
+        """Write the reports of the saved run. A format that fails becomes one of `errors`."""
+        if self.directory is None:
+            return
+        from evenkeel.report import formats  # imported late, because it takes about 0.2 s
+
+        digest = runs.digest(self.directory / runs.RUN_FILE)
+        for name, write in formats.FORMATS.items():
+            try:
+                written = write(self.run, self.directory, digest)
+                self._page = self._page or written  # the first format is the HTML page
+            except Exception as error:  # a broken format must not affect the others or the exit code
+                self.add_error(f"{name} could not be written: {type(error).__name__}: {error}")
+
+    def finish(self, state: State, exit_code: int) -> None:
+        """End the run, compare it with an earlier one, and write run.json and the reports.
+
+        Raises:
+            OSError: run.json can't be written. `run` is complete all the same.
+        """
+        self.run.state = state
+        self.run.finished = add_seconds(self.run.started, time.monotonic() - self._started_monotonic)
+        if (earlier := self._earlier_run()) is not None:
+            self.run.diff_from_earlier = changes.diff_runs(earlier, self.run)
+        self.save(exit_code, durable=True)
+        self.render()
+
+    def discard(self) -> None:
+        """Delete the files of a run that was rejected before it began."""
+        if self.directory is not None:
+            (self.directory / runs.RUN_FILE).unlink(missing_ok=True)
+            with suppress(OSError):  # the user's directory may contain other files
+                self.directory.rmdir()
+        self.directory = None
+
+    def _earlier_run(self) -> Run | None:
+        """Return the run named by `since`, or else the newest comparable one in this directory or beside it."""
+        if self._since is not None:
+            return self._since
+        if self._replaced is not None and runs.comparable(self._replaced, self.run):
+            return self._replaced
+        if self.directory is not None and runs.is_run_directory(self.directory):
+            return runs.find_previous_run(self.directory / runs.RUN_FILE, self.run)
+        return None
