@@ -15,7 +15,7 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.replication import STATE_ANNOTATION
+from evenkeel.software.replication import STATE_ANNOTATION
 
 SUFFIX = ".json.gz"
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
 from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
-from evenkeel.snapshot.views.replication import STATE_ANNOTATION
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software.replication import STATE_ANNOTATION
 
 ADVICE = "advice"
 ANY_OBJECT = ""

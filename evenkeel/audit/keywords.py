@@ -5,42 +5,51 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterable, Iterator
+from functools import cache
 from pathlib import Path
 
-from evenkeel import audit, kube, simulation, snapshot
+import evenkeel
 from evenkeel.audit import suites
 from evenkeel.snapshot.redaction import WORD_PATTERN
+from evenkeel.software.catalogue import search_terms
 
 _PLAIN_WORD = re.compile(r"[A-Za-z][A-Za-z0-9]*(?:[_-][A-Za-z0-9]+)*")
-_NODES_WITH_DOCSTRINGS = (ast.Module, ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
+_REGEX_ESCAPE = re.compile(r"\\[A-Za-z]")
+_OPTIONAL_PART = re.compile(r"\(([\w-]+)\)\?|(\w)\?")
 
 
 def control_keywords(custom_suite_dirs: Iterable[Path] = ()) -> frozenset[str]:
-    """Return all words in the string literals of the controls and of the code that they use.
+    """Return all words in the string literals of the controls and of the engine, and in the catalogue of products.
 
-    Anything that a control searches for occurs there, so no list has to be maintained. This takes about a second.
+    Anything that a control or a recognizer searches for occurs there, in whichever package it is, so no list has to be
+    maintained. The first call takes a few seconds.
     """
-    folders = [
-        *custom_suite_dirs,
-        suites.SUITES_DIR,
-        *(Path(package.__path__[0]) for package in (audit, simulation, snapshot, kube)),
-    ]
-    keywords: set[str] = set()
-    for folder in folders:
-        for file in folder.rglob("*.py"):
-            for text in _string_literals(ast.parse(file.read_text(encoding="utf-8"))):
-                keywords.update(WORD_PATTERN.findall(text))
-                keywords.update(_PLAIN_WORD.findall(text))  # those within a regular expression
-    return frozenset(keywords)
+    return _built_in_keywords().union(*map(_words_of_code, custom_suite_dirs))
+
+
+@cache
+def _built_in_keywords() -> frozenset[str]:
+    return _words_of_code(Path(evenkeel.__path__[0])) | _words_of_code(suites.SUITES_DIR) | _words(search_terms())
+
+
+def _words_of_code(folder: Path) -> frozenset[str]:
+    trees = (ast.parse(file.read_text(encoding="utf-8")) for file in folder.rglob("*.py"))
+    return _words({text for tree in trees for text in _string_literals(tree)})
+
+
+def _words(texts: Iterable[str]) -> frozenset[str]:
+    """Return the words of some texts, which may be regular expressions: `inf(inity)?` has "inf" and "infinity"."""
+    text = "\n".join(texts)
+    unescaped = _REGEX_ESCAPE.sub(" ", text)
+    variants = (text, _OPTIONAL_PART.sub("", unescaped), _OPTIONAL_PART.sub(r"\1\2", unescaped))
+    return frozenset(WORD_PATTERN.findall(text)).union(*map(_PLAIN_WORD.findall, variants))
 
 
 def _string_literals(tree: ast.Module) -> Iterator[str]:
-    """Yield the module's string literals, except docstrings."""
-    docstring_ids = {
-        id(node.body[0].value)
-        for node in ast.walk(tree)
-        if isinstance(node, _NODES_WITH_DOCSTRINGS) and node.body and isinstance(node.body[0], ast.Expr)
-    }
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in docstring_ids:
+    """Yield the module's string literals, except the docstrings of modules, classes, functions and attributes."""
+    docstring_ids = set()
+    for node in ast.walk(tree):  # a statement comes before its value
+        if isinstance(node, ast.Expr):
+            docstring_ids.add(id(node.value))
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in docstring_ids:
             yield node.value

@@ -6,17 +6,17 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 
-from evenkeel.audit.application import controllers
-from evenkeel.audit.application.spread import uses_host_port
 from evenkeel.dependencies.graph import build_graph
 from evenkeel.profile import Profile
 from evenkeel.result.dependencies import DependencyGraph
 from evenkeel.result.matrix import Strength
 from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.views.replication import names_data_store
+from evenkeel.snapshot.views.ports import uses_host_port
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.workloads import Workload, Workloads
+from evenkeel.software import controllers
+from evenkeel.software.catalogue import names_data_store
 
 _CONSOLES = frozenset(
     {

@@ -17,7 +17,7 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches_map
 from evenkeel.result.matrix import FAULT_KINDS, ROLLOUT_KINDS
 from evenkeel.safety.preflight import Permission, allow
-from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.simulation.registry import CUSTOM_WORKLOADS
 from evenkeel.snapshot.snapshot import Unreadable
 
 DEPLOYMENT = "Deployment"

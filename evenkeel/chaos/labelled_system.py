@@ -6,16 +6,15 @@ from collections.abc import Mapping
 
 import msgspec
 
-from evenkeel.extensions import collect_by_key
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.simulation import operators
 from evenkeel.simulation.leader_labels import LeaderLabel
+from evenkeel.simulation.registry import OPERATORS
 
 TARGET = "labelled"
-CONVENTIONS: Mapping[str, LeaderLabel] = collect_by_key(operators, "LEADER_LABELS")
+CONVENTIONS: Mapping[str, LeaderLabel] = {each.name: each.leader_label for each in OPERATORS if each.leader_label}
 
 
 class NoLeaderError(ClusterError):

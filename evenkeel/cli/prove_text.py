@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
 from evenkeel.chaos.traffic import outages
 from evenkeel.planning.model import Plan, PlannedFault
-from evenkeel.planning.targets import OWN_POD_SCENARIOS
 from evenkeel.proving.comparison import CellOutcome
 from evenkeel.proving.findings import Findings
 from evenkeel.report import matrix
@@ -57,7 +56,7 @@ def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefi
             lines.append(f"       tests {join_truncated(tested, 8)}")
         if services:
             lines.append(f"       accepted outage: {', '.join(services)}")
-    if any(fault.scenario not in (None, *OWN_POD_SCENARIOS) for fault in plan.faults):
+    if any(fault.scenario is not None and not fault.scenario.traits.hits_one_workload for fault in plan.faults):
         lines.append("Faults on nodes and zones also hit the pods of other namespaces.")
     if plan.faults and not any(blast_radii):
         lines.append("No fault takes the last Ready pod of a service.")

@@ -8,20 +8,20 @@ from evenkeel.dependencies.detections import Gap
 from evenkeel.dependencies.inventory import Component, Inventory
 from evenkeel.result.dependencies import DependencyGraph
 from evenkeel.snapshot.views.software import image_name
+from evenkeel.software.catalogue import PRODUCT_BY_PORT, product_of
+from evenkeel.software.product import Product
 
-IMAGES = frozenset(
-    {"postgres", "postgresql", "mysql", "mariadb", "mongo", "mongodb", "redis", "valkey", "memcached", "rabbitmq"}
-    | {"kafka", "nats", "cassandra", "elasticsearch", "opensearch", "cockroach"}
-)
-PORTS = frozenset({1433, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 9200, 11211, 26257, 27017})
-"""The default ports of data stores, by which one with a custom image is recognized."""
 NO_CLIENT = "no client of these data stores was found, so declare the workloads that need them"
 
 
-def is_data_store(component: Component) -> bool:
-    """Return whether the component's first container runs a well-known database, cache or message broker."""
-    containers = component.spec.containers
-    return containers is not None and bool(containers) and image_name(containers[0].image) in IMAGES
+def is_backing_service(component: Component) -> bool:
+    """Return whether the component's first container runs a database, cache or broker that calls no application."""
+    product = _main_product(component)
+    return product is not None and product.backing_service
+
+
+def _main_product(component: Component) -> Product | None:
+    return next((product_of(image_name(container.image)) for container in component.spec.containers or ()), None)
 
 
 def without_clients(inventory: Inventory, graph: DependencyGraph) -> Iterator[Gap]:
@@ -34,5 +34,5 @@ def without_clients(inventory: Inventory, graph: DependencyGraph) -> Iterator[Ga
         if not services or any(service.reference in targets for service in services):
             continue
         ports = (port.port for service in services for port in service.spec.ports or ())
-        if is_data_store(component) or not PORTS.isdisjoint(ports):
+        if _main_product(component) is not None or any(port in PRODUCT_BY_PORT for port in ports):
             yield Gap(NO_CLIENT, component.reference)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from evenkeel.audit.application import controllers
 from evenkeel.fixing.model import Audited, EditError, Fix
 from evenkeel.result.matrix import Cause, Cell, Effect
 from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.replication import STATE_ANNOTATION
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.software import controllers
+from evenkeel.software.replication import STATE_ANNOTATION
 
 
 def open_causes(audited: Audited) -> Iterator[Cause]:

@@ -6,7 +6,6 @@ from collections import Counter
 
 from evenkeel.history import shift
 from evenkeel.history.trends import History, Status, Trend
-from evenkeel.report import matrix
 from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
 from evenkeel.report.wording import count, duration, one_line
 from evenkeel.result.matrix import Scenario
@@ -17,7 +16,7 @@ KIND_ORDER = (Kind.SCENARIO, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDI
 
 def scenario_title(part: str) -> str:
     """Return the heading of a failure matrix column."""
-    return "down now" if part == DOWN_NOW_SCENARIO else matrix.TITLES[Scenario(part)]
+    return "down now" if part == DOWN_NOW_SCENARIO else Scenario(part).traits.title
 
 
 def scenario_label(part: str) -> str:

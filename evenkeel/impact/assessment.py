@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from evenkeel.audit.application.shared_data import SharedData, data_shared_in_surge
 from evenkeel.impact import diagnosis
 from evenkeel.impact.causes import leaders, rollouts
 from evenkeel.impact.estimate import (
@@ -24,6 +23,7 @@ from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.simulation.model import Backend, Cluster, Doubt, Owner, Traffic, Trigger
 from evenkeel.simulation.simulate import Disruption, simulate
 from evenkeel.simulation.timeline import ObstacleKind, Timeline
+from evenkeel.software.shared_data import SharedData, data_shared_in_surge
 
 HANDOVER_S = 5.0
 """The assumed seconds from the graceful end of a leader until a Service selects the next one."""
@@ -31,7 +31,6 @@ MAX_VARIANTS = 16
 """How often a contested disruption is simulated, with different orders of events, in a small cluster."""
 VARIANT_BUDGET = 20_000
 """The product of variants and pods of a cluster, which reduces the variants for large clusters to at least two."""
-_PLANNED_SCENARIOS = (Scenario.ROLLOUT, Scenario.DRAIN, Scenario.UPGRADE)
 
 
 class Impact(NamedTuple):
@@ -102,7 +101,7 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
             overall = _with_shared_data(overall, owner, shared_data[owner], target)
         if timeline.blocked:
             overall = worst_estimate([overall, *_blockages(owners, timeline, cluster, scenario, target)])
-        if scenario in _PLANNED_SCENARIOS and (inferred := next((owner for owner in owners if owner.inferred), None)):
+        if scenario.traits.maintenance and (inferred := next((owner for owner in owners if owner.inferred), None)):
             outage = _unless_certain(outage, inferred, target)
             overall = _unless_certain(overall, inferred, target)
         overall = _earned(overall, owners, timeline, cluster, target)

@@ -13,8 +13,8 @@ from evenkeel.impact.columns import SCENARIOS
 from evenkeel.impact.estimate import NO_IMPACT, Estimate, worst_estimate
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import LEADER_FAULTS, Cell, Effect, Scenario, TargetImpact
-from evenkeel.simulation.elections import PRODUCTS
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.software.catalogue import ELECTIONS
 
 API_LOAD_BALANCER_FAULT = "F-20"
 _KINDS_OF_ALL_SCENARIOS = frozenset(
@@ -87,7 +87,8 @@ class CellBuilder:
         limits = ((each, self._limit_s(each, ok_cell, objective)) for each in estimates)
         too_long = [each for each, limit_s in limits if limit_s is not None and each.duration_s > limit_s]
         return bool(too_long) and all(
-            each.system in PRODUCTS and each.duration_s <= PRODUCTS[each.system].default_timeout_s for each in too_long
+            each.system in ELECTIONS and each.duration_s <= ELECTIONS[each.system].default_timeout_s
+            for each in too_long
         )
 
     def _limit_s(self, estimate: Estimate, ok_cell: Cell, objective: str) -> float | None:
@@ -118,7 +119,7 @@ class CellBuilder:
         """
         if not self._profile.must_survive(scenario):
             return None
-        if objective in PRODUCTS:
+        if objective in ELECTIONS:
             leader_fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
             fault, objective = (leader_fault, objective) if leader_fault else (fault, "app")
         return self._profile.budget(fault, objective)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from evenkeel.audit.system import balancers
 from evenkeel.impact.causes.common import cluster_cause
 from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, needs_intervention, worst_estimate
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import Cause, Effect, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
+from evenkeel.snapshot.views import balancers
 from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, SCHEDULER, ControlPlane
 
 ETCD_LEADER_ELECTION_S = 3.0
@@ -28,8 +28,8 @@ def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Es
 
     Source: Kubernetes documentation, "Operating etcd clusters for Kubernetes".
     """
-    if scenario is Scenario.SPOT:
-        raise NotApplicable("control-plane nodes are not spot nodes")
+    if not scenario.traits.may_affect_api:
+        raise NotApplicable("the scenario does not affect the API servers or etcd")
     control_plane = ControlPlane(snapshot, profile)
     servers = [pod for pod in control_plane.pods(API_SERVER) if pod.ready]
     zones = _zone_by_node(control_plane, scenario)
@@ -40,8 +40,6 @@ def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Es
                 if len(servers) == 1
                 else NO_IMPACT
             )
-        case Scenario.ROLLOUT:
-            raise NotApplicable("the API servers are replaced by a cluster upgrade, not by a rollout")
         case Scenario.BALANCER:
             return _estimate_load_balancer_failure(snapshot, profile)
         case Scenario.DRAIN:
@@ -139,7 +137,7 @@ def estimate_controllers(scenario: Scenario, snapshot: Snapshot, profile: Profil
 
     Source: Kubernetes documentation, "Leases".
     """
-    if scenario in (Scenario.BALANCER, Scenario.SPOT, Scenario.ROLLOUT):
+    if scenario is Scenario.BALANCER or not scenario.traits.may_affect_api:
         raise NotApplicable("the scenario does not affect the controllers")
     control_plane = ControlPlane(snapshot, profile)
     for component in (CONTROLLER_MANAGER, SCHEDULER):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import singletons, spread
 from evenkeel.impact.causes import evictions, leaders, redundancy, replacement, rollouts, traffic
 from evenkeel.impact.outages import Outage
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
@@ -10,11 +9,13 @@ from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.selectors import matches_map
 from evenkeel.result.matrix import Cause, Scenario
-from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.scheduling import spread
 from evenkeel.simulation.model import Backend, Cluster, Owner, SimulatedPod, Traffic, Trigger
+from evenkeel.simulation.registry import CUSTOM_WORKLOADS
 from evenkeel.simulation.timeline import Obstacle, ObstacleKind, Timeline
-from evenkeel.snapshot.views.replication import data_on_node
 from evenkeel.snapshot.views.rollout import rollout_bounds
+from evenkeel.software import singletons
+from evenkeel.software.replication import data_on_node
 
 _NODE_LEFT = (Trigger.NODE_FAILED, Trigger.EVICTED)
 _TRAFFIC_PATH_CAUSES = {

@@ -12,8 +12,6 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from evenkeel.audit.application import singletons
-from evenkeel.audit.application.spread import uses_host_port
 from evenkeel.kube import selectors
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import KINDS, Object
@@ -24,9 +22,10 @@ from evenkeel.result.matrix import Patch
 from evenkeel.simulation.build.synthetic import REVISION_LABELS
 from evenkeel.snapshot.views.eviction import NODE_FAILURE_TAINTS
 from evenkeel.snapshot.views.mounts import has_persistent_mount
-from evenkeel.snapshot.views.ports import is_metrics_port, serving_containers, targets_container_port
-from evenkeel.snapshot.views.replication import state_sign
+from evenkeel.snapshot.views.ports import is_metrics_port, serving_containers, targets_container_port, uses_host_port
 from evenkeel.snapshot.views.workloads import Workload, workloads_by_labels
+from evenkeel.software import singletons
+from evenkeel.software.replication import state_sign
 
 DEFAULT_GRACE_S = 30
 SHUTDOWN_DELAY_S = 5

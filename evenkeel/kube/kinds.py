@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import importlib
 import pkgutil
+from collections.abc import Collection
+from typing import cast
+
+import msgspec
 
 from evenkeel.kube import objects
-from evenkeel.kube.objects.base import KINDS, Kind, Object
+from evenkeel.kube.objects.base import KINDS, CustomResource, Kind, Object
 
-__all__ = ["ALL_KINDS", "by_api", "by_key", "by_model", "key"]
+__all__ = ["ALL_KINDS", "by_api", "by_key", "by_model", "key", "register_for_manifests"]
 
 for _module in pkgutil.iter_modules(objects.__path__, f"{objects.__name__}."):
     importlib.import_module(_module.name)  # which registers the kinds that it defines
 
-ALL_KINDS: tuple[Kind, ...] = tuple(KINDS.values())
+ALL_KINDS: Collection[Kind] = KINDS.values()
+"""A view that also has the kinds that are registered later."""
 _BY_API = {(k.group, k.name): k for k in ALL_KINDS}
 
 
@@ -39,3 +44,15 @@ def by_key(name: str) -> Kind | None:
 def by_model(model: type[Object]) -> Kind:
     """Return the kind that is registered for a model class."""
     return KINDS[model]
+
+
+def register_for_manifests(group: str, name: str) -> None:
+    """Register a namespaced custom resource that creates pods, unless it is registered already.
+
+    Manifests that are read afterwards keep its spec. It is not listed in a cluster, where its pods are visible, and so
+    needs no permission.
+    """
+    if (group, name) not in _BY_API:
+        kind = Kind(f"{name.lower()}s", group, creates_pods=True, manifests_only=True)
+        kind(cast(type[CustomResource], msgspec.defstruct(name, [], bases=(CustomResource,))))
+        _BY_API[group, name] = _BY_KEY[key(kind)] = kind

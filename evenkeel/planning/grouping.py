@@ -8,7 +8,6 @@ from functools import cache
 from itertools import permutations
 
 from evenkeel.planning.model import Application, PlannedFault
-from evenkeel.planning.targets import OWN_POD_SCENARIOS
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.plan import Subject
 
@@ -27,7 +26,7 @@ def group(
     """
     if scenario is None:
         return _group_calls(application, options, alone)
-    if scenario in OWN_POD_SCENARIOS:
+    if scenario.traits.hits_one_workload:
         return _group_services(application, scenario, options, alone)
     return _cover(scenario, options)
 

@@ -9,7 +9,7 @@ from math import inf
 
 from evenkeel.planning import durations, grouping
 from evenkeel.planning.model import Aim, Application, Plan, PlannedFault
-from evenkeel.planning.targets import OWN_POD_SCENARIOS, UnsupportedError, targets_for
+from evenkeel.planning.targets import UnsupportedError, targets_for
 from evenkeel.planning.urgency import urgency
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.plan import Omission, Subject, Tested, Untested
@@ -42,7 +42,7 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
         most_urgent = min(urgency(application, subject, constraints.results) for subject in fault.subjects)
         # The first fault on a node packs the pods onto the others, so that each later one tests more of them.
         # A new pod in between would spread them out again.
-        hits_nodes = fault.scenario not in (None, *OWN_POD_SCENARIOS)
+        hits_nodes = fault.scenario is not None and not fault.scenario.traits.hits_one_workload
         return most_urgent, hits_nodes, fault.seconds / len(fault.subjects)
 
     fitting = []

@@ -7,8 +7,6 @@ from evenkeel.result.matrix import ROLLOUT_KINDS, Cell, Effect, Scenario
 from evenkeel.result.measurement import is_worst_case
 from evenkeel.result.plan import Subject
 
-OWN_POD_SCENARIOS = (Scenario.POD, Scenario.ROLLOUT)
-
 
 class UnsupportedError(Exception):
     """No fault can test the subject. The message says why."""
@@ -28,7 +26,7 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
             raise UnsupportedError("only a real request shows what it does; define one under `probes` in the profile")
         return [f"{subject.service}={subject.dependency}"]
     cell = application.cell(subject)
-    if subject.scenario in OWN_POD_SCENARIOS:
+    if subject.scenario.traits.hits_one_workload:
         return [_service_to_hit(application, subject.service, cell)]
     return _nodes_or_zones(application, service.nodes, cell)
 

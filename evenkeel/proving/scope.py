@@ -16,7 +16,7 @@ from evenkeel.result.matrix import Matrix, Row, Scenario
 from evenkeel.result.plan import Subject
 from evenkeel.safety import blast_radius, preflight
 
-NAMESPACED_COLUMNS = frozenset({Scenario.POD.label, Scenario.ROLLOUT.label})
+NAMESPACED_COLUMNS = frozenset(scenario.label for scenario in Scenario if scenario.traits.hits_one_workload)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -20,7 +20,6 @@ from evenkeel.rehearsal.outcome import Disruption, Need, Outcome, Result
 from evenkeel.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, Severity, Strength, TargetImpact
 from evenkeel.snapshot.snapshot import Snapshot
 
-_BY_WORKLOAD = (Scenario.POD, Scenario.ROLLOUT)
 _NODE_FAILURES = (Scenario.NODE, Scenario.ZONE, Scenario.SPOT)
 Observation = tuple[Disruption, Outcome]
 
@@ -94,7 +93,7 @@ class _Source:
         pods = [pod for reference in row.workloads for pod in self._pods.get(reference, ())]
         if not pods:
             return False
-        if scenario in _BY_WORKLOAD:
+        if scenario.traits.hits_one_workload:
             return labels.issuperset(row.workloads)
         if scenario in (Scenario.SPOT, Scenario.UPGRADE):
             return bool(disruptions)
@@ -124,7 +123,9 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
     observations = []
     for result in results:
         disruption = result.disruption
-        if disruption.scenario is not scenario or (scenario in _BY_WORKLOAD and disruption.label not in row.workloads):
+        if disruption.scenario is not scenario or (
+            scenario.traits.hits_one_workload and disruption.label not in row.workloads
+        ):
             continue
         if row.probed_as:
             outcome = result.services.get(row.name)
@@ -211,7 +212,9 @@ def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[R
         for dependency in row.depends_on:
             if dependency.strength is not Strength.SOFT:
                 dependents[dependency.service].append((row.name, dependency.strength))
-    pending = [(each.row, each.estimate.scenario) for each in worse if each.estimate.scenario not in _BY_WORKLOAD]
+    pending = [
+        (each.row, each.estimate.scenario) for each in worse if not each.estimate.scenario.traits.hits_one_workload
+    ]
     while pending:
         name, scenario = pending.pop()
         source = next(cell for cell in by_name[name].cells if cell.scenario is scenario)

@@ -107,7 +107,7 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
     for row in matrix.rows:
         for cell in row.cells:
             if cell.scenario is scenario and cell.effect is not Effect.OK and not cell.chain and not row.shared:
-                by_workload = scenario in (Scenario.ROLLOUT, Scenario.POD)
+                by_workload = scenario.traits.hits_one_workload
                 labels = row.workloads if by_workload else [cell.worst_case_target]
                 worst_cases.update(dict.fromkeys(labels, 1 if cell.effect is not Effect.STUCK else 2))
     pods = [pod for pod in snapshot.list_objects(Pod) if pod.ready]

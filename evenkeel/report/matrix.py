@@ -13,50 +13,6 @@ from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, Basis, Cell, Eff
 from evenkeel.result.model import Run, Verdict
 from evenkeel.wording import join_truncated
 
-TITLES = {
-    Scenario.POD: "pod dies",
-    Scenario.NODE: "node dies",
-    Scenario.ZONE: "zone dies",
-    Scenario.CONTROL_PLANE: "control-plane node dies",
-    Scenario.BALANCER: "balancer dies",
-    Scenario.SPOT: "spot nodes reclaimed",
-    Scenario.DRAIN: "node drained",
-    Scenario.ROLLOUT: "new version",
-    Scenario.UPGRADE: "cluster upgraded",
-}
-_CONDITIONS = {
-    Scenario.POD: "a pod dies",
-    Scenario.NODE: "a node dies",
-    Scenario.ZONE: "a zone dies",
-    Scenario.CONTROL_PLANE: "a control-plane node dies",
-    Scenario.BALANCER: "a load balancer dies",
-    Scenario.SPOT: "all spot nodes are reclaimed",
-    Scenario.DRAIN: "a node is drained",
-    Scenario.ROLLOUT: "a new version is rolled out",
-    Scenario.UPGRADE: "the cluster is upgraded, node by node",
-}
-_SEPARATE_EVENTS = {
-    Scenario.POD: "the failure of a pod",
-    Scenario.NODE: "the failure of a node",
-    Scenario.ZONE: "the failure of a zone",
-    Scenario.CONTROL_PLANE: "the failure of a control-plane node",
-    Scenario.BALANCER: "the failure of a load balancer",
-    Scenario.DRAIN: "the drain of a node",
-    Scenario.ROLLOUT: "a rollout",
-}
-"""The scenarios in which each service has its own worst case, so that several need not be down at the same time."""
-_HEADLINE_PRIORITY = (
-    Scenario.NODE,
-    Scenario.POD,
-    Scenario.DRAIN,
-    Scenario.ROLLOUT,
-    Scenario.ZONE,
-    Scenario.CONTROL_PLANE,
-    Scenario.SPOT,
-    Scenario.UPGRADE,
-    Scenario.BALANCER,
-)
-"""The order in which scenarios are considered for the headline."""
 _EFFECT_TEMPLATES = {
     Effect.OK: ("ok", "no impact {when}"),
     Effect.UNKNOWN: ("?", "impact unknown {when}"),
@@ -66,7 +22,6 @@ _EFFECT_TEMPLATES = {
 }
 """The format strings of each effect: one for a table cell and one for a sentence."""
 SYMBOLS = {Effect.OK: "✓", Effect.UNKNOWN: "", Effect.PART: "◐", Effect.OUT: "●", Effect.STUCK: "■"}
-_MAINTENANCE = {Scenario.DRAIN: "a drain", Scenario.ROLLOUT: "a rollout", Scenario.UPGRADE: "an upgrade"}
 _SHARED_NAMES = {"API": "the Kubernetes API", "Controllers": "the controllers", "DNS": "cluster DNS"}
 
 
@@ -118,16 +73,16 @@ def css_classes(cell: Cell) -> str:
 def describe_cell(cell: Cell) -> str:
     """Describe the impact on the service, as a sentence without a subject."""
     if cell.dns_out:
-        return f"serves if {_CONDITIONS[cell.scenario]}, but cluster DNS may be down then"
+        return f"serves if {cell.scenario.traits.condition}, but cluster DNS may be down then"
     if cell.blocked:
-        maintenance = _MAINTENANCE.get(cell.scenario, "its recovery")
+        maintenance = cell.scenario.traits.maintenance or "its recovery"
         return f"keeps serving, but {maintenance} {'may be' if cell.possible else 'is'} blocked until it is fixed"
     return _EFFECT_TEMPLATES[cell.effect][1].format(
         fail="may fail" if cell.possible else "fail",
         share=fraction(cell.share or 0),
         may="may be" if cell.possible else "is",
         lasts="until fixed" if cell.seconds is None else f"for {format_duration(cell)}",
-        when=f"if {_CONDITIONS[cell.scenario]}",
+        when=f"if {cell.scenario.traits.condition}",
         allowed="" if cell.allowed_s is None else f" ({wording.duration(cell.allowed_s)} allowed)",
     )
 
@@ -240,7 +195,7 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
         return ""
 
     def rank(row: Row, cell: Cell) -> tuple[bool, bool, bool, bool, int]:
-        return not cell.is_outage, not cell.blocked, row.shared, cell.possible, _HEADLINE_PRIORITY.index(cell.scenario)
+        return not cell.is_outage, not cell.blocked, row.shared, cell.possible, cell.scenario.traits.headline_rank
 
     worst_row, worst = min(failing, key=lambda pair: rank(*pair))
     worst_rank = rank(worst_row, worst)
@@ -252,10 +207,10 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
         subject = _evaluated_services_phrase(count, matrix)
         singular = count == 1
     if worst.blocked:
-        maintenance = _MAINTENANCE.get(worst.scenario, "recovery").capitalize()
+        maintenance = (worst.scenario.traits.maintenance or "recovery").capitalize()
         return f"{maintenance} {'may be' if worst.possible else 'is'} blocked for {subject}."
-    condition = _CONDITIONS[worst.scenario]
-    event = _SEPARATE_EVENTS.get(worst.scenario) if count > 1 and not worst_row.shared else None
+    condition = worst.scenario.traits.condition
+    event = worst.scenario.traits.separate_event if count > 1 and not worst_row.shared else None
     if not worst.is_outage:
         caveat = ", not necessarily at the same time" if event else ""
         return f"If {condition}, some requests to {subject} {'may fail' if worst.possible else 'fail'}{caveat}."
@@ -351,7 +306,7 @@ def what_if_changes(matrix: Matrix) -> list[str]:
             [old] = cells(old_row, [scenario])
             [new] = cells(after, [scenario])
             if format_cell(old) != format_cell(new):
-                lines.append(f"{after.name}, {TITLES[scenario]}: {format_cell(old)} → {format_cell(new)}")
+                lines.append(f"{after.name}, {scenario.traits.title}: {format_cell(old)} → {format_cell(new)}")
     return lines or ["no cell changes"]
 
 

@@ -84,7 +84,7 @@ class Overview:
         cluster_options = "" if cluster.provider == "lab" else f" --context {context}"
         if cluster.namespace:
             cluster_options += f" -n {shlex.quote(cluster.namespace)}"
-        if row.shared and cell.scenario in (Scenario.POD, Scenario.ROLLOUT):
+        if row.shared and cell.scenario.traits.hits_one_workload:
             return ""  # these faults target an application
         if row.shared:
             return f"evenkeel chaos run {cell.fault}{cluster_options} --allow-disruption"

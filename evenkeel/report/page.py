@@ -12,6 +12,7 @@ from markupsafe import Markup, escape
 
 from evenkeel.installation import content
 from evenkeel.report import axis, coverage, matrix, matrix_notes, wording
+from evenkeel.result.matrix import Scenario
 from evenkeel.result.probe_summary import describe_probes
 
 TEMPLATES = content.folder("reports") / "templates"
@@ -85,7 +86,7 @@ def environment() -> jinja2.Environment:
         "describe_probes": describe_probes,
         "prose": prose,
         "symbol": matrix.SYMBOLS.__getitem__,
-        "title": matrix.TITLES.__getitem__,
+        "title": lambda scenario: Scenario(scenario).traits.title,
     }
     jinja.globals |= {
         "axis": axis.Linear,

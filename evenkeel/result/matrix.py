@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 from math import inf
-from typing import Annotated, Any, NamedTuple
+from typing import Annotated, Any, NamedTuple, Self
 
 from msgspec import Meta, Struct, field
 from msgspec.structs import replace
@@ -19,18 +19,106 @@ NO_WORKLOAD = "there is no workload"
 """The `reason` of a matrix that has no rows although everything could be read."""
 
 
-class Scenario(StrEnum):
-    """A disruption. The first six are unplanned failures; the others are planned maintenance."""
+class ScenarioTraits(NamedTuple):
+    """How reports speak of a scenario, and what all commands need to know about it."""
 
-    POD = "pod"
-    NODE = "node"
-    ZONE = "zone"
-    CONTROL_PLANE = "master"
-    BALANCER = "balancer"
-    SPOT = "spot"
-    DRAIN = "drain"
-    ROLLOUT = "rollout"
-    UPGRADE = "upgrade"
+    title: str  # above its column
+    condition: str  # after "if"
+    separate_event: str = ""  # its noun if each service has its own worst case, so that they need not be down together
+    maintenance: str = ""  # its noun if it is planned, and can therefore be blocked
+    headline_rank: int = 100  # of two equal impacts, the headline names the one with the lower rank
+    hits_one_workload: bool = False  # and no node
+    may_affect_api: bool = False  # `impact.control_plane` estimates it
+
+
+class Scenario(StrEnum):
+    """A disruption: an unplanned failure or planned maintenance."""
+
+    traits: ScenarioTraits
+
+    # The order is that of the columns. Each scenario that is simulated has a module in `simulation/scenarios/`.
+    POD = (
+        "pod",
+        ScenarioTraits(
+            "pod dies",
+            "a pod dies",
+            separate_event="the failure of a pod",
+            headline_rank=2,
+            hits_one_workload=True,
+            may_affect_api=True,
+        ),
+    )
+    NODE = (
+        "node",
+        ScenarioTraits(
+            "node dies", "a node dies", separate_event="the failure of a node", headline_rank=1, may_affect_api=True
+        ),
+    )
+    ZONE = (
+        "zone",
+        ScenarioTraits(
+            "zone dies", "a zone dies", separate_event="the failure of a zone", headline_rank=5, may_affect_api=True
+        ),
+    )
+    CONTROL_PLANE = (
+        "master",
+        ScenarioTraits(
+            "control-plane node dies",
+            "a control-plane node dies",
+            separate_event="the failure of a control-plane node",
+            headline_rank=6,
+            may_affect_api=True,
+        ),
+    )
+    BALANCER = (
+        "balancer",
+        ScenarioTraits(
+            "balancer dies",
+            "a load balancer dies",
+            separate_event="the failure of a load balancer",
+            headline_rank=9,
+            may_affect_api=True,
+        ),
+    )
+    SPOT = "spot", ScenarioTraits("spot nodes reclaimed", "all spot nodes are reclaimed", headline_rank=7)
+    DRAIN = (
+        "drain",
+        ScenarioTraits(
+            "node drained",
+            "a node is drained",
+            separate_event="the drain of a node",
+            maintenance="a drain",
+            headline_rank=3,
+            may_affect_api=True,
+        ),
+    )
+    ROLLOUT = (
+        "rollout",
+        ScenarioTraits(
+            "new version",
+            "a new version is rolled out",
+            separate_event="a rollout",
+            maintenance="a rollout",
+            headline_rank=4,
+            hits_one_workload=True,
+        ),
+    )
+    UPGRADE = (
+        "upgrade",
+        ScenarioTraits(
+            "cluster upgraded",
+            "the cluster is upgraded, node by node",
+            maintenance="an upgrade",
+            headline_rank=8,
+            may_affect_api=True,
+        ),
+    )
+
+    def __new__(cls, value: str, *traits: ScenarioTraits) -> Self:
+        member = str.__new__(cls, value)
+        member._value_ = value
+        (member.traits,) = traits
+        return member
 
     @property
     def label(self) -> str:

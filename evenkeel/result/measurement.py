@@ -24,8 +24,6 @@ from evenkeel.result.model import Experiment, Target, Verdict
 STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
 MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
 TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
-_OWN_SCENARIOS = (Scenario.POD, Scenario.ROLLOUT)
-"""The scenarios that happen to a service's own pods. Their faults can confirm only what they hit."""
 _RELATED_FAULTS = {
     Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
     Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
@@ -259,7 +257,7 @@ def _stood_by(row: Row, cell: Cell, experiment: Experiment) -> bool:
 
 def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
     """Return whether a pod kill or a rollout spared the service, or the dependency, to which the estimate is due."""
-    if cell.scenario not in _OWN_SCENARIOS:
+    if not cell.scenario.traits.hits_one_workload:
         return False
     return f"Service {cell.chain[-1]}" not in (experiment.hit or ()) if cell.chain else _stood_by(row, cell, experiment)
 
@@ -270,7 +268,7 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
         return False
     if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
         hit_unknown = row.shared or experiment.hit is None
-        if cell.scenario in _OWN_SCENARIOS and hit_unknown and experiment.application not in row.workloads:
+        if cell.scenario.traits.hits_one_workload and hit_unknown and experiment.application not in row.workloads:
             return False
         return row.shared or (target.application or experiment.application) in row.workloads
     hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and target.kind != row.probed_as
@@ -309,7 +307,7 @@ def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: s
     if estimate.chain and not functional:
         return "the estimate is for requests that need another service, and the probes may not"
     other_target = is_node_or_zone(estimate.worst_case_target) and hit != estimate.worst_case_target
-    other_workload = estimate.scenario in _OWN_SCENARIOS and len(row.workloads) > 1
+    other_workload = estimate.scenario.traits.hits_one_workload and len(row.workloads) > 1
     mild = (experiment.fault, experiment.variant) in _MILD_VARIANTS
     if estimate.possible or other_target or other_workload or _missed_cause(row, estimate, experiment) or mild:
         return "the estimate is for a worst case, which this fault may not have hit"

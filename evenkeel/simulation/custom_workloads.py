@@ -1,7 +1,4 @@
-"""Custom resources that own their pods as a Deployment or StatefulSet would, so that faults can target them.
-
-An adapter in `operators` lists them in `WORKLOADS`, by their kind.
-"""
+"""Custom resources that own their pods as a Deployment or StatefulSet would, so that faults can target them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How operators label the leader of a database. An adapter in `operators` lists its convention in `LEADER_LABELS`."""
+"""How operators label the leader of a database."""
 
 from __future__ import annotations
 

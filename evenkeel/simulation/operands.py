@@ -1,11 +1,4 @@
-"""What an operator creates for a custom resource, for manifests, which have only the resource.
-
-An adapter in `operators/` may define two more dictionaries, by the API group and kind of the resource:
-
-- `OPERANDS` has an `Operands`, so that the pods can be simulated.
-- `SERVICE_NAMES` has the names of the Services, in which `{}` stands for the resource's name. The impact on these
-  Services is unknown. They are used if there is no `Operands`, or if it cannot tell.
-"""
+"""What an operator creates for a custom resource, for manifests, which have only the resource."""
 
 from __future__ import annotations
 
@@ -99,7 +92,7 @@ def budget(resource: Object, suffix: str, selector: Mapping[str, str], min_avail
 
 
 def with_quorum(service_manifest: Manifest, product: str, required: int, at_most: int = 0) -> Manifest:
-    """Return the Service, marked to need `required` of its pods. `product` is a key of `elections.PRODUCTS`."""
+    """Return the Service, marked to need `required` of its pods. `product` is a key of `catalogue.ELECTIONS`."""
     bounds = f"{required}-{at_most}" if at_most > required else str(required)
     return _annotated(service_manifest, QUORUM_ANNOTATION, f"{product}={bounds}")
 

@@ -1,17 +1,29 @@
-"""Finds the controller that manages the pods of an owner."""
+"""Finds the adapters of operators, and the controller that manages the pods of an owner."""
 
 from __future__ import annotations
 
-from evenkeel.extensions import collect_by_key
+from evenkeel.extensions import collect_by_key, collect_instances
+from evenkeel.kube import kinds
+from evenkeel.kube.objects.base import INTERNAL_PREFIX, Object, OwnerReference
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.simulation import controllers, operators
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import IdentityController, StatefulSetController
 from evenkeel.simulation.engine import Controller, Process, Simulation
 from evenkeel.simulation.model import Owner, SimulatedPod
 from evenkeel.simulation.timeline import Obstacle, ObstacleKind
 
 _BUILT_IN: dict[str, Controller] = collect_by_key(controllers, "CONTROLLERS")
-_OPERATORS: dict[tuple[str, str], Controller] = collect_by_key(operators, "OPERATORS")
+OPERATORS = collect_instances(operators, Operator)
+_KINDS = {(kind.group, kind.name): kind for operator in OPERATORS for kind in operator.kinds}
+CUSTOM_WORKLOADS = {kind.name: kind.workload for kind in _KINDS.values() if kind.workload is not None}
+"""The custom resources that faults can target, by their kind."""
+ADAPTER_ERROR_ANNOTATION = f"{INTERNAL_PREFIX}adapter-error"
+"""The type of the error that kept an adapter from describing a resource. Its message might quote a secret."""
+
+for _kind in _KINDS.values():
+    if _kind.operands is not None:
+        kinds.register_for_manifests(_kind.group, _kind.name)
 
 
 class _UnknownOperator(IdentityController):
@@ -29,6 +41,10 @@ class _UnknownOperator(IdentityController):
     def roll_out(self, simulation: Simulation, owner: Owner) -> Process:
         _note_unknown(simulation, owner.pods[0])
         yield from ()
+
+    def assumption(self, owner: Owner) -> str:
+        error = owner.workload.annotations.get(ADAPTER_ERROR_ANNOTATION) if owner.workload is not None else None
+        return f"the operator's adapter failed with {error} (please report this), so these are unknown" if error else ""
 
 
 class _UnknownUpdates(StatefulSetController):
@@ -49,10 +65,15 @@ _UNKNOWN_OPERATOR = _UnknownOperator()
 _UNKNOWN_UPDATES = _UnknownUpdates()
 
 
+def resource_kind(resource: Object | OwnerReference) -> ResourceKind | None:
+    """Return what an adapter says about the kind of a custom resource, or None if none knows it."""
+    return _KINDS.get((resource.api_version.rpartition("/")[0], resource.kind))
+
+
 def adapter_for(owner: Owner) -> Controller | None:
     """Return the adapter of the owner's operator, or None if it has no operator or an unknown one."""
-    operator = owner.operator
-    return None if operator is None else _OPERATORS.get((operator.api_version.rpartition("/")[0], operator.kind))
+    kind = None if owner.operator is None else resource_kind(owner.operator)
+    return None if kind is None else kind.controller
 
 
 def controller_for(owner: Owner) -> Controller:

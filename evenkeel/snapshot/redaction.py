@@ -30,6 +30,7 @@ _CREDENTIAL = re.compile(
     re.IGNORECASE,
 )
 _USER_INFO = re.compile(r"(?<=//)[^/@]*@|^[^/@]*:[^/@]*@(?!sha\d+:)")
+_URL_PASSWORD = re.compile(r"(//[^/@:\s]*:)(?!\$[({])[^/@\s]+(?=@)")
 _TOKEN = re.compile(rf"{REDACTED_WORD_PREFIX}[0-9a-f]{{10}}")
 _WHITESPACE = re.compile(r"\s")
 _HARMLESS = re.compile(
@@ -82,15 +83,16 @@ class Redaction:
             parts = []
             after_keyword = False  # the previous word was one like `password`
             in_secret_value = False
-            for match in WORD_PATTERN.finditer(text):
-                separator = text[end : match.start()]
+            source = _URL_PASSWORD.sub(rf"\1{REDACTED_WORD_PREFIX}", text)  # it may be a known word, such as `guest`
+            for match in WORD_PATTERN.finditer(source):
+                separator = source[end : match.start()]
                 in_secret_value = "\n" not in separator and (
                     after_keyword or (in_secret_value and not _WHITESPACE.search(separator))
                 )
                 parts += [separator, REDACTED_WORD_PREFIX if in_secret_value else self._redact_word(match[0])]
                 after_keyword = not in_secret_value and _CREDENTIAL.search(match[0]) is not None
                 end = match.end()
-            redacted = "".join([*parts, text[end:]])
+            redacted = "".join([*parts, source[end:]])
             if len(text) < MAX_CACHED_TEXT_LENGTH:
                 self._text_cache[text] = redacted
         return redacted

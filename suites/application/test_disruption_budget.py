@@ -5,10 +5,10 @@ from __future__ import annotations
 import msgspec
 
 from evenkeel.audit import redundancy
-from evenkeel.audit.application.spread import is_kept_on_one_node
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
+from evenkeel.scheduling.spread import is_kept_on_one_node
 from evenkeel.snapshot.views.operators import possible_owner
 
 

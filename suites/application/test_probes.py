@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import controllers, probes
+from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Expect, Profile, Workload, Workloads, control
 from evenkeel.kube.objects.pod import Container, PodSpec
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.snapshot.views.ports import serving_containers
 from evenkeel.snapshot.views.rollout import rollout_bounds
+from evenkeel.software import controllers
 
 
 @control(

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import controllers, singletons
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
+from evenkeel.software import controllers, singletons
 
 
 @control(

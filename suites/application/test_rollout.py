@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import probes, singletons
+from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError
@@ -11,6 +11,7 @@ from evenkeel.snapshot.views.rollout import find_budget_violation, rollout_bound
 from evenkeel.snapshot.views.routes import routed_ports
 from evenkeel.snapshot.views.shutdown import shutdown_config
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software import singletons
 
 
 @control(

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import state
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
-from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.views import indexes, mounts
 from evenkeel.snapshot.views.software import image_name
+from evenkeel.snapshot.views.storage import MULTI_NODE_ACCESS_MODES
+from evenkeel.software import state
 
 
 @control(
@@ -46,8 +46,8 @@ def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snaps
             is_ephemeral = state.stores_data_in_empty_dir(volume, mount)
             message = f"{empty_dir_detail}, which is deleted with the pod"
             expect(workload, not is_ephemeral, message, path=f"{path}.emptyDir", value=mount.mount_path)
-        for container_path, container, name in state.stateful_containers(workload):
-            directory = state.DATA_DIR_BY_IMAGE[name]
+        for container_path, container, name, product in state.stateful_containers(workload):
+            directory = product.data_dirs[name]
             storage_type = mounts.storage_type_at(workload, container, directory)
             already_reported = storage_type == "empty" and directory in state.DATA_PATHS  # by the volume check above
             safe = (
@@ -119,8 +119,8 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
             expect(workload, data_is_safe, message, path="spec.volumeClaimTemplates", minor=is_guess)
         count = workload.effective_replicas
         path, value = workload.replicas_evidence
-        for _, _, name in state.stateful_containers(workload):
-            if name in state.QUORUM_IMAGES:
+        for _, _, name, product in state.stateful_containers(workload):
+            if product.needs_majority:
                 message = f"{name} has {count} member(s); a quorum needs an odd number of at least 3"
                 expect(workload, count >= 3 and count % 2 == 1, message, path=path, value=value)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
 from evenkeel.audit.lifecycle import members
 from evenkeel.snapshot.views.software import find_without_operator
+from evenkeel.software.catalogue import product_of
 
 IMAGES_BY_SERVICE_TYPE = {
     "configuration center": (
@@ -33,8 +34,6 @@ IMAGES_BY_SERVICE_TYPE = {
 }
 """Images by kind of service. Runners and agents, which only process jobs, are left out."""
 SERVICE_TYPE_BY_IMAGE = {image: kind for kind, images in IMAGES_BY_SERVICE_TYPE.items() for image in images}
-QUORUM_IMAGES = frozenset({"nacos-server"})
-"""Services whose members elect a leader."""
 
 
 @control(
@@ -56,7 +55,8 @@ def test_platform_services_are_redundant(workloads: Workloads, profile: Profile,
     that an operator owns are skipped. ACC-11 checks the heartbeats of service registries.
     """
     for software in find_without_operator(workloads.all(), SERVICE_TYPE_BY_IMAGE):
-        needs_quorum = software.name in QUORUM_IMAGES
+        product = product_of(software.name)
+        needs_quorum = product is not None and product.needs_majority
         required = profile.lifecycle.min_quorum if needs_quorum else profile.min_replicas
         members.check_replicas(
             software.workload,

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application.state import writable_volumes
 from evenkeel.audit.fixtures import Expect, View, Workloads, control
-from evenkeel.audit.lifecycle import storage
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.observability import Prometheus
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
 from evenkeel.kube.unstructured import get_nested
+from evenkeel.snapshot.views import storage
 from evenkeel.snapshot.views.mounts import host_data_path
+from evenkeel.software.state import writable_volumes
 
 DELAYED_BINDING = "WaitForFirstConsumer"
 

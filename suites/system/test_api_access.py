@@ -5,10 +5,10 @@ from __future__ import annotations
 import msgspec
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
-from evenkeel.audit.system import balancers
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
 from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.snapshot.views import balancers
 from evenkeel.snapshot.views.control_plane import API_SERVER, duration_s, flag_values, flags, host_of
 
 KUBECONFIG_SOURCES = (("kube-system", "kube-proxy", "kubeconfig.conf"), ("kube-public", "cluster-info", "kubeconfig"))

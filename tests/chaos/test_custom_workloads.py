@@ -16,7 +16,7 @@ from evenkeel.chaos.faults.pods import app_pods, revisions, rolling_update
 from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from evenkeel.result.matrix import FAULT_KINDS
-from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.simulation.registry import CUSTOM_WORKLOADS
 from tests.chaos.fake_api import PODS, FakeApi
 
 ROLLOUT = "/apis/argoproj.io/v1alpha1/namespaces/reference/rollouts/cart"

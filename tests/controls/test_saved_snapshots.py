@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cache
 from itertools import chain
 from pathlib import Path
 
@@ -19,9 +18,6 @@ from tests.controls.case_file import Case
 from tests.controls.test_mutants import CASES, _profile, case_snapshot
 
 pytestmark = pytest.mark.integration
-
-
-cached_keywords = cache(keywords.control_keywords)
 
 
 def verdict_and_objects(case: Case, snapshot: Snapshot) -> tuple[str, list[str]]:
@@ -47,7 +43,7 @@ def test_a_saved_snapshot_gets_the_verdict_of_its_cluster(control: str, tmp_path
             problems=read.problems,
             evidence_source=read.evidence if read.live else replay_evidence({}),
         )
-        saved.save(cluster, tmp_path / "file", tuple(COLLECTORS), cached_keywords())
+        saved.save(cluster, tmp_path / "file", tuple(COLLECTORS), keywords.control_keywords())
         assert verdict_and_objects(case, saved.load(tmp_path / "file")) == verdict_and_objects(case, cluster), (
             case.place
         )

@@ -15,6 +15,7 @@ from uv import find_uv_bin
 
 from evenkeel.artifacts import products
 from evenkeel.prober import inside
+from evenkeel.software.catalogue import PRODUCTS
 
 pytestmark = pytest.mark.integration
 
@@ -164,3 +165,9 @@ def test_other_packages_are_not_shadowed(program: Path, project: Path) -> None:
 def test_the_wheel_marks_the_package_as_typed(wheel: Path) -> None:
     with zipfile.ZipFile(wheel) as archive:
         assert "evenkeel/py.typed" in archive.namelist()
+
+
+def test_the_wheel_has_every_product_of_the_catalogue(wheel: Path) -> None:
+    with zipfile.ZipFile(wheel) as archive:
+        packed = {Path(name).stem for name in archive.namelist() if Path(name).parent.name == "products"}
+    assert packed == set(PRODUCTS)

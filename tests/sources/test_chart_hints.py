@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.audit.application.singletons import second_replica_risk
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.workloads import all_workloads
+from evenkeel.software.singletons import second_replica_risk
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.repository import RenderOptions
 from tests.fixing.repositories import application

@@ -16,17 +16,7 @@ from evenkeel.snapshot.snapshot import View
 from evenkeel.snapshot.views.control_plane import duration_s
 from evenkeel.snapshot.views.software import Software, find_by_image
 from evenkeel.snapshot.views.workloads import Workload, Workloads
-
-PRODUCT_BY_IMAGE = {
-    "consul": "Consul",
-    "zookeeper": "ZooKeeper",
-    "etcd": "etcd",
-    "nacos-server": "Nacos",
-    "nacos": "Nacos",
-    "eureka": "Eureka",
-    "eureka-server": "Eureka",
-    "spring-cloud-eureka": "Eureka",
-}
+from evenkeel.software.catalogue import products_checked_by
 
 HEARTBEAT_SETTINGS = {
     "leaseexpirationdurationinseconds": ("Eureka", 1.0),
@@ -62,11 +52,13 @@ class Registries(View):
     def all(self) -> Iterator[tuple[str, Sequence[Software]]]:
         """Yield each registry's product name and members: one replicated workload, or several with one pod each."""
         groups: dict[tuple[str, ...], list[Software]] = defaultdict(list)
-        for software in find_by_image(Workloads(self.snapshot, self.profile).all(), PRODUCT_BY_IMAGE):
+        workloads = Workloads(self.snapshot, self.profile).all()
+        products = products_checked_by(self.snapshot, "ACC-11")
+        for software in find_by_image(workloads, products):
             workload = software.workload
             if workload.replicated:  # the others are agents on the nodes
                 name = workload.reference if workload.effective_replicas > 1 else ""
-                groups[PRODUCT_BY_IMAGE[software.name], workload.namespace, name].append(software)
+                groups[products[software.name].title, workload.namespace, name].append(software)
         return ((product, members) for (product, *_), members in groups.items())
 
     def heartbeats(self) -> Iterator[HeartbeatTimeout]:

@@ -24,10 +24,11 @@ from evenkeel.snapshot.views.software import (
     setting,
 )
 from evenkeel.snapshot.views.workloads import Workloads
+from evenkeel.software.catalogue import PRODUCTS, product_of, products_checked_by
 
-REDIS_IMAGES = frozenset({"redis", "redis-cluster", "redis-stack-server", "valkey", "valkey-cluster", "keydb"})
-SENTINEL_IMAGES = frozenset({"redis-sentinel", "valkey-sentinel"})
-MEMCACHED_IMAGES = frozenset({"memcached"})
+REDIS = PRODUCTS["redis"]
+SENTINEL = PRODUCTS["redis-sentinel"]
+MEMCACHED = PRODUCTS["memcached"]
 MIN_CLUSTER_MASTERS = 3  # a Redis cluster needs a majority of masters, and each a replica
 MEMCACHED_DEFAULT_MB = 64
 SINGLE_REDIS_MESSAGE = "runs a single Redis instance, without a replica or failover"
@@ -103,8 +104,9 @@ def check_operator_resources(view: View, expect: Expect) -> None:
 def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
     """Check Redis, Valkey and Memcached workloads that no operator manages."""
     by_namespace: dict[str, list[Software]] = defaultdict(list)  # by namespace, where Sentinels find their Redis
-    for software in find_without_operator(workloads.all(), REDIS_IMAGES | SENTINEL_IMAGES | MEMCACHED_IMAGES):
-        if software.name in MEMCACHED_IMAGES:
+    products = products_checked_by(workloads.snapshot, "LCM-17")
+    for software in find_without_operator(workloads.all(), products):
+        if products[software.name] is MEMCACHED:
             _check_memcached(software, workloads.profile.min_replicas, expect)
         else:
             by_namespace[software.workload.namespace].append(software)
@@ -124,10 +126,10 @@ def _sentinel_flags(software: Software) -> list[bool]:
     """Return, for each container that runs Redis, whether it is a Sentinel."""
     flags = []
     for container in software.workload.spec.running_containers:
-        image = image_name(container.image)
+        product = product_of(image_name(container.image))
         commands = {word.rpartition("/")[2] for word in container.command_words}
-        if image in REDIS_IMAGES | SENTINEL_IMAGES:
-            flags.append(image in SENTINEL_IMAGES or not commands.isdisjoint({"--sentinel", "redis-sentinel"}))
+        if product is REDIS or product is SENTINEL:
+            flags.append(product is SENTINEL or not commands.isdisjoint({"--sentinel", "redis-sentinel"}))
     return flags
 
 

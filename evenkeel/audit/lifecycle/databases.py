@@ -28,8 +28,9 @@ from evenkeel.kube.objects.stateful import (
 from evenkeel.kube.objects.workload import CronJob
 from evenkeel.kube.unstructured import get_nested, integer, mapping, mappings, text, texts
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
-from evenkeel.snapshot.views.software import configuration_text, find_without_operator, images
+from evenkeel.snapshot.views.software import configuration_text, find_without_operator
 from evenkeel.snapshot.views.workloads import Workloads
+from evenkeel.software.catalogue import PRODUCTS, products_checked_by
 
 OPERATOR_KINDS: tuple[tuple[type[CustomResource], str, int, bool], ...] = (
     (PostgresCluster, "instances", 1, False),
@@ -40,13 +41,9 @@ OPERATOR_KINDS: tuple[tuple[type[CustomResource], str, int, bool], ...] = (
     (MongoDBCommunity, "members", 0, True),
 )
 """For each operator's custom resource: the member count field, its default, and whether members need a quorum."""
-POSTGRES_IMAGES = frozenset({"postgres", "postgresql", "postgis", "timescaledb", "timescaledb-ha", "pgvector"})
-MYSQL_IMAGES = frozenset({"mysql", "mysql-server", "mariadb", "percona", "percona-server"})
-MONGO_IMAGES = frozenset({"mongo", "mongodb", "mongodb-community-server"})
-GALERA_IMAGES = frozenset({"mariadb-galera", "percona-xtradb-cluster"})
-DATABASE_IMAGES = POSTGRES_IMAGES | MYSQL_IMAGES | MONGO_IMAGES | GALERA_IMAGES
-FAILOVER_TOOLS = frozenset({"patroni", "spilo", "repmgr"})
-"""The words in an image name that imply automatic failover, as in `spilo-17` or `postgres-patroni`."""
+MONGODB = PRODUCTS["mongodb"]
+GALERA = PRODUCTS["galera"]
+FAILOVER_TOOLS = (PRODUCTS["patroni"], PRODUCTS["repmgr"])
 NO_SCHEDULE_MESSAGE = "has no backup schedule: a restore must replay all WAL since the operator's first backup"
 NO_BACKUP_MESSAGE = "has no backup: data deleted by mistake is lost in every replica"
 NOT_SCHEDULED_MESSAGE = "has no backup schedule: it can be restored only from a backup that someone made by hand"
@@ -146,23 +143,24 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
     snapshot = workloads.snapshot
     quorum = workloads.profile.lifecycle.min_quorum
     backed_up = snapshot.derive(_backed_up_namespaces)
-    names = DATABASE_IMAGES | set(filter(_image_has_failover, snapshot.derive(images)))
+    products = products_checked_by(snapshot, "LCM-18")
     configured = [
-        (software, configuration_text(software.workload)) for software in find_without_operator(workloads.all(), names)
+        (software, configuration_text(software.workload))
+        for software in find_without_operator(workloads.all(), products)
     ]
     voters: Counter[str] = Counter()  # of MongoDB's replica sets, by namespace: an arbiter is a workload of its own
     for software, config in configured:
-        if software.name in MONGO_IMAGES and _REPLICA_SET.search(config):
+        if products[software.name] is MONGODB and _REPLICA_SET.search(config):
             voters[software.workload.namespace] += software.workload.effective_replicas
     for software, config in configured:
         workload = software.workload
         count = workload.effective_replicas
         path, value = workload.replicas_evidence
-        if software.name in MONGO_IMAGES and _REPLICA_SET.search(config):
+        if products[software.name] is MONGODB and _REPLICA_SET.search(config):
             members.check_count(workload, voters[workload.namespace], quorum, (path, value), expect, needs_quorum=True)
-        elif software.name in GALERA_IMAGES or _GROUP_REPLICATION.search(config):
+        elif products[software.name] is GALERA or _GROUP_REPLICATION.search(config):
             members.check_replicas(workload, quorum, expect, role="member", needs_quorum=True)
-        elif _image_has_failover(software.name) or _FAILOVER_CONFIG.search(config):
+        elif products[software.name] in FAILOVER_TOOLS or _FAILOVER_CONFIG.search(config):
             members.check_replicas(workload, MIN_REDUNDANT_MEMBERS, expect, role="instance")
         elif count < 2:
             expect(workload, False, "runs a single database instance, without a standby", path=path, value=value)
@@ -178,11 +176,6 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
                 expect.uncertain(
                     workload, "these manifests define no backup of this database; one may be configured elsewhere"
                 )
-
-
-def _image_has_failover(image: str) -> bool:
-    words = image.split("-")
-    return not FAILOVER_TOOLS.isdisjoint(words) and "exporter" not in words
 
 
 def _backed_up_namespaces(snapshot: Snapshot) -> set[str]:

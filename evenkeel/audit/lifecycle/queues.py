@@ -18,12 +18,12 @@ from evenkeel.snapshot.views.mounts import has_persistent_mount
 from evenkeel.snapshot.views.references import mounted_references
 from evenkeel.snapshot.views.software import Software, find_without_operator, setting
 from evenkeel.snapshot.views.workloads import Workloads
+from evenkeel.software.catalogue import PRODUCTS, products_checked_by
 
 STRIMZI_CLUSTER_LABEL = "strimzi.io/cluster"
-KAFKA_IMAGES = frozenset({"kafka", "cp-kafka", "kafka-native", "cp-server"})
-RABBITMQ_IMAGES = frozenset({"rabbitmq"})
-NSQ_IMAGES = frozenset({"nsq", "nsqd", "nsqlookupd"})
-NATS_IMAGES = frozenset({"nats", "nats-streaming"})
+KAFKA = PRODUCTS["kafka"]
+RABBITMQ = PRODUCTS["rabbitmq"]
+NSQ_DAEMONS = (PRODUCTS["nsq"], PRODUCTS["nsqlookupd"])
 SAFE_PARTITION_MODES = ("pause_minority", "pause_if_all_down")
 REPLICATION_FACTOR_KEY = "default.replication.factor"
 MIN_IN_SYNC_REPLICAS_KEY = "min.insync.replicas"
@@ -134,17 +134,18 @@ def _check_partition_handling(subject: Subject, mode: str, path: str, expect: Ex
 def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
     """Check Kafka, RabbitMQ, NSQ and NATS workloads that no operator manages."""
     profile = workloads.profile
-    for software in find_without_operator(workloads.all(), KAFKA_IMAGES | RABBITMQ_IMAGES | NSQ_IMAGES | NATS_IMAGES):
+    products = products_checked_by(workloads.snapshot, "LCM-16")
+    for software in find_without_operator(workloads.all(), products):
         workload = software.workload
-        name = software.name
-        if name in NSQ_IMAGES:  # no quorum or replication: it needs several daemons, and messages on disk
+        product = products[software.name]
+        if product in NSQ_DAEMONS:  # no quorum or replication: it needs several daemons, and messages on disk
             members.check_replicas(workload, profile.min_replicas, expect, role="member")
-            if "nsqlookupd" in (name, *(word.rpartition("/")[2] for word in software.container.command_words)):
+            if "nsqlookupd" in (software.name, *(word.rpartition("/")[2] for word in software.container.command_words)):
                 continue  # nsqlookupd stores no messages
         else:
             roles = software.env("KAFKA_PROCESS_ROLES", "KAFKA_CFG_PROCESS_ROLES") or ""
-            needs_quorum = name not in KAFKA_IMAGES or "controller" in roles
-            role = "broker" if name in KAFKA_IMAGES else "member"
+            needs_quorum = product is not KAFKA or "controller" in roles
+            role = "broker" if product is KAFKA else "member"
             members.check_replicas(workload, profile.lifecycle.min_quorum, expect, role=role, needs_quorum=needs_quorum)
         persistent = has_persistent_mount(workload, software.container)
         expect(
@@ -154,9 +155,9 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
             path=f"{software.path}.volumeMounts",
             value=software.container.image,
         )
-        if name in KAFKA_IMAGES:
+        if product is KAFKA:
             _check_kafka(software, profile, expect)
-        elif name in RABBITMQ_IMAGES and workload.effective_replicas > 1:  # a single member has no partitions
+        elif product is RABBITMQ and workload.effective_replicas > 1:  # a single member has no partitions
             _check_rabbitmq(software, expect)
 
 

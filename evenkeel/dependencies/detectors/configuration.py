@@ -11,7 +11,7 @@ from typing import NamedTuple
 from evenkeel.dependencies import addresses, telemetry
 from evenkeel.dependencies.addresses import Mention
 from evenkeel.dependencies.controllers import Controllers
-from evenkeel.dependencies.data_stores import is_data_store
+from evenkeel.dependencies.data_stores import is_backing_service
 from evenkeel.dependencies.detections import Detection, Gap, ProxyRoute
 from evenkeel.dependencies.hosts import is_cluster_host
 from evenkeel.dependencies.inventory import Component, Inventory
@@ -157,7 +157,7 @@ class SharedConfigMap:
 
     def __init__(self, inventory: Inventory, users: set[Component]) -> None:
         self._user_names = {user.object.name for user in users}
-        applications = [user for user in users if not is_data_store(user)]
+        applications = [user for user in users if not is_backing_service(user)]
         self._user_services = {service.key for user in applications for service in inventory.services_of(user)}
         self._named_users: set[tuple[str, str]] = set()
 
@@ -169,7 +169,7 @@ class SharedConfigMap:
     def is_ignored(self, user: Component, address: Address) -> bool:
         """Return whether the address is in a file for another user, or the user is a data store."""
         owner = self._file_owner(address)
-        return owner not in ("", user.object.name) or is_data_store(user)
+        return owner not in ("", user.object.name) or is_backing_service(user)
 
     def is_directory_entry(self, address: Address) -> bool:
         """Return whether the address is one of a list in which the users name each other."""

@@ -6,7 +6,7 @@ from evenkeel.impact.causes.common import scaling_remedy, workload_cause
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
-from evenkeel.snapshot.views.replication import SMALLEST_QUORUM_GROUP
+from evenkeel.software.replication import SMALLEST_QUORUM_GROUP
 
 PROMPT_FAILOVER_S = 90.0
 """The seconds that an operator needs at most to replace a primary, including the detection of its failed node."""

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 
-from evenkeel.audit.application import singletons
 from evenkeel.impact import patches
 from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, scaling_remedy, workload_cause
 from evenkeel.kube.node_matching import HOSTNAME_LABEL, ZONE_LABEL
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Owner
-from evenkeel.snapshot.views import replication
+from evenkeel.software import replication, singletons
 
 TOPOLOGY_KEYS = {"node": HOSTNAME_LABEL, "zone": ZONE_LABEL}
 """The node labels that spread pods over nodes and over zones.

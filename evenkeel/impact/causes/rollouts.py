@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.application import singletons
-from evenkeel.audit.application.shared_data import SharedData, data_shared_in_surge
 from evenkeel.impact import patches
 from evenkeel.impact.causes.common import MEMBER_CONTROLS, cluster_cause, with_reason, workload_cause
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Owner
-from evenkeel.snapshot.views.replication import STATE_ANNOTATION
 from evenkeel.snapshot.views.rollout import RolloutBounds
+from evenkeel.software import singletons
+from evenkeel.software.replication import STATE_ANNOTATION
+from evenkeel.software.shared_data import SharedData, data_shared_in_surge
 
 
 def paused(owner: Owner) -> Cause:

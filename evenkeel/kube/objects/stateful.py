@@ -120,16 +120,6 @@ class MongoDBCommunity(CustomResource):
     """A MongoDBCommunity resource of the MongoDB Community operator."""
 
 
-@Kind("kafkaconnects", STRIMZI, "v1", other_versions=("v1beta2",), creates_pods=True, manifests_only=True)
-class KafkaConnect(CustomResource):
-    """A KafkaConnect resource of Strimzi."""
-
-
 @Kind("elasticsearches", "elasticsearch.k8s.elastic.co", creates_pods=True, manifests_only=True)
 class Elasticsearch(CustomResource):
     """An Elasticsearch resource of Elastic Cloud on Kubernetes."""
-
-
-@Kind("kibanas", "kibana.k8s.elastic.co", creates_pods=True, manifests_only=True)
-class Kibana(CustomResource):
-    """A Kibana resource of Elastic Cloud on Kubernetes."""

@@ -7,13 +7,13 @@ resource as its controller. If no adapter describes them, it is a placeholder wi
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from evenkeel.dependencies.declarations import ANNOTATION as DEPENDS_ON
-from evenkeel.extensions import collect_by_key
+from evenkeel.inputs.limits import LimitError
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import ALL_KINDS, by_api
 from evenkeel.kube.objects import delivery
@@ -21,21 +21,24 @@ from evenkeel.kube.objects.base import INTERNAL_PREFIX, Metadata, Object, OwnerR
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.simulation import operators
-from evenkeel.simulation.custom_workloads import CustomWorkload
 from evenkeel.simulation.operands import Manifest, Operands, manifest
+from evenkeel.simulation.registry import ADAPTER_ERROR_ANNOTATION, CUSTOM_WORKLOADS, resource_kind
 from evenkeel.snapshot import unknown_kinds
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.snapshot.views import indexes
 from evenkeel.snapshot.views.services import CONTROLLER_ADDED_LABELS
 from evenkeel.snapshot.views.workloads import Workload, all_workloads
 
-CUSTOM_WORKLOADS: Mapping[str, CustomWorkload] = collect_by_key(operators, "WORKLOADS")
-_OPERANDS: Mapping[tuple[str, str], Operands] = collect_by_key(operators, "OPERANDS")
-_SERVICE_NAMES: Mapping[tuple[str, str], Sequence[str]] = collect_by_key(operators, "SERVICE_NAMES")
 _RENDERED_KINDS = (delivery.ArgoApplication, delivery.ApplicationSet, delivery.Kustomization, delivery.HelmRelease)
 """Kinds whose objects are rendered when a repository is read, or else reported as coverage gaps."""
 _PLACEHOLDER_LABEL = f"{INTERNAL_PREFIX}placeholder"
+
+
+class _Description(NamedTuple):
+    """The objects that an adapter describes for a resource, and the reference of the workload that they replace."""
+
+    objects: list[Object]
+    replaced: str
 
 
 def with_operands(snapshot: Snapshot) -> Snapshot:
@@ -53,12 +56,12 @@ def with_operands(snapshot: Snapshot) -> Snapshot:
     replaced = set()
     undescribed = []
     for resource in resources:
-        described = _described(resource, snapshot)
-        if described is None:
-            undescribed.append(resource)
-            continue
-        operands += [obj for obj in described if not _is_defined(obj, snapshot)]
-        replaced.add(_OPERANDS[_key(resource)].replaced_object(resource))
+        described = _describe(resource, snapshot)
+        if isinstance(described, _Description):
+            operands += [obj for obj in described.objects if not _is_defined(obj, snapshot)]
+            replaced.add(described.replaced)
+        else:
+            undescribed.append(_with_error(resource, described) if described else resource)
     snapshot = _with_objects(snapshot, operands, replaced)
     placeholders = list(_placeholders(undescribed, snapshot))
     return _with_objects(snapshot, placeholders, {obj.reference for obj in placeholders})
@@ -73,9 +76,10 @@ def _with_custom_workloads(cluster: Snapshot) -> Snapshot:
     workloads: list[Object] = []
     replaced = set()
     for resource in resources:
-        if (resource.namespace, resource.kind, resource.name) in owners and (operands := _described(resource, cluster)):
-            workloads += [obj for obj in operands if isinstance(obj, Deployment | StatefulSet)]
-            replaced.add(_OPERANDS[_key(resource)].replaced_object(resource))
+        has_pods = (resource.namespace, resource.kind, resource.name) in owners
+        if has_pods and isinstance(described := _describe(resource, cluster), _Description):
+            workloads += [obj for obj in described.objects if isinstance(obj, Deployment | StatefulSet)]
+            replaced.add(described.replaced)
     running = {f"{kind} {namespace}/{name}" for namespace, kind, name in owners}
     return _with_objects(cluster, workloads, replaced - running)
 
@@ -93,12 +97,18 @@ def is_placeholder(workload: Workload) -> bool:
 
 def operator_labels(operator: OwnerReference | None, ordinal: int) -> Mapping[str, str]:
     """Return the labels that the operator of a resource adds to its pod with this ordinal."""
-    operands = _OPERANDS.get(_key(operator)) if operator is not None else None
+    operands = _operands(operator) if operator is not None else None
     return operands.pod_labels(operator.name, ordinal) if operator is not None and operands is not None else {}
 
 
-def _key(resource: Object | OwnerReference) -> tuple[str, str]:
-    return resource.api_version.rpartition("/")[0], resource.kind
+def _operands(resource: Object | OwnerReference) -> Operands | None:
+    kind = resource_kind(resource)
+    return None if kind is None else kind.operands
+
+
+def _service_names(resource: Object) -> Sequence[str]:
+    kind = resource_kind(resource)
+    return () if kind is None else kind.service_names
 
 
 def _resources(snapshot: Snapshot) -> Iterator[Object]:
@@ -106,24 +116,37 @@ def _resources(snapshot: Snapshot) -> Iterator[Object]:
     candidates = [
         replace(obj, metadata=replace(obj.metadata, namespace=obj.namespace or "default"), unplaced=not obj.namespace)
         for obj in snapshot.other_objects
-        if obj.name and (_key(obj) in _SERVICE_NAMES or unknown_kinds.runs_pods(obj))
+        if obj.name and (_service_names(obj) or unknown_kinds.runs_pods(obj))
     ]
     for kind in ALL_KINDS:
         if kind.creates_pods and kind.namespaced and kind.model not in _RENDERED_KINDS:
             candidates += snapshot.objects.get(kind.model, ())
     present = (*(workload.object for workload in snapshot.derive(all_workloads)), *snapshot.list_objects(Pod))
     owners = {(obj.namespace, owner.kind, owner.name) for obj in present if (owner := obj.controller)}
-    applied = {(_key(obj), obj.key): obj for obj in candidates}  # of two definitions, the later one is applied last
+    # Of two definitions, the later one is applied last.
+    applied = {(obj.api_version.rpartition("/")[0], obj.kind, obj.key): obj for obj in candidates}
     return (obj for obj in applied.values() if (obj.namespace, obj.kind, obj.name) not in owners)
 
 
-def _described(resource: Object, snapshot: Snapshot) -> list[Object] | None:
-    """Return the objects that the resource's adapter describes, or None if there is no adapter or it cannot tell."""
-    operands = _OPERANDS.get(_key(resource))
-    if operands is not None:
-        with suppress(Unreadable, msgspec.ValidationError):
-            return [_decode(each, resource, resource.api_version) for each in operands.describe(resource, snapshot)]
-    return None
+def _describe(resource: Object, snapshot: Snapshot) -> _Description | Exception | None:
+    """Return what the resource's adapter describes, its error, or None if there is no adapter or it cannot tell."""
+    operands = _operands(resource)
+    if operands is None:
+        return None
+    try:
+        objects = [_decode(each, resource, resource.api_version) for each in operands.describe(resource, snapshot)]
+        return _Description(objects, operands.replaced_object(resource))
+    except (Unreadable, msgspec.ValidationError):
+        return None
+    except LimitError:
+        raise
+    except Exception as error:  # a spec may hold anything, and the other services can still be estimated
+        return error
+
+
+def _with_error(resource: Object, error: Exception) -> Object:
+    annotations = resource.annotations | {ADAPTER_ERROR_ANNOTATION: type(error).__name__}
+    return replace(resource, metadata=replace(resource.metadata, annotations=annotations))
 
 
 def _decode(operand: Manifest, resource: Object, operator_version: str) -> Object:
@@ -150,7 +173,7 @@ def _placeholders(resources: Sequence[Object], snapshot: Snapshot) -> Iterator[O
     services = {service.key: service for service in snapshot.list_objects(Service)}
     unmatched = [service for service in services.values() if _selects_nothing(service, snapshot)] if resources else []
     for resource in sorted(resources, key=lambda resource: -len(resource.name)):  # the longest name that is mentioned
-        names = [pattern.format(resource.name) for pattern in _SERVICE_NAMES.get(_key(resource), ("{}",))]
+        names = [pattern.format(resource.name) for pattern in _service_names(resource) or ("{}",)]
         own = [service for service in unmatched if _may_select(service, resource, names)]
         unmatched = [service for service in unmatched if service not in own]
         for service in own:

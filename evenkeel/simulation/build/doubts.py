@@ -5,8 +5,8 @@ from __future__ import annotations
 from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Backend, Doubt, SimulatedPod
-from evenkeel.snapshot.views import replication
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software import replication
 
 _ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION}: replicated)"
 

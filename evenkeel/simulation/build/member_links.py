@@ -10,10 +10,12 @@ from itertools import permutations
 from evenkeel.result.dependencies import Edge
 from evenkeel.result.matrix import Strength
 from evenkeel.simulation.build.roles import find_arbiters
-from evenkeel.simulation.elections import PRODUCTS, ElectionRules, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Backend, Link, Owner, SimulatedPod
 from evenkeel.simulation.registry import adapter_for, controller_for
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.software.catalogue import ELECTIONS
+from evenkeel.software.product import ElectionRules
 
 
 def link_members(snapshot: Snapshot, owners: Sequence[Owner]) -> list[Link]:
@@ -54,7 +56,7 @@ def _to_standbys(owners: Sequence[Owner]) -> Iterator[Link]:
         primary, standbys = controller_for(owner).synchronous_standbys(owner)
         for backend in primary.backends if primary is not None and standbys else ():
             if len(backend.pods) == 1 and backend.subset_of is None:
-                yield _to_quorum(backend, "synchronous replicas", owner.pods, PRODUCTS["postgresql"], 1 + standbys)
+                yield _to_quorum(backend, "synchronous replicas", owner.pods, ELECTIONS["postgresql"], 1 + standbys)
 
 
 def _to_voters(snapshot: Snapshot, owners: Sequence[Owner]) -> Iterator[Link]:

@@ -18,6 +18,7 @@ from evenkeel.kube.objects.delivery import ArgoRollout
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import PERCENT, resolve_int_or_percent
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.deployment import ReplicaSetController, blue_green_update, rolling_update
 from evenkeel.simulation.custom_workloads import CustomWorkload, DeploymentReader
 from evenkeel.simulation.engine import Process, Simulation
@@ -141,14 +142,17 @@ def _referenced_workload(rollout: CustomResource) -> str:
     return f"{unstructured.text(rollout.spec, 'workloadRef.kind')} {rollout.namespace}/{name}" if name else ""
 
 
-OPERANDS = {("argoproj.io", "Rollout"): Operands(_describe, _referenced_workload)}
-OPERATORS = {("argoproj.io", "Rollout"): ArgoRollouts()}
-WORKLOADS = {
-    "Rollout": CustomWorkload(
+_ROLLOUT = ResourceKind(
+    "argoproj.io",
+    "Rollout",
+    ArgoRollouts(),
+    Operands(_describe, _referenced_workload),
+    workload=CustomWorkload(
         model=ArgoRollout,
         equivalent=_equivalent,
         owner_name=_owner_name,
         moving_label=REVISION_LABEL,
         rollout_obstacle=_rollout_obstacle,
-    )
-}
+    ),
+)
+OPERATOR = Operator("Argo Rollouts", [_ROLLOUT])

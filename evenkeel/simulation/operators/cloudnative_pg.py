@@ -12,6 +12,7 @@ from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.stateful import PostgresCluster
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import IdentityController, replace_in_turn
 from evenkeel.simulation.custom_workloads import CustomWorkload, DeploymentReader
 from evenkeel.simulation.engine import Process, Simulation
@@ -200,18 +201,19 @@ def _role_labels(_name: str, ordinal: int) -> dict[str, str]:
     return dict.fromkeys(ROLE_LABELS, "replica" if ordinal else "primary")
 
 
-OPERANDS = {("postgresql.cnpg.io", "Cluster"): Operands(_describe, pod_labels=_role_labels)}
-OPERATORS = {("postgresql.cnpg.io", "Cluster"): CloudNativePG()}
-SERVICE_NAMES = {("postgresql.cnpg.io", "Cluster"): ("{}-rw", "{}-ro", "{}-r")}
-WORKLOADS = {
-    "Cluster": CustomWorkload(
+_CLUSTER = ResourceKind(
+    "postgresql.cnpg.io",
+    "Cluster",
+    CloudNativePG(),
+    Operands(_describe, pod_labels=_role_labels),
+    service_names=("{}-rw", "{}-ro", "{}-r"),
+    workload=CustomWorkload(
         model=PostgresCluster,
         equivalent=_equivalent,
         owner_name=_owner_name,
         moving_label=ROLE_LABELS[0],
         switchover_labels={ROLE_LABELS[0]: "primary"},
-    )
-}
-LEADER_LABELS = {
-    "CloudNativePG": LeaderLabel(ROLE_LABELS[0], ("primary",), "cnpg.io/cluster", {"cnpg.io/podRole": "instance"})
-}
+    ),
+)
+_PRIMARY = LeaderLabel(ROLE_LABELS[0], ("primary",), "cnpg.io/cluster", {"cnpg.io/podRole": "instance"})
+OPERATOR = Operator("CloudNativePG", [_CLUSTER], _PRIMARY)

@@ -16,19 +16,21 @@ from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.stateful import Elasticsearch
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.deployment import DeploymentController
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.software.catalogue import ELECTIONS
 
 GROUP = "elasticsearch.k8s.elastic.co"
 MASTER_LABEL = f"{GROUP}/node-master"
 DATA_LABEL = f"{GROUP}/node-data"
 DATA_VOLUME = "elasticsearch-data"
 ROLES = ("master", "data", "ingest")
-ELASTICSEARCH = PRODUCTS["elasticsearch"]
+ELASTICSEARCH = ELECTIONS["elasticsearch"]
 
 
 class ElasticCloud(StatefulSetController):
@@ -122,7 +124,18 @@ def _describe_kibana(kibana: CustomResource, snapshot: Snapshot) -> Iterator[Man
     yield operands.service(kibana, "-kb-http", labels, 5601)
 
 
-_KIBANA = ("kibana.k8s.elastic.co", "Kibana")
-OPERANDS = {(GROUP, "Elasticsearch"): Operands(_describe_elasticsearch), _KIBANA: Operands(_describe_kibana)}
-OPERATORS = {(GROUP, "Elasticsearch"): ElasticCloud(), _KIBANA: DeploymentController()}
-SERVICE_NAMES = {(GROUP, "Elasticsearch"): ("{}-es-http", "{}-es-internal-http"), _KIBANA: ("{}-kb-http",)}
+OPERATOR = Operator(
+    "Elastic Cloud on Kubernetes",
+    [
+        ResourceKind(
+            GROUP,
+            "Elasticsearch",
+            ElasticCloud(),
+            Operands(_describe_elasticsearch),
+            ("{}-es-http", "{}-es-internal-http"),
+        ),
+        ResourceKind(
+            "kibana.k8s.elastic.co", "Kibana", DeploymentController(), Operands(_describe_kibana), ("{}-kb-http",)
+        ),
+    ],
+)

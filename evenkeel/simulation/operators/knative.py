@@ -11,12 +11,14 @@ import msgspec
 
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.deployment import ReplicaSetController, blue_green_update
 from evenkeel.simulation.engine import Process, Simulation
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
+GROUP = "serving.knative.dev"
 DRAIN_S = 30
 """The seconds for which the queue proxy keeps a terminating pod serving."""
 
@@ -49,5 +51,11 @@ def _describe(service: KnativeService, snapshot: Snapshot) -> Iterator[Manifest]
     yield operands.service(service, "", selector, 80)
 
 
-OPERANDS = {("serving.knative.dev", "Service"): Operands(_describe)}
-OPERATORS = {("serving.knative.dev", kind): Knative() for kind in ("Revision", "Knative Service")}
+OPERATOR = Operator(
+    "Knative Serving",
+    [
+        ResourceKind(GROUP, "Service", Knative(), Operands(_describe)),
+        ResourceKind(GROUP, "Knative Service", Knative()),  # as the owner of its operands
+        ResourceKind(GROUP, "Revision", Knative()),
+    ],
+)

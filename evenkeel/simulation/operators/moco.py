@@ -5,6 +5,7 @@ Source: MOCO documentation, "How MOCO maintains MySQL clusters".
 
 from __future__ import annotations
 
+from evenkeel.simulation.adapters import Operator
 from evenkeel.simulation.leader_labels import LeaderLabel
 
-LEADER_LABELS = {"MOCO": LeaderLabel("moco.cybozu.com/role", ("primary",))}
+OPERATOR = Operator("MOCO", leader_label=LeaderLabel("moco.cybozu.com/role", ("primary",)))

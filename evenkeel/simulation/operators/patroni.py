@@ -6,14 +6,18 @@ Crunchy Postgres for Kubernetes.
 
 from __future__ import annotations
 
+from evenkeel.simulation.adapters import Operator
 from evenkeel.simulation.leader_labels import LeaderLabel
 
 PRIMARY = ("master", "primary")  # Patroni 4 changed the default
 CRUNCHY = "postgres-operator.crunchydata.com"
 
-LEADER_LABELS = {
-    "Zalando Postgres Operator": LeaderLabel("spilo-role", PRIMARY, "cluster-name", {"application": "spilo"}),
-    # Each instance has a StatefulSet of its own.
-    "Crunchy Postgres": LeaderLabel(f"{CRUNCHY}/role", PRIMARY, f"{CRUNCHY}/cluster", {f"{CRUNCHY}/data": "postgres"}),
-    "Patroni": LeaderLabel("role", PRIMARY, "cluster-name"),
-}
+ZALANDO_OPERATOR = Operator(
+    "Zalando Postgres Operator",
+    leader_label=LeaderLabel("spilo-role", PRIMARY, "cluster-name", {"application": "spilo"}),
+)
+CRUNCHY_OPERATOR = Operator(  # each instance has a StatefulSet of its own
+    "Crunchy Postgres",
+    leader_label=LeaderLabel(f"{CRUNCHY}/role", PRIMARY, f"{CRUNCHY}/cluster", {f"{CRUNCHY}/data": "postgres"}),
+)
+PATRONI = Operator("Patroni", leader_label=LeaderLabel("role", PRIMARY, "cluster-name"))

@@ -12,12 +12,14 @@ from collections.abc import Iterator
 from evenkeel.kube import unstructured
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
-from evenkeel.simulation.operators import percona
+from evenkeel.simulation.operators import _percona
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.software.catalogue import ELECTIONS
 
 PRODUCT = "percona-server-mongodb"
 PORT = 27017
@@ -33,7 +35,7 @@ class PerconaMongoDB(StatefulSetController):
             return None
         name = owner.pods[0].info.labels.get(REPLICA_SET_LABEL, "")
         _require_own_voters(name, _replica_sets(owner.resource_spec).get(name, {}))
-        return LeaderElection(PRODUCTS["mongodb"], PRODUCTS["mongodb"].default_timeout_s, owner.replicas)
+        return LeaderElection(ELECTIONS["mongodb"], ELECTIONS["mongodb"].default_timeout_s, owner.replicas)
 
     def needs(self, owner: Owner, other: Owner) -> bool:
         return operands.component(owner) == "mongos" and operands.component(other) in DATA_COMPONENTS
@@ -61,19 +63,23 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
         raise Unreadable(f"{cluster.reference} has no replica set")
     for name, section in _replica_sets(cluster.spec).items():
         _require_own_voters(name, section)
-        percona.require_safe_size(cluster, operands.count(section, "size"), "unsafeFlags.replsetSize")
-        labels = percona.labels(cluster, PRODUCT, "cfg" if name == "cfg" else "mongod") | {REPLICA_SET_LABEL: name}
-        yield from percona.component(cluster, section, f"-{name}", labels, PORT)
+        _percona.require_safe_size(cluster, operands.count(section, "size"), "unsafeFlags.replsetSize")
+        labels = _percona.labels(cluster, PRODUCT, "cfg" if name == "cfg" else "mongod") | {REPLICA_SET_LABEL: name}
+        yield from _percona.component(cluster, section, f"-{name}", labels, PORT)
         yield operands.service(cluster, f"-{name}", labels, PORT, headless=True)
     if _is_sharded(cluster.spec):
-        labels = percona.labels(cluster, PRODUCT, "mongos")
-        yield from percona.component(
+        labels = _percona.labels(cluster, PRODUCT, "mongos")
+        yield from _percona.component(
             cluster, unstructured.mapping(cluster.spec, "sharding.mongos"), "-mongos", labels, PORT
         )
         yield operands.service(cluster, "-mongos", labels, PORT)
 
 
-_KIND = ("psmdb.percona.com", "PerconaServerMongoDB")
-OPERANDS = {_KIND: Operands(_describe)}
-OPERATORS = {_KIND: PerconaMongoDB()}
-SERVICE_NAMES = {_KIND: ("{}-rs0", "{}-mongos")}
+OPERATOR = Operator(
+    "Percona Operator for MongoDB",
+    [
+        ResourceKind(
+            "psmdb.percona.com", "PerconaServerMongoDB", PerconaMongoDB(), Operands(_describe), ("{}-rs0", "{}-mongos")
+        )
+    ],
+)

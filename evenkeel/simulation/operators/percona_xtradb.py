@@ -10,12 +10,14 @@ from collections.abc import Iterator
 from evenkeel.kube import unstructured
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
-from evenkeel.simulation.operators import percona
+from evenkeel.simulation.operators import _percona
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.software.catalogue import ELECTIONS
 
 PRODUCT = "percona-xtradb-cluster"
 PORT = 3306
@@ -30,7 +32,7 @@ class XtraDBCluster(StatefulSetController):
     def election(self, owner: Owner) -> LeaderElection | None:
         if operands.component(owner) != "pxc" or owner.replicas < 2:
             return None
-        galera = PRODUCTS["galera"]
+        galera = ELECTIONS["galera"]
         has_haproxy = _is_enabled(owner.resource_spec, "haproxy")
         rerouting_s = HAPROXY_DETECTION_S if has_haproxy else 0
         return LeaderElection(
@@ -48,18 +50,19 @@ def _is_enabled(spec: Manifest, proxy: str) -> bool:
 def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
     if unstructured.text(cluster.spec, "pause") == "true":
         return
-    percona.require_safe_size(cluster, operands.count(cluster.spec, "pxc.size"), "unsafeFlags.pxcSize")
-    labels = percona.labels(cluster, PRODUCT, "pxc")
-    yield from percona.component(cluster, unstructured.mapping(cluster.spec, "pxc"), "-pxc", labels, PORT)
+    _percona.require_safe_size(cluster, operands.count(cluster.spec, "pxc.size"), "unsafeFlags.pxcSize")
+    labels = _percona.labels(cluster, PRODUCT, "pxc")
+    yield from _percona.component(cluster, unstructured.mapping(cluster.spec, "pxc"), "-pxc", labels, PORT)
     yield operands.service(cluster, "-pxc", labels, PORT, headless=True)
     for proxy, suffixes in PROXY_SERVICES.items():
         if _is_enabled(cluster.spec, proxy):
-            labels = percona.labels(cluster, PRODUCT, proxy)
-            yield from percona.component(cluster, unstructured.mapping(cluster.spec, proxy), f"-{proxy}", labels, PORT)
+            labels = _percona.labels(cluster, PRODUCT, proxy)
+            yield from _percona.component(cluster, unstructured.mapping(cluster.spec, proxy), f"-{proxy}", labels, PORT)
             yield from (operands.service(cluster, suffix, labels, PORT) for suffix in suffixes)
 
 
-_KIND = ("pxc.percona.com", "PerconaXtraDBCluster")
-OPERANDS = {_KIND: Operands(_describe)}
-OPERATORS = {_KIND: XtraDBCluster()}
-SERVICE_NAMES = {_KIND: ("{}-pxc", "{}-haproxy", "{}-proxysql")}
+_SERVICES = ("{}-pxc", "{}-haproxy", "{}-proxysql")
+OPERATOR = Operator(
+    "Percona Operator for MySQL",
+    [ResourceKind("pxc.percona.com", "PerconaXtraDBCluster", XtraDBCluster(), Operands(_describe), _SERVICES)],
+)

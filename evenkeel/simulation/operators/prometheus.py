@@ -10,11 +10,13 @@ from collections.abc import Iterator
 from evenkeel.kube import unstructured
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
 from evenkeel.simulation.operands import Manifest, Operands
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.snapshot.views.services import POD_NAME_LABEL
 
+GROUP = "monitoring.coreos.com"
 PORTS = {"Prometheus": 9090, "Alertmanager": 9093}
 
 
@@ -44,12 +46,13 @@ def _operands(kind: str) -> Operands:
     return Operands(_describe, pod_labels=lambda name, ordinal: {POD_NAME_LABEL: f"{kind.lower()}-{name}-{ordinal}"})
 
 
-OPERANDS = {("monitoring.coreos.com", kind): _operands(kind) for kind in PORTS}
-OPERATORS = {
-    ("monitoring.coreos.com", kind): StatefulSetController() for kind in ("Prometheus", "Alertmanager", "ThanosRuler")
-}
-SERVICE_NAMES = {
-    ("monitoring.coreos.com", "Prometheus"): ("prometheus-operated",),
-    ("monitoring.coreos.com", "Alertmanager"): ("alertmanager-operated",),
-    ("monitoring.coreos.com", "ThanosRuler"): ("thanos-ruler-operated",),
-}
+OPERATOR = Operator(
+    "Prometheus Operator",
+    [
+        ResourceKind(GROUP, "Prometheus", StatefulSetController(), _operands("Prometheus"), ("prometheus-operated",)),
+        ResourceKind(
+            GROUP, "Alertmanager", StatefulSetController(), _operands("Alertmanager"), ("alertmanager-operated",)
+        ),
+        ResourceKind(GROUP, "ThanosRuler", StatefulSetController(), service_names=("thanos-ruler-operated",)),
+    ],
+)

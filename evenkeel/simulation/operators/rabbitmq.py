@@ -11,19 +11,21 @@ from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import ZONE_LABEL
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.services import POD_NAME_LABEL
+from evenkeel.software.catalogue import ELECTIONS
 
 
 class RabbitMQ(StatefulSetController):
     """Manages a RabbitmqCluster, whatever its image is called."""
 
     def election(self, owner: Owner) -> LeaderElection | None:
-        product = PRODUCTS["rabbitmq"]
+        product = ELECTIONS["rabbitmq"]
         return LeaderElection(product, product.default_timeout_s, owner.replicas) if owner.replicas > 1 else None
 
 
@@ -53,6 +55,8 @@ def _pod_labels(name: str, ordinal: int) -> dict[str, str]:
     return {POD_NAME_LABEL: f"{name}-server-{ordinal}"}
 
 
-OPERANDS = {("rabbitmq.com", "RabbitmqCluster"): Operands(_describe, pod_labels=_pod_labels)}
-OPERATORS = {("rabbitmq.com", "RabbitmqCluster"): RabbitMQ()}
-SERVICE_NAMES = {("rabbitmq.com", "RabbitmqCluster"): ("{}", "{}-nodes")}
+_OPERANDS = Operands(_describe, pod_labels=_pod_labels)
+OPERATOR = Operator(
+    "RabbitMQ Cluster Operator",
+    [ResourceKind("rabbitmq.com", "RabbitmqCluster", RabbitMQ(), _OPERANDS, ("{}", "{}-nodes"))],
+)

@@ -14,12 +14,16 @@ from collections.abc import Iterator
 from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import CustomResource
-from evenkeel.simulation import operands, write_quorums
+from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import StatefulSetController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
+from evenkeel.simulation.leader_labels import LeaderLabel
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.software import write_quorums
+from evenkeel.software.catalogue import ELECTIONS
 
 ROLE_LABEL = "redisfailovers-role"
 DEFAULT_REPLICAS = 3
@@ -37,7 +41,7 @@ class RedisFailover(StatefulSetController):
         match = re.search(r"down-after-milliseconds\s+(\d{1,9})", _custom_config(owner, "sentinel"))
         timeout_s = int(match[1]) / 1000 if match else DEFAULT_DOWN_AFTER_S
         required = min(owner.replicas, write_quorums.redis_writers(_custom_config(owner, "redis")))
-        return LeaderElection(PRODUCTS["redis"], timeout_s, owner.replicas, required, rerouting_s=RESYNC_S)
+        return LeaderElection(ELECTIONS["redis"], timeout_s, owner.replicas, required, rerouting_s=RESYNC_S)
 
     def needs(self, owner: Owner, other: Owner) -> bool:
         return (operands.component(owner), operands.component(other)) == ("sentinel", "redis")
@@ -96,7 +100,11 @@ def _role_labels(_name: str, ordinal: int) -> dict[str, str]:
     return {ROLE_LABEL: "slave" if ordinal else "master"}
 
 
-_KIND = ("databases.spotahome.com", "RedisFailover")
-OPERANDS = {_KIND: Operands(_describe, pod_labels=_role_labels)}
-OPERATORS = {_KIND: RedisFailover()}
-SERVICE_NAMES = {_KIND: ("rfs-{}", "rfrm-{}", "rfrs-{}")}
+_FAILOVER = ResourceKind(
+    "databases.spotahome.com",
+    "RedisFailover",
+    RedisFailover(),
+    Operands(_describe, pod_labels=_role_labels),
+    service_names=("rfs-{}", "rfrm-{}", "rfrs-{}"),
+)
+OPERATOR = Operator("Spotahome Redis Operator", [_FAILOVER], LeaderLabel("redisfailovers-role", ("master",)))

@@ -15,12 +15,14 @@ from evenkeel.kube import unstructured
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.stateful import Kafka, KafkaNodePool, KafkaTopic
 from evenkeel.simulation import operands
+from evenkeel.simulation.adapters import Operator, ResourceKind
 from evenkeel.simulation.controllers.statefulset import IdentityController
-from evenkeel.simulation.elections import PRODUCTS, LeaderElection
+from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.operands import Manifest, Operands
-from evenkeel.simulation.write_quorums import kafka_brokers
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.software.catalogue import ELECTIONS
+from evenkeel.software.write_quorums import kafka_brokers
 
 GROUP = "kafka.strimzi.io"
 CLUSTER_LABEL = "strimzi.io/cluster"
@@ -33,7 +35,7 @@ class Strimzi(IdentityController):
 
     def election(self, owner: Owner) -> LeaderElection | None:
         labels = owner.pods[0].info.labels
-        product = PRODUCTS.get(labels.get("strimzi.io/component-type", "kafka"))
+        product = ELECTIONS.get(labels.get("strimzi.io/component-type", "kafka"))
         if product is None or len(owner.pods) < 2:  # Kafka Connect and MirrorMaker have no quorum
             return None
         return LeaderElection(product, product.default_timeout_s, len(owner.pods))
@@ -193,13 +195,12 @@ def _describe_connect(connect: CustomResource, snapshot: Snapshot) -> Iterator[M
     yield _budget(connect, section, "connect", replicas)
 
 
-OPERANDS = {
-    (GROUP, "Kafka"): Operands(_describe_kafka),
-    (GROUP, "KafkaNodePool"): Operands(_describe_pool),
-    (GROUP, "KafkaConnect"): Operands(_describe_connect),
-}
-OPERATORS = dict.fromkeys([("core.strimzi.io", "StrimziPodSet"), *OPERANDS], Strimzi())
-SERVICE_NAMES = {
-    (GROUP, "Kafka"): ("{}-kafka-bootstrap", "{}-kafka-brokers"),
-    (GROUP, "KafkaConnect"): ("{}-connect-api",),
-}
+OPERATOR = Operator(
+    "Strimzi",
+    [
+        ResourceKind(GROUP, "Kafka", Strimzi(), Operands(_describe_kafka), ("{}-kafka-bootstrap", "{}-kafka-brokers")),
+        ResourceKind(GROUP, "KafkaNodePool", Strimzi(), Operands(_describe_pool)),
+        ResourceKind(GROUP, "KafkaConnect", Strimzi(), Operands(_describe_connect), ("{}-connect-api",)),
+        ResourceKind("core.strimzi.io", "StrimziPodSet", Strimzi()),
+    ],
+)

@@ -95,3 +95,12 @@ def _serves_metrics(container: Container, declared: ContainerPort, *, is_sidecar
     has_exporter_port = declared.container_port in EXPORTER_PORTS or declared.container_port == JMX_EXPORTER_PORT
     is_exporter = is_sidecar and image.endswith("exporter") and has_exporter_port
     return is_exporter or image in METRICS_PROXY_IMAGES or is_metrics_port_name(declared.name)
+
+
+def uses_host_port(workload: Workload) -> bool:
+    """Return whether the workload uses a host port, so that two of its pods cannot share a node.
+
+    Source: Kubernetes documentation, "Scheduler Configuration" (the NodePorts plugin).
+    """
+    ports = [port for container in workload.spec.running_containers for port in container.ports or ()]
+    return any(port.host_port for port in ports) or (workload.spec.host_network and bool(ports))

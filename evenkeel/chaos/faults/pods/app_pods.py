@@ -13,7 +13,7 @@ from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches, matches_map
 from evenkeel.safety.preflight import Refusal, budget_violations, read_budgets
-from evenkeel.simulation.build.custom_resources import CUSTOM_WORKLOADS
+from evenkeel.simulation.registry import CUSTOM_WORKLOADS
 
 
 def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:

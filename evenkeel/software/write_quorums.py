@@ -6,6 +6,7 @@ Each function takes the settings as one text and the number of members.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Mapping
 from math import ceil
 from typing import NamedTuple
 
@@ -120,3 +121,9 @@ def kafka(settings: str, members: int) -> WriteQuorum:
     fewest_copies = min(members, *map(int, default_factors + offsets_factors))
     at_most = kafka_brokers(members, fewest_copies - max(in_sync), rack_aware=rack_aware)
     return WriteQuorum(required, TOPIC_DOUBT if at_most > required else "", at_most)
+
+
+RULES: Mapping[str, Callable[[str, int], WriteQuorum]] = {
+    rule.__name__: rule for rule in (majority, any_member, patroni, redis_sentinel, redis_cluster, elasticsearch, kafka)
+}
+"""The rules that a product's file can name."""

@@ -3,29 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 
-from evenkeel.audit.access import registries
-from evenkeel.audit.application import controllers
-from evenkeel.audit.application.spread import uses_host_port
-from evenkeel.audit.lifecycle import caches, databases, queues
-from evenkeel.audit.lifecycle.storage import MULTI_NODE_ACCESS_MODES, node_local_backing
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.snapshot.snapshot import Unreadable, cached_per_snapshot
-from evenkeel.snapshot.views.replication import STATE_ANNOTATION, state_sign
-from evenkeel.snapshot.views.single_instance import single_instance_sign
+from evenkeel.snapshot.views.ports import uses_host_port
 from evenkeel.snapshot.views.software import image_name, program_name
+from evenkeel.snapshot.views.storage import MULTI_NODE_ACCESS_MODES, node_local_backing
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software import controllers
+from evenkeel.software.catalogue import product_of
+from evenkeel.software.replication import STATE_ANNOTATION, state_sign
+from evenkeel.software.single_instance import single_instance_sign
 
-RESPONSIBLE_CONTROL_BY_IMAGE: Mapping[str, str] = {
-    **dict.fromkeys(registries.PRODUCT_BY_IMAGE, "ACC-11"),
-    **dict.fromkeys(queues.KAFKA_IMAGES | queues.RABBITMQ_IMAGES | queues.NSQ_IMAGES | queues.NATS_IMAGES, "LCM-16"),
-    **dict.fromkeys(caches.REDIS_IMAGES, "LCM-17"),
-    **dict.fromkeys(databases.DATABASE_IMAGES, "LCM-18"),
-}
-"""The id of the control that checks the member count and replication of each product, by image name."""
 UNKNOWN_RISK = "find out first whether two may run at once"
 """How a risk begins if there is no sign of one, but something that could show one was not read."""
 PRECONDITION = "if they keep no local data, sessions or timers"
@@ -38,7 +30,8 @@ def responsible_control(workload: Workload) -> str:
     """Return the id of the product-specific control that checks the workload's replica count, or ""."""
     if workload.object.controller is not None:
         return ""  # checked through its operator's resource
-    return RESPONSIBLE_CONTROL_BY_IMAGE.get(_main_program_name(workload), "")
+    product = product_of(_main_program_name(workload))
+    return "" if product is None else product.control
 
 
 @cached_per_snapshot

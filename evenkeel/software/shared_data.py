@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from evenkeel.audit.application.singletons import runs_stateless_images
 from evenkeel.kube.objects.pod import Volume
 from evenkeel.kube.objects.workload import DaemonSet
 from evenkeel.snapshot.snapshot import cached_per_snapshot
 from evenkeel.snapshot.views import mounts
-from evenkeel.snapshot.views.replication import is_state_declared, program_state_sign
-from evenkeel.snapshot.views.single_instance import single_instance_sign
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software.replication import is_state_declared, program_state_sign
+from evenkeel.software.single_instance import single_instance_sign
+from evenkeel.software.singletons import runs_stateless_images
 
 
 class SharedData(NamedTuple):

@@ -110,12 +110,3 @@ def _includes_own_namespace(term: PodAffinityTerm, workload: Workload) -> bool:
     if selector is not None and not selector.match_labels and not selector.match_expressions:
         return True  # an empty selector matches all namespaces
     return workload.namespace in (term.namespaces or ([workload.namespace] if selector is None else ()))
-
-
-def uses_host_port(workload: Workload) -> bool:
-    """Return whether the workload uses a host port, so that two of its pods cannot share a node.
-
-    Source: Kubernetes documentation, "Scheduler Configuration" (the NodePorts plugin).
-    """
-    ports = [port for container in workload.spec.running_containers for port in container.ports or ()]
-    return any(port.host_port for port in ports) or (workload.spec.host_network and bool(ports))

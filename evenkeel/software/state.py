@@ -2,52 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from evenkeel.kube.objects.pod import Container, Volume, VolumeMount
 from evenkeel.snapshot.views.software import is_idle, program_name
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software.catalogue import PRODUCTS, product_of
+from evenkeel.software.product import Product
 
-DATA_DIR_BY_IMAGE: Mapping[str, str] = {
-    "cassandra": "/var/lib/cassandra",
-    "clickhouse-server": "/var/lib/clickhouse",
-    "cockroach": "/cockroach/cockroach-data",
-    "consul": "/consul/data",
-    "couchdb": "/opt/couchdb/data",
-    "cp-kafka": "/var/lib/kafka/data",
-    "cp-zookeeper": "/var/lib/zookeeper/data",
-    "elasticsearch": "/usr/share/elasticsearch/data",
-    "etcd": "/var/lib/etcd",
-    "influxdb": "/var/lib/influxdb",
-    "kafka": "/var/lib/kafka/data",
-    "mariadb": "/var/lib/mysql",
-    "mongo": "/data/db",
-    "mysql": "/var/lib/mysql",
-    "nacos-server": "/home/nacos/data",
-    "neo4j": "/data",
-    "nsqd": "/data",
-    "opensearch": "/usr/share/opensearch/data",
-    "percona": "/var/lib/mysql",
-    "percona-server": "/var/lib/mysql",
-    "postgres": "/var/lib/postgresql",
-    "rabbitmq": "/var/lib/rabbitmq",
-    "scylla": "/var/lib/scylla",
-    "zookeeper": "/data",
-}
-"""The data directory of each product's usual image, by the last part of the image name."""
-QUORUM_IMAGES = frozenset({"cockroach", "consul", "cp-zookeeper", "etcd", "nacos-server", "rabbitmq", "zookeeper"})
-"""The images of systems that need a majority of their members to be running."""
 STATELESS_IMAGES = frozenset({"argocd", "kube-state-metrics", "memcached", "redis-sentinel"})
 """The images that run as StatefulSets without storing data, for example only to get a shard number."""
-DATA_PATHS = frozenset(DATA_DIR_BY_IMAGE.values()) - {"/data"}
+DATA_PATHS = frozenset(path for product in PRODUCTS.values() for path in product.data_dirs.values()) - {"/data"}
 
 
-def stateful_containers(workload: Workload) -> Iterator[tuple[str, Container, str]]:
-    """Yield (field path, container, image name) for each container that runs known stateful software."""
+def stateful_containers(workload: Workload) -> Iterator[tuple[str, Container, str, Product]]:
+    """Yield (field path, container, image name, product) for each container whose data directory is known."""
     for path, container in workload.containers:
         name = program_name(container)
-        if name in DATA_DIR_BY_IMAGE and not is_idle(container):
-            yield path, container, name
+        product = product_of(name)
+        if product is not None and name in product.data_dirs and not is_idle(container):
+            yield path, container, name, product
 
 
 def writable_volumes(workload: Workload) -> Iterator[tuple[int, Volume, Container, VolumeMount]]:

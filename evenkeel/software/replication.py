@@ -7,7 +7,7 @@ second, unrelated data store, so any sign of state counts against another replic
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -21,25 +21,11 @@ from evenkeel.snapshot.views.ports import is_metrics_port_name
 from evenkeel.snapshot.views.shutdown import container_settings
 from evenkeel.snapshot.views.software import config_map_entries, image_name, program_name
 from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.software.catalogue import PRODUCT_BY_PORT, names_data_store, product_of
 
 STATE_ANNOTATION = "evenkeel.dev/state"
 """A workload's owner declares with `none` that its pods hold no state, or with `replicated` that they share it."""
 
-_DATA_STORES = re.compile(
-    r"activemq|aerospike|arangodb|artemis|beanstalkd|bookkeeper|cassandra|chroma(db)?|clickhouse|cockroach(db)?|consul|"
-    r"couchbase|couchdb|cratedb|dgraph|dragonfly(db)?|elasticsearch|emqx|etcd|eventstore(db)?|firebird|foundationdb|"
-    r"galera|garnet|hazelcast|influxdb|kafka|keydb|kvrocks|mariadb|meilisearch|memgraph|milvus|minio|mongo(db)?|"
-    r"mosquitto|mssql|mysql|nacos|nats|neo4j|nsqd?|openbao|openldap|opensearch|patroni|percona|pgvector|postgis|"
-    r"postgres(ql)?|pulsar|qdrant|questdb|rabbitmq|ravendb|redis|redpanda|rethinkdb|rocketmq|scylla(db)?|seaweedfs|solr|"
-    r"spilo|sqlserver|surrealdb|tikv|timescaledb|typesense|valkey|vault|vernemq|weaviate|yugabyte(db)?|zookeeper|"
-    r"db|database|datastore"
-)
-_EDITIONS = re.compile(
-    r"v?\d.*|pg\d+|(rhel|el|c|ubi|centos|debian)\d*s?|alpine|bin|broker|ce|cluster|community|core|custom|ee|enterprise|"
-    r"ha|image|jetstream|kraft|leader|main|management|master|native|node|oss|primary|replicas?|secondary|server|single|"
-    r"slave|stack|standalone|streaming|xtradb"
-)
-"""Words that may follow a product's name. After any other, as in `redis-exporter`, it is a client of the product."""
 _LOCAL_SESSIONS = re.compile(r"all-in-one|dex|eureka(-server)?|gitea|grafana|jenkins|keycloak|memcached|registry")
 """Images that keep sessions, files or cache entries per pod unless configured otherwise. `all-in-one` is Jaeger."""
 _INDEPENDENT_COPIES = re.compile(
@@ -47,31 +33,6 @@ _INDEPENDENT_COPIES = re.compile(
 )
 """Images whose pods need nothing from each other, even in a StatefulSet: each collects or computes its own data."""
 _PROXY = re.compile(r"pool|bouncer|proxy|router|mongos|envoy|nginx|traefik|gateway|exporter|pgcat|maxscale|socat")
-PRODUCT_BY_PORT: Mapping[int, str] = {
-    1433: "SQL Server",
-    1521: "Oracle Database",
-    1883: "an MQTT broker",
-    2181: "ZooKeeper",
-    2379: "etcd",
-    3306: "MySQL",
-    4222: "NATS",
-    5432: "PostgreSQL",
-    5672: "RabbitMQ",
-    5984: "CouchDB",
-    6333: "Qdrant",
-    6379: "Redis",
-    6650: "Pulsar",
-    7687: "Neo4j",
-    8983: "Solr",
-    9042: "Cassandra",
-    9092: "Kafka",
-    9200: "Elasticsearch",
-    11211: "Memcached",
-    26257: "CockroachDB",
-    27017: "MongoDB",
-    61616: "ActiveMQ",
-}
-"""The product that usually listens on each port. This is a guess, and messages say so."""
 _OTHER_PORT_USE = re.compile(r"health|probe|admin|debug|pprof|monitor|telemetry|grpc|status")
 _SERVER_SETTING = re.compile(
     r"PGDATA|POSTGRES_INITDB_\w+|MONGO_INITDB_\w+|KAFKA_(CFG_)?(NODE_ID|BROKER_ID|LOG_DIRS|PROCESS_ROLES)|ZOO_MY_ID|"
@@ -99,8 +60,6 @@ _FOLLOWS_PRIMARY = re.compile(
 )
 _OTHER_FAILOVER = re.compile(r"stolon-keeper|pg_autoctl|repmgrd", re.IGNORECASE)
 _CONSENSUS = re.compile(r"(?<![a-z])(raft|quorum)(?![a-z])", re.IGNORECASE)
-_SHARDED_STORES = frozenset({"clickhouse", "clickhouse-server", "qdrant", "solr", "vmstorage", "weaviate"})
-"""Images whose clusters divide the data among their members, with one copy of each shard unless more are asked for."""
 _SEVERAL_COPIES = re.compile(r"replication_(minimum_)?factor\W+[2-9]", re.IGNORECASE)
 _ONE_COPY = re.compile(r"replication[._-]?factor\W{1,4}1\b", re.IGNORECASE)
 _SINGLE_NODE = re.compile(r"discovery[._]type\W+single-node|start-single-node", re.IGNORECASE)
@@ -158,7 +117,8 @@ def _may_keep_single_copies(workload: Workload) -> bool:
     """Return whether the workload shards its data, so that a cluster of peers is no evidence of replication."""
     if is_state_declared(workload):
         return False
-    if any(image_name(container.image) in _SHARDED_STORES for container in workload.spec.containers or ()):
+    products = (product_of(image_name(container.image)) for container in workload.spec.containers or ())
+    if any(product is not None and product.single_copy_shards for product in products):
         return _SEVERAL_COPIES.search(settings_text(workload)) is None
     return _has_own_volumes(workload) and _ONE_COPY.search(settings_text(workload)) is not None
 
@@ -258,8 +218,9 @@ def _guessed_signs(workload: Workload, container: Container, *, has_shared_stora
     if not ports:
         ports = [(p.port, p.name) for service in workload.services for p in service.spec.ports or ()]
     for number, name in ports:
-        if number in PRODUCT_BY_PORT and not is_metrics_port_name(name) and not _OTHER_PORT_USE.search(name):
-            yield StateSign(f"port {number} suggests that it may be {PRODUCT_BY_PORT[number]}", number != 11211)
+        product = PRODUCT_BY_PORT.get(number)
+        if product is not None and not is_metrics_port_name(name) and not _OTHER_PORT_USE.search(name):
+            yield StateSign(f"port {number} suggests that it may be {product.title}", product.keeps_data)
     for name, value in container_settings(container):
         if _SERVER_SETTING.fullmatch(re.sub(r"[-.]", "_", name).upper()):
             yield StateSign(f"it sets {name}", not has_shared_storage)
@@ -270,15 +231,6 @@ def _guessed_signs(workload: Workload, container: Container, *, has_shared_stora
     tag = container.image.partition("@")[0].rpartition("/")[2].partition(":")[2]
     if names_data_store(tag) or names_data_store(container.name):
         yield StateSign("its container's name or image tag suggests a data store", False)
-
-
-def names_data_store(name: str) -> bool:
-    """Return whether the name of an image or a workload is that of a data store, and not of one of its clients."""
-    words = re.split(r"[-_.]", name.lower())
-    while words and _EDITIONS.fullmatch(words[-1]):
-        words.pop()
-    is_client = not {"exporter", "operator", "proxy", "for", "fluentd", "logstash"}.isdisjoint(words)
-    return bool(words) and not is_client and _DATA_STORES.fullmatch(words[-1].rstrip("0123456789")) is not None
 
 
 def _receives_requests(workload: Workload, container: Container) -> bool:

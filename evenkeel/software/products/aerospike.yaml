@@ -1,0 +1,5 @@
+title: Aerospike
+names: [aerospike]
+examples:
+  matches: [aerospike]
+  does_not_match: [aerospike-exporter]

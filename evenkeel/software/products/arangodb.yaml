@@ -1,0 +1,5 @@
+title: ArangoDB
+names: [arangodb]
+examples:
+  matches: [arangodb]
+  does_not_match: [arangodb-exporter]

@@ -1,0 +1,5 @@
+title: Beanstalkd
+names: [beanstalkd]
+examples:
+  matches: [beanstalkd]
+  does_not_match: [beanstalkd-exporter]

@@ -1,0 +1,17 @@
+title: CockroachDB
+names: [cockroach, cockroachdb]
+ports: [26257]
+data_dirs:
+  cockroach: /cockroach/cockroach-data
+needs_majority: true
+backing_service: true
+elections:
+  - name: cockroachdb
+    timeout_setting: the lease duration
+    timeout_factors:
+      - {default: 9}
+    sharded: true
+    example: {timeout_s: 9}
+examples:
+  matches: ['cockroachdb/cockroach']
+  does_not_match: ['cockroachdb/cockroach-operator']

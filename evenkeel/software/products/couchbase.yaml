@@ -1,0 +1,5 @@
+title: Couchbase
+names: [couchbase]
+examples:
+  matches: [couchbase]
+  does_not_match: [couchbase-exporter]

@@ -1,0 +1,16 @@
+title: etcd
+names: [etcd]
+ports: [2379]
+data_dirs:
+  etcd: /var/lib/etcd
+needs_majority: true
+control: ACC-11
+elections:
+  - name: etcd
+    timeout_setting: --election-timeout
+    timeout_factors:
+      - {default: 1, pattern: 'election-timeout[=\s]+(\d+)', unit: 0.001}
+    example: {settings: ['--election-timeout=2500'], timeout_s: 2.5}
+examples:
+  matches: ['quay.io/coreos/etcd:v3.5.9', 'bitnami/etcd']
+  does_not_match: [etcd-operator, etcd-backup]

@@ -1,0 +1,5 @@
+title: Firebird
+names: [firebird]
+examples:
+  matches: [firebird]
+  does_not_match: [firebird-exporter]

@@ -1,0 +1,5 @@
+title: FoundationDB
+names: [foundationdb]
+examples:
+  matches: [foundationdb]
+  does_not_match: [foundationdb-exporter]

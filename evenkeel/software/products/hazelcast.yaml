@@ -1,0 +1,5 @@
+title: Hazelcast
+names: [hazelcast]
+examples:
+  matches: [hazelcast]
+  does_not_match: [hazelcast-exporter]

@@ -1,0 +1,5 @@
+title: Meilisearch
+names: [meilisearch]
+examples:
+  matches: [meilisearch]
+  does_not_match: [meilisearch-exporter]

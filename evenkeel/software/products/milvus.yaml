@@ -1,0 +1,5 @@
+title: Milvus
+names: [milvus]
+examples:
+  matches: [milvus]
+  does_not_match: [milvus-exporter]

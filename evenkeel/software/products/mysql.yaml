@@ -1,0 +1,15 @@
+title: MySQL
+names: [mysql, mariadb, percona]
+images: ['(mysql|percona)-server']
+ports: [3306]
+data_dirs:
+  mysql: /var/lib/mysql
+  mysql-server: /var/lib/mysql
+  mariadb: /var/lib/mysql
+  percona: /var/lib/mysql
+  percona-server: /var/lib/mysql
+backing_service: true
+control: LCM-18
+examples:
+  matches: ['mysql:8.4', mariadb, 'mysql/mysql-server', 'percona/percona-server']
+  does_not_match: ['prom/mysqld-exporter', 'mysql/mysql-router', 'bitnami/mariadb-galera']

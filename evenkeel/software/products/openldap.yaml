@@ -1,0 +1,5 @@
+title: OpenLDAP
+names: [openldap]
+examples:
+  matches: [openldap]
+  does_not_match: [openldap-exporter]

@@ -1,0 +1,14 @@
+title: PostgreSQL
+names: [postgres, postgresql, postgis, timescaledb, pgvector]
+images: [timescaledb-ha]
+ports: [5432]
+data_dirs:
+  postgres: /var/lib/postgresql
+  postgis: /var/lib/postgresql
+  pgvector: /var/lib/postgresql
+  timescaledb: /var/lib/postgresql
+backing_service: true
+control: LCM-18
+examples:
+  matches: ['postgres:17', 'bitnami/postgresql', 'postgis/postgis', 'timescale/timescaledb-ha']
+  does_not_match: ['prometheuscommunity/postgres-exporter', 'postgrest/postgrest', 'zalando/postgres-operator']

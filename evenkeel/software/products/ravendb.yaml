@@ -1,0 +1,5 @@
+title: RavenDB
+names: [ravendb]
+examples:
+  matches: [ravendb]
+  does_not_match: [ravendb-exporter]

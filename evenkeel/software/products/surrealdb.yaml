@@ -1,0 +1,5 @@
+title: SurrealDB
+names: [surrealdb]
+examples:
+  matches: [surrealdb]
+  does_not_match: [surrealdb-exporter]

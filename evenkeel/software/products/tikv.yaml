@@ -1,0 +1,5 @@
+title: TiKV
+names: [tikv]
+examples:
+  matches: [tikv]
+  does_not_match: [tikv-exporter]

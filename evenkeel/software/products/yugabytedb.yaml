@@ -1,0 +1,5 @@
+title: YugabyteDB
+names: [yugabyte, yugabytedb]
+examples:
+  matches: [yugabyte]
+  does_not_match: [yugabyte-exporter]
