@@ -21,10 +21,9 @@ def run_header(opened: Input) -> Header:
         cluster |= opened.loaded_snapshot.cluster
     if (environment := opened.environment) is not None:
         cluster |= {"rendered_from": environment.rendered_from, "has_destination": environment.has_destination}
-        if opened.options.environment:
-            cluster["environment"] = environment.name
-            cluster["declared_as"] = environment.declared_as
-            cluster |= {"purpose": environment.purpose, "counted": environment.counted}
+        cluster["gates"] = environment.always_gates or opened.profile.environments.gates(environment.name)
+        if opened.options.environment or not cluster["gates"]:
+            cluster |= {"environment": environment.name, "declared_as": environment.declared_as}
     return Header(cluster, profile_header(opened.profile), [str(problem) for problem in opened.problems()])
 
 

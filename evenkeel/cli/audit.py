@@ -72,7 +72,7 @@ def audit(
             metavar="FORMAT",
             help="text: the summary; "
             "matrix: only the failure matrix and what to fix first; "
-            "json: the content of run.json, or an array for several environments; "
+            "json: one run as in run.json, which combines all environments; "
             "github: annotations of a pull request; gitlab: a code quality report.",
             callback=options.one_of(*OUTPUT_FORMATS),
         ),
@@ -105,14 +105,15 @@ def audit(
 
             raise typer.Exit(base_audit.run(paths, base, reader, arguments, run_dir, suites or (), output))
         if paths:
-            from evenkeel.sources.selection import select_by_namespace
-
-            selected = select_by_namespace(reader.read(paths), namespace) if namespace else reader.read(paths)
+            selected = reader.read(paths)
             named = len(selected) > 1 or bool(reader.environment)
             results = environment_audits.audit_all(selected, arguments, run_dir, suites or (), named=named)
         else:
+            selected = []
             results = [suite_runner.audit(arguments, run_dir, suites or ())]
     audit_output.print_results(results, output, advice=advice, show_all=show_all)
+    if output == "text":
+        audit_output.print_init_hint(selected, results)
     raise typer.Exit(environment_audits.exit_code(results))
 
 

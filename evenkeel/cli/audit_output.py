@@ -9,10 +9,15 @@ from textwrap import fill
 
 import typer
 
+from evenkeel.cli import environment_audits
 from evenkeel.cli.annotations import github, gitlab
 from evenkeel.cli.output import EXIT_NOTHING_EVALUATED, print_json, print_stderr
 from evenkeel.cli.suite_runner import AuditResult
+from evenkeel.report import repository_run
 from evenkeel.result.model import Run, encode
+from evenkeel.sources.model import Environment
+from evenkeel.sources.proposals import propose_report_only
+from evenkeel.wording import join_truncated, one_line
 
 MAX_WIDTH = 120
 MAX_ERRORS = 4
@@ -21,27 +26,38 @@ MAX_ERRORS = 4
 def print_results(results: Sequence[AuditResult], output: str, *, advice: bool = False, show_all: bool = False) -> None:
     """Print the runs, one per environment, on standard output, and their errors on standard error.
 
-    As JSON, several runs form an array.
+    As JSON, they are combined into one run.
     """
     runs = [result.run for result in results if result.run is not None]
     if not runs:
         return
-    counted = [run for run in runs if run.cluster.counted]
+    gating = [run for run in runs if run.cluster.gates]
     if output == "json":
-        documents = [encode(run) for run in runs]
-        sys.stdout.buffer.write(documents[0] if len(runs) == 1 else b"[" + b",".join(documents) + b"]\n")
+        sys.stdout.buffer.write(encode(repository_run.combine(runs, environment_audits.exit_code(results))))
     elif output == "gitlab":
-        print_json(gitlab(counted))
+        print_json(gitlab(gating))
     else:
         summary = _summary(runs, brief=output == "matrix", advice=advice, show_all=show_all)
-        typer.echo(github(counted, summary) if output == "github" else summary)
-        if all(result.exit_code == EXIT_NOTHING_EVALUATED for result in results if result.matters):
-            print_stderr(f"nothing to evaluate: {_why_nothing_was_evaluated(counted)}")
+        typer.echo(github(gating, summary) if output == "github" else summary)
+        if gating and all(result.exit_code == EXIT_NOTHING_EVALUATED for result in results if result.matters):
+            print_stderr(f"nothing to evaluate: {_why_nothing_was_evaluated(gating)}")
+    if not any(result.matters for result in results):
+        names = one_line(join_truncated([run.cluster.environment for run in runs]))
+        print_stderr(f"no environment gates: list one of {names} in the policy's `environments`, or use --environment")
     errors = list(dict.fromkeys(error for result in results if result.matters or show_all for error in result.errors))
     if len(errors) > MAX_ERRORS and not show_all:  # the last one may be the reason for an interruption
         errors[MAX_ERRORS - 1 : -1] = [f"{len(errors) - MAX_ERRORS:,} more errors, which --all shows"]
     for error in errors:
         print_stderr(f"ERROR: {error}")  # last, because they explain the exit code
+
+
+def print_init_hint(environments: Sequence[Environment], results: Sequence[AuditResult]) -> None:
+    """Name the failing environments that `evenkeel init` would leave out, unless the user has chosen which gate."""
+    if any(each.always_gates for each in environments) or not all(result.matters for result in results):
+        return
+    failing = {result.run.cluster.environment for result in results if result.run and result.exit_code}
+    if names := [proposal.name for proposal in propose_report_only(environments) if proposal.name in failing]:
+        print_stderr(f"`evenkeel init` proposes to only report {one_line(join_truncated(names))}.")
 
 
 def _summary(runs: Sequence[Run], *, brief: bool, advice: bool, show_all: bool) -> str:
@@ -55,10 +71,10 @@ def _summary(runs: Sequence[Run], *, brief: bool, advice: bool, show_all: bool) 
         text.render(run, width=width, color=color, advice=advice, brief=brief, show_all=show_all)
         for run in environments.worst_first(runs)
     ]
-    if len(runs) == 1:
+    if len(runs) == 1 and runs[0].cluster.gates:
         return reports[0]
-    not_counted = fill(environment_headline.not_counted(runs), width, break_on_hyphens=False)
-    return "\n\n".join(filter(None, [*reports, not_counted, short_text.verdict_line(runs).plain]))
+    report_only = fill(environment_headline.report_only(runs), width, break_on_hyphens=False)
+    return "\n\n".join(filter(None, [*reports, report_only, short_text.verdict_line(runs).plain]))
 
 
 def _why_nothing_was_evaluated(runs: Sequence[Run]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -62,7 +63,7 @@ def run(
     _print(result, output)
     if result.verdict is Verdict.FAIL:
         return EXIT_FAILED
-    return 0 if any(each.workloads for each in result.environments if each.counted) else EXIT_NOTHING_EVALUATED
+    return 0 if any(each.workloads for each in result.environments if each.gates) else EXIT_NOTHING_EVALUATED
 
 
 def compare(
@@ -93,20 +94,25 @@ def compare(
         earlier = tree.read(paths, options)
         pairs = pair_environments(current, earlier)
         selected = select_environments(current, reader.environment)
-        selected = [settings.under_review(each, pairs.get(each.name)) for each in selected]
-        continued = {pairs[each.name].name: pairs[each.name] for each in selected if each.name in pairs}
+        continued = {
+            old.name: replace(old, always_gates=old.always_gates or each.always_gates)
+            for each in selected
+            if (old := pairs.get(each.name))
+        }
         removed = [each for each in _selected_in_base(earlier, reader.environment) if each.name not in continued]
-        new_audits = _audit(selected, approved, run_dir)
         old_audits = _audit([*continued.values(), *removed], approved, None)
+        predecessors = {name: old_audits[old.name] for name, old in pairs.items() if old.name in continued}
+        selected = [settings.under_review(each, predecessors.get(each.name)) for each in selected]
+        new_audits = _audit(selected, approved, run_dir)
         change = Change(tree, current, pairs, new_audits)
         lines = find_changed_lines(tree)
         comparisons = [
-            comparison.compare(old_audits[pairs[name].name] if name in pairs else None, audited, change, lines)
-            for name, audited in new_audits.items()
+            comparison.compare(predecessors.get(name), audited, change, lines) for name, audited in new_audits.items()
         ]
         comparisons += [
-            EnvironmentComparison(name=None, base_name=each.name, differences=change.lost_from(old_audits[each.name]))
-            for each in removed
+            EnvironmentComparison(name=None, base_name=name, differences=change.lost_from(old), gates=old.gates)
+            for name, old in old_audits.items()
+            if name not in continued
         ]
         shared = [
             *change.unread_files(paths, earlier),

@@ -57,11 +57,16 @@ def audit_all(
 
 
 def exit_code(results: Sequence[AuditResult]) -> int:
-    """Return the worst exit code of the environments that are counted. One may have no service if another has."""
-    counted = [result for result in results if result.matters]
-    if any(result.exit_code == 0 for result in counted):
-        counted = [result for result in counted if not _has_only_other_workloads(result)]
-    return worst_exit_code(result.exit_code for result in counted)
+    """Return the worst exit code of the environments that gate, or 5 if none does.
+
+    One may have no service if another has.
+    """
+    deciding = [result for result in results if result.matters]
+    if any(result.exit_code == 0 for result in deciding):
+        deciding = [result for result in deciding if not _has_only_other_workloads(result)]
+    code = worst_exit_code(result.exit_code for result in deciding)
+    has_gate = any(result.run is not None and result.run.cluster.gates for result in results)
+    return code or (0 if has_gate else EXIT_NOTHING_EVALUATED)
 
 
 def _has_only_other_workloads(result: AuditResult) -> bool:

@@ -38,7 +38,7 @@ def explain(proposal: Proposal, *, written: bool) -> str:
         _section("Verified by rendering and simulating again", _improvements(proposal)),
         _section("To change by hand", _remaining(proposal)),
         _section("Not evaluated, and so not fixed", _gaps(proposal)),
-        _not_counted(proposal),
+        _report_only(proposal),
         _time_limit() if proposal.timed_out else "",
         _conclusion(proposal, written=written),
     ]
@@ -123,10 +123,10 @@ def _gaps(proposal: Proposal) -> Iterator[str]:
         yield f"{_names(proposal, members)}: {reason}"
 
 
-def _not_counted(proposal: Proposal) -> str:
-    if not proposal.not_counted:
+def _report_only(proposal: Proposal) -> str:
+    if not proposal.report_only:
         return ""
-    return f"Not counted, and so not fixed: {join_truncated(proposal.not_counted)}. --environment NAME fixes one."
+    return f"Report only, and so not fixed: {join_truncated(proposal.report_only)}. --environment NAME fixes one."
 
 
 def _time_limit() -> str:

@@ -73,8 +73,8 @@ class AuditResult:
 
     @property
     def matters(self) -> bool:
-        """Whether the exit code and the errors are those of the command: the environment counts, or the audit broke."""
-        if self.run is None or self.run.cluster.counted or self.exit_code in (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR):
+        """Whether the exit code and the errors are those of the command: the environment gates, or the audit broke."""
+        if self.run is None or self.run.cluster.gates or self.exit_code in (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR):
             return True
         return not set(self.errors) <= set(self.run.problems)
 

@@ -36,7 +36,7 @@ class Evaluator:
     audit: Audit
     progress: Callable[[str], None]
     whole_repository: bool = False
-    _runs: dict[bytes, Run] = field(default_factory=dict)
+    _runs: dict[tuple[str, bytes], Run] = field(default_factory=dict)
 
     def evaluate(self) -> State:
         """Return the environments as the files are now.
@@ -47,11 +47,13 @@ class Evaluator:
         environments = [e for e in read_environments(self.paths, self.repository.options) if not e.snapshot.live]
         if not environments:
             raise FixError(NO_SOURCE)
-        counted = {e.name: e.counted for e in select_environments(environments, self.patterns)}
-        state = {
-            e.name: Audited(e, self._run(e), selected=counted.get(e.name, False), excluded=e.name not in counted)
-            for e in environments
-        }
+        chosen = {each.name for each in select_environments(environments, self.patterns)}
+        state = {}
+        for environment in environments:
+            run = self._run(environment)
+            is_chosen = environment.name in chosen
+            is_selected = is_chosen if self.patterns else run.cluster.gates
+            state[environment.name] = Audited(environment, run, selected=is_selected, excluded=not is_chosen)
         if self.whole_repository:
             for environment in read_environments([self.repository.root], self._options_for_others):
                 if not environment.snapshot.live:
@@ -86,11 +88,11 @@ class Evaluator:
         return filter(kustomize.has_kustomization, directories)
 
     def _run(self, environment: Environment) -> Run:
-        fingerprint = _fingerprint(environment.snapshot)
-        if fingerprint not in self._runs:
+        key = (environment.name, _fingerprint(environment.snapshot))  # the policy decides by name whether it gates
+        if key not in self._runs:
             self.progress(f"auditing {environment.name}")
-            self._runs[fingerprint] = self.audit(environment)
-        return self._runs[fingerprint]
+            self._runs[key] = self.audit(environment)
+        return self._runs[key]
 
 
 def _fingerprint(snapshot: Snapshot) -> bytes:

@@ -26,7 +26,7 @@ class Proposal:
     """The verified changes to the repository at `root`, with the audits of the selected environments.
 
     `applied` has the files of each fix, relative to the root. `rejected` says why a patch was not used.
-    `not_counted` names the environments that were not fixed because of their purpose.
+    `report_only` names the environments that were not fixed because the policy only reports them.
     `timed_out` says that not all fixes were tried.
     """
 
@@ -36,7 +36,7 @@ class Proposal:
     after: State
     applied: Mapping[FixKey, Sequence[Path]]
     rejected: Mapping[FixKey, str]
-    not_counted: Sequence[str] = ()
+    report_only: Sequence[str] = ()
     timed_out: bool = False
 
 
@@ -83,7 +83,7 @@ def propose(
         copied_paths = [copy.copy_of(_directory_if_definition(path)) for path in paths]
         evaluator = Evaluator(repository, copied_paths, environments, audit, progress)
         before = evaluator.evaluate()
-        not_counted = [name for name, each in before.items() if not each.selected and not each.excluded]
+        report_only = [name for name, each in before.items() if not each.selected and not each.excluded]
         if evaluator.may_affect_others(before):
             evaluator.whole_repository = True
             before = evaluator.evaluate()
@@ -92,7 +92,7 @@ def propose(
         applied = {key: [file.relative_to(copy.root) for file in files] for key, files in search.applied.items()}
         after = _selected(search.state)
         return Proposal(
-            root, copy.changes(), _selected(before), after, applied, search.rejected, not_counted, search.timed_out
+            root, copy.changes(), _selected(before), after, applied, search.rejected, report_only, search.timed_out
         )
 
 

@@ -14,10 +14,10 @@ from evenkeel.inputs import bounded_file, work_tree
 from evenkeel.inputs.limits import MIB
 from evenkeel.sources import origins
 from evenkeel.sources.repository import Repository
+from evenkeel.sources.tool_directories import is_tool_directory
 
 _LARGE_INPUTS = (".yaml", ".yml", ".json", ".tgz")
 _MAX_OTHER_BYTES = 8 * MIB  # far more than a ConfigMap or a release can hold
-_SKIPPED_DIRECTORIES = (".git", ".terraform", ".tox", ".venv", "node_modules", "site-packages", "__pycache__")
 
 
 @dataclass(frozen=True)
@@ -107,7 +107,7 @@ def _copy(workspace: Workspace, path: Path, audited: Sequence[Path]) -> None:
         target.mkdir(exist_ok=True)
         for entry in path.iterdir():
             is_needed = any(entry.is_relative_to(each) or each.is_relative_to(entry) for each in audited)
-            if entry.name not in _SKIPPED_DIRECTORIES or any(each.is_relative_to(entry) for each in audited):
+            if not is_tool_directory(entry) or any(each.is_relative_to(entry) for each in audited):
                 with suppress(FileNotFoundError if is_needed else OSError):  # an editor's temporary file may vanish
                     _copy(workspace, entry, audited)
     elif path.is_file() and (path.suffix in _LARGE_INPUTS or path.stat().st_size <= _MAX_OTHER_BYTES):

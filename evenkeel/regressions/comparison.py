@@ -21,6 +21,8 @@ from evenkeel.result.model import Run, Verdict
 
 def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[ChangedLine]) -> EnvironmentComparison:
     """Return the differences in one environment, those that fail first. `old` is None if it is new."""
+    if old and new.gates and not old.gates:  # It was renamed into the gate, so its failures were never accepted.
+        old = None
     tree = change.tree
     old_environment, old_run = (old.environment, old.run) if old else (None, None)
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
@@ -45,18 +47,16 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
     new_failures = sum(each.fails for each in of_findings) + sum(map(_failing_cells, of_services))
     coverage = new.run.coverage or Coverage()
-    counted = new.environment.counted
     all_differences = [*new_gaps, *edited_gaps, *located]
-    if not counted:  # Such an environment may get worse, but must still be rendered.
-        has_lost_rows = bool(services.rows_by_name(old_run).keys() - {row.name for row in rows})
-        all_differences = [replace(each, fails=has_lost_rows and each in new_gaps) for each in all_differences]
+    if not new.gates:
+        all_differences = [replace(each, fails=False) for each in all_differences]
     if old and not new_gaps:
         lost = change.lost_from(old)
         explained = {each.subject for each in all_differences if each.fails}
         lost = [each for each in lost if each.subject not in explained]
         subjects = {each.subject for each in lost}
         all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
-    if counted and not new.environment.snapshot.live:
+    if new.gates and not new.environment.snapshot.live:
         all_differences += change.skipped_workloads(new)
     if new.run.profile.values.get("annotation_waivers"):
         all_differences += settings.changed_waiver_annotations(old_environment, new.environment)
@@ -67,7 +67,7 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
         if new.run.matrix and new.run.matrix.has_evaluated_service
         else 0,
         differences=sorted(all_differences, key=_worst_first),
-        counted=counted,
+        gates=new.gates,
         known_failures=max(0, failures - new_failures),
         known_gaps=len(current_gaps) - len(new_gaps) + (0 if new_gaps else coverage.unknown_workloads),
     )
@@ -89,7 +89,7 @@ def verdict(comparisons: Sequence[EnvironmentComparison]) -> Verdict:
     """Return `fail` if something new fails. Otherwise it is `pass` only if workloads were evaluated, with no gaps."""
     if any(difference.fails for comparison in comparisons for difference in comparison.differences):
         return Verdict.FAIL
-    comparisons = [comparison for comparison in comparisons if comparison.counted]
+    comparisons = [comparison for comparison in comparisons if comparison.gates]
     differences = [difference for comparison in comparisons for difference in comparison.differences]
     has_gaps = any(comparison.known_gaps for comparison in comparisons)
     is_unknown = has_gaps or any(difference.direction is Direction.UNKNOWN for difference in differences)

@@ -19,6 +19,11 @@ class Audited:
     environment: Environment
     run: Run
 
+    @property
+    def gates(self) -> bool:
+        """Whether the environment decides the verdict."""
+        return self.run.cluster.gates
+
 
 def objects_by_reference(environment: Environment) -> dict[str, Object]:
     """Return all objects of an environment."""

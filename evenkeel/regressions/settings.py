@@ -17,7 +17,7 @@ from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object, rea
 from evenkeel.inputs import work_tree
 from evenkeel.profile import measurements
 from evenkeel.regressions.base_tree import BaseTree
-from evenkeel.regressions.pairing import objects_by_reference
+from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.result.base_comparison import Difference, SourceLine
 from evenkeel.result.cell_comparison import Direction
 from evenkeel.snapshot.snapshot import Snapshot
@@ -91,11 +91,11 @@ class Settings:
         return measurements.candidates(self._option("--dependencies"), self._option("--profile"), directories)
 
 
-def under_review(environment: Environment, base: Environment | None) -> Environment:
-    """Return the environment to audit for a change. A new one counts, because the change has chosen its name."""
+def under_review(environment: Environment, base: Audited | None) -> Environment:
+    """Return the environment to audit for a change. If it gates in the base, a new name does not end that."""
     if base is None:
-        return replace(environment, base=Snapshot({}, source="manifests"), counted=True)
-    return replace(environment, base=base.snapshot, counted=environment.counted or base.counted)
+        return replace(environment, base=Snapshot({}, source="manifests"))
+    return replace(environment, base=base.environment.snapshot, always_gates=environment.always_gates or base.gates)
 
 
 def named_as_in_checkout(difference: Difference, tree: BaseTree) -> Difference:

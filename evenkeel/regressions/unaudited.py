@@ -54,7 +54,9 @@ class Change:
     _parsed: dict[Path, list[Document]] = field(default_factory=dict)
 
     def lost_from(self, old: Audited) -> list[Difference]:
-        """Return the services and the sources that the base audited in an environment, and that only seem gone."""
+        """Return the services and sources that the base audited in a gating environment, and that only seem gone."""
+        if not old.gates:
+            return []
         successor = next((each for each in self.environments if self._base_name(each) == old.environment.name), None)
         audit = self.audits.get(successor.name) if successor else None
         rows, evaluated = rows_by_name(audit.run if audit else None), _evaluated(audit)
@@ -64,7 +66,7 @@ class Change:
         lost: dict[str, Difference] = {}
         for row in rows_by_name(old.run).values():
             for workload in (objects[reference] for reference in row.workloads if reference in objects):
-                is_gone = old.environment.counted and row.name not in rows and workload.reference not in evaluated
+                is_gone = row.name not in rows and workload.reference not in evaluated
                 location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
                 difference = (
                     self._still_defined(row.name, location) if location else self._displaced(old.environment, workload)
@@ -135,7 +137,7 @@ class Change:
             message = f"{name} was rendered in the base, and no longer is"
             return self._difference(name, message, "make it render again, or delete it", Location(file))
         is_edited = any(changed.is_relative_to(layer) for changed in self.tree.changed_files for layer in layers)
-        if not environment.counted or not is_edited or not self._accounted[layers[0]]:
+        if not is_edited or not self._accounted[layers[0]]:
             return None
         message = f"{name} was changed, but is now audited only through another source, which may override the change"
         return self._difference(name, message, "make these two changes in separate pull requests", Location(file))
@@ -178,21 +180,21 @@ class Change:
         for environment in self.environments:
             earlier = self.earlier.get(environment.name)
             before = objects_by_reference(earlier) if earlier else {}
-            counts = self._counts(environment)
+            gates = self._gates(environment)
             evaluated = _evaluated(self.audits.get(environment.name))
             for reference, obj in objects_by_reference(environment).items():
                 old_file = self.tree.in_work_tree(Path(before[reference].file)) if reference in before else None
-                if reference in evaluated if counts else old_file == Path(obj.file):
+                if reference in evaluated if gates else old_file == Path(obj.file):
                     by_file[Path(obj.file)].append(obj)
         return by_file
 
     @cached_property
     def _outermost_layers(self) -> set[Path]:
-        """The sources that are rendered by themselves, in an environment that counts or that the base has too."""
+        """The sources that are rendered by themselves, in an environment that gates or that the base has too."""
         return {
             _layers(environment, obj)[-1]
             for environment in self.environments
-            if self._counts(environment) or environment.name in self.earlier
+            if self._gates(environment) or environment.name in self.earlier
             for obj in objects_by_reference(environment).values()
         }
 
@@ -203,9 +205,9 @@ class Change:
     def _base_name(self, environment: Environment) -> str | None:
         return self.earlier[environment.name].name if environment.name in self.earlier else None
 
-    def _counts(self, environment: Environment) -> bool:
+    def _gates(self, environment: Environment) -> bool:
         audit = self.audits.get(environment.name)
-        return audit is not None and audit.environment.counted
+        return audit is not None and audit.gates
 
     def _documents(self, file: Path) -> list[Document]:
         if file not in self._parsed:

@@ -50,11 +50,13 @@ def headline(comparison: BaseComparison) -> str:
     differences = [difference for difference, _ in distinct_differences(comparison)]
     if comparison.verdict is Verdict.FAIL:
         return f"FAIL: this change adds {count(sum(each.fails for each in differences), 'problem')}."
-    if not any(environment.workloads for environment in comparison.environments if environment.counted):
+    if not any(environment.gates for environment in comparison.environments):
+        return "UNKNOWN: no environment gates; see `environments` in the base's policy."
+    if not any(environment.workloads for environment in comparison.environments if environment.gates):
         return "UNKNOWN: no workload was evaluated."
     if comparison.verdict is Verdict.UNKNOWN:
         return "UNKNOWN: nothing new fails in what was evaluated, but not everything was."
-    if worse := [str(each.name) for each in comparison.environments if not each.counted and _may_be_worse(each)]:
+    if worse := [str(each.name) for each in comparison.environments if not each.gates and _may_be_worse(each)]:
         return f"PASS: this change adds no failure where it counts, but see {one_line(join_truncated(worse))}."
     if any(each.direction is Direction.WORSE for each in differences):
         return "PASS: what this change makes worse is within its limits, or waived."
@@ -95,7 +97,7 @@ def markdown(comparison: BaseComparison) -> str:
 def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[str]:
     pairs = [(environment.base_name, environment.name) for environment in environments]
     notes = {
-        "Environments that are not counted": [str(each.name) for each in environments if not each.counted],
+        "Report only, by the policy": [str(each.name) for each in environments if not each.gates],
         "New environments": [str(new) for old, new in pairs if old is None and new != "."],
         "Removed environments": [str(old) for old, new in pairs if new is None],
         "Renamed environments": [f"{old} → {new}" for old, new in pairs if old and new and old != new],

@@ -13,16 +13,10 @@ from enum import IntEnum
 from evenkeel.report import environments, matrix
 from evenkeel.result.matrix import Effect
 from evenkeel.result.model import Run, Verdict
-from evenkeel.result.purpose import Purpose
 from evenkeel.wording import one_line
 
 MAX_CLAIMS = 3
-_ALSO_WITHOUT_DESTINATION = "Counted although nothing that was read shows whether or where it is deployed"
-_PURPOSES = {
-    Purpose.PRE_PRODUCTION: "pre-production by name",
-    Purpose.NOT_INSTALLED: "not seen to be installed",
-    Purpose.SAMPLE: "sample or base",
-}
+_ALSO_WITHOUT_DESTINATION = "Gating, although nothing that was read shows whether or where it is deployed"
 
 
 class _Risk(IntEnum):
@@ -47,68 +41,58 @@ _PREDICATES = {
 
 
 def headline(runs: Sequence[Run]) -> list[str]:
-    """Return the paragraphs of the headline for the counted runs, which are in the order of `worst_first`."""
+    """Return the paragraphs of the headline for the gating runs, which are in the order of `worst_first`."""
     if len(runs) == 1:
         return list(filter(None, [matrix.run_headline(runs[0])]))
-    counted = environments.counted(runs)
-    claims = _claims(counted)
+    gating = environments.gating(runs)
+    claims = _claims(gating)
     paragraphs = [f"{environments.list_names(members)}{claim}" for claim, members in claims.items()]
     stated = {id(run) for members in claims.values() for run in members}
-    others = [run for run in counted if id(run) not in stated]
+    others = [run for run in gating if id(run) not in stated]
     placed = [run for run in others if run.cluster.has_destination]
     unplaced = [run for run in others if not run.cluster.has_destination]
     if any(run.cluster.has_destination for members in claims.values() for run in members):
-        remarks = [_remark("Also counted", placed), _remark(_ALSO_WITHOUT_DESTINATION, unplaced)]
+        remarks = [_remark("Also gating", placed), _remark(_ALSO_WITHOUT_DESTINATION, unplaced)]
     else:
         subject = "any of this" if unplaced and not placed else "this"
         doubt = f"Nothing that was read shows whether or where {subject} is deployed."
-        remarks = [doubt, _remark("Also counted", others)] if placed else [_remark("Also counted", others), doubt]
+        remarks = [doubt, _remark("Also gating", others)] if placed else [_remark("Also gating", others), doubt]
     return list(filter(None, [*paragraphs, " ".join(filter(None, remarks))]))
 
 
 def has_claim(run: Run, runs: Sequence[Run]) -> bool:
     """Return whether the headline for `runs` already says what happens to this one."""
-    return any(run is member for members in _claims(environments.counted(runs)).values() for member in members)
+    return any(run is member for members in _claims(environments.gating(runs)).values() for member in members)
 
 
-def _claims(counted: Sequence[Run]) -> dict[str, list[Run]]:
+def _claims(gating: Sequence[Run]) -> dict[str, list[Run]]:
     """Return the first claims, each with the runs that it holds for.
 
     They are about what is known to run somewhere. Without that, one is enough: the others are often its variants.
     """
-    evaluated = list(filter(environments.has_evaluated_services, counted))
+    evaluated = list(filter(environments.has_evaluated_services, gating))
     placed = [run for run in evaluated if run.cluster.has_destination]
     claims: dict[str, list[Run]] = defaultdict(list)
-    for run in placed or evaluated or counted[:1]:
+    for run in placed or evaluated or gating[:1]:
         claims[_claim(run)].append(run)
     return dict(list(claims.items())[: MAX_CLAIMS if placed else 1])
 
 
 def _claim(run: Run) -> str:
     """Return what follows the name of a run: its sources, and the headline of its matrix."""
-    sources = "; ".join(filter(None, [run.cluster.rendered_from, _PURPOSES.get(run.cluster.purpose)]))
+    sources = run.cluster.rendered_from
     sentence = matrix.run_headline(run) or _describe_risks([run]) or "It has no service."
     return f" ({one_line(sources)}): {sentence}" if sources else f": {sentence}"
 
 
-def not_counted(runs: Sequence[Run]) -> str:
-    """Name the runs that are not counted, and say how many of them have outages. Empty if all are counted."""
-    return _remark("Not counted", [run for run in runs if not run.cluster.counted])
+def report_only(runs: Sequence[Run]) -> str:
+    """Name the runs that do not gate, and say how many of them have outages. Empty if all gate."""
+    return _remark("Report only, by the policy", [run for run in runs if not run.cluster.gates])
 
 
 def _remark(title: str, runs: Sequence[Run]) -> str:
-    return f"{title}: {_list_names(runs)}. {_describe_risks(runs)}".rstrip() if runs else ""
-
-
-def _list_names(runs: Sequence[Run]) -> str:
-    """Return the first names for each purpose, as in `prod; dev, staging (pre-production by name)`."""
-    lists = []
-    for purpose in Purpose:
-        if members := [run for run in runs if run.cluster.purpose is purpose]:
-            members.sort(key=lambda run: (not run.cluster.has_destination, len(run.cluster.environment)))
-            suffix = f" ({_PURPOSES[purpose]})" if purpose in _PURPOSES else ""
-            lists.append(environments.list_names(members) + suffix)
-    return "; ".join(lists)
+    ordered = sorted(runs, key=lambda run: (not run.cluster.has_destination, len(run.cluster.environment)))
+    return f"{title}: {environments.list_names(ordered)}. {_describe_risks(runs)}".rstrip() if runs else ""
 
 
 def _describe_risks(runs: Sequence[Run]) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from evenkeel.report import matrix, service_counts, wording
 from evenkeel.result.matrix import Row
-from evenkeel.result.model import Control, Finding, Run, Verdict
+from evenkeel.result.model import Control, Finding, Run, State, Verdict
 from evenkeel.wording import join_truncated, one_line
 
 _PRODUCTION = re.compile(r"(?<![a-z])(?<!pre-)(?<!non-)(prod(uction)?|prd)(?![a-z])")
@@ -28,9 +28,17 @@ def rows_of(run: Run) -> list[Row]:
     return run.matrix.rows if run.matrix is not None else []
 
 
-def counted(runs: Sequence[Run]) -> list[Run]:
-    """Return the runs that decide the verdict, or all of them if an interrupted audit reached none of those."""
-    return [run for run in runs if run.cluster.counted] or list(runs)
+def gating(runs: Sequence[Run]) -> list[Run]:
+    """Return the runs that decide the verdict, or all of them if none does, so that a report has a subject."""
+    return [run for run in runs if run.cluster.gates] or list(runs)
+
+
+def overall_verdict(runs: Sequence[Run]) -> Verdict:
+    """Return the worst verdict of the runs that gate. It is at best `unknown` if none does, or one did not finish."""
+    verdicts = [run.summary.verdict for run in runs if run.cluster.gates]
+    if not verdicts or any(run.state is not State.FINISHED for run in runs):  # later ones were not audited
+        verdicts.append(Verdict.UNKNOWN)
+    return min(verdicts, key=wording.VERDICTS.index)
 
 
 def is_production(run: Run) -> bool:
@@ -52,7 +60,7 @@ def list_names(runs: Iterable[Run], limit: int = 3) -> str:
 def worst_first(runs: Iterable[Run]) -> list[Run]:
     """Sort runs by their services that are down, their certain outages, their cells over the limit and verdict.
 
-    Before that, those come first that are counted, have evaluated services, are known to run somewhere, and are
+    Before that, those come first that gate, have evaluated services, are known to run somewhere, and are
     production with an outage.
     """
 
@@ -61,7 +69,7 @@ def worst_first(runs: Iterable[Run]) -> list[Run]:
         down = sum(bool(row.down_reason) and not row.waived for row in rows_of(run))
         certain = sum(cell.is_outage and not cell.possible for cell in failing)
         is_urgent = bool(down or failing) and is_production(run)
-        precedence = (run.cluster.counted, has_evaluated_services(run), run.cluster.has_destination, is_urgent)
+        precedence = (run.cluster.gates, has_evaluated_services(run), run.cluster.has_destination, is_urgent)
         verdict = wording.VERDICTS.index(run.summary.verdict)
         return *(not each for each in precedence), -down, -certain, -len(failing), verdict
 

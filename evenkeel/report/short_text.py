@@ -58,7 +58,7 @@ _LIMITS = (
 
 def render(runs: Sequence[Run], *, width: int = 100, color: bool = False, brief: bool = False) -> str:
     """Return the summary of one run per environment. A single run that fits is rendered as by `text.render`."""
-    if len(runs) == 1:
+    if len(runs) == 1 and runs[0].cluster.gates:
         output = text.render(runs[0], width=width, color=color, brief=brief)
         if _fits(output):
             return output
@@ -79,7 +79,7 @@ class _Summary:
 
     def __init__(self, runs: Sequence[Run], *, brief: bool) -> None:
         self.all_runs = environments.worst_first(runs)
-        self.runs = environments.counted(self.all_runs)
+        self.runs = environments.gating(self.all_runs)
         self.several = len(self.runs) > 1
         self.brief = brief
         self.groups = environments.group_by_matrix(run for run in self.runs if rows_of(run))
@@ -92,9 +92,9 @@ class _Summary:
         console.print(coverage.describe_coverage(self.runs))
         if paragraphs := environment_headline.headline(self.all_runs):
             console.print("", *paragraphs, sep="\n", style="bold")
-        if not_counted := environment_headline.not_counted(self.all_runs):
-            console.print(not_counted)
-        if self.several:
+        if report_only := environment_headline.report_only(self.all_runs):
+            console.print(report_only)
+        if len(self.all_runs) > 1:
             self._print_environments(console, limits)
         self._print_matrices(console, limits)
         rows = [row for group in self.groups for row in rows_of(group[0])]
@@ -117,7 +117,7 @@ class _Summary:
         return console.output
 
     def _print_environments(self, console: BufferedConsole, limits: _Limits) -> None:
-        shown = self.runs[: limits.environments]
+        shown = self.all_runs[: limits.environments]
         all_rows = [row for run in shown for row in rows_of(run)]
         # Without a limit, no outage would be counted.
         limited = {cell.scenario for row in all_rows for cell in row.cells if cell.allowed_s is not None}
@@ -130,7 +130,7 @@ class _Summary:
             # Not "ok", which in a matrix means no outage at all.
             cells = [service_counts.format_counts(counts.get(scenario), zero="0") for scenario in scenarios]
             workloads = coverage.format_evaluated(run.coverage)
-            rows.append([wording.verdict_label(run.summary.verdict), workloads, gaps, *cells])
+            rows.append([_verdict_in_table(run), workloads, gaps, *cells])
         lines = table.plain(header, rows, 1)
         names = ["Name", *(one_line(run.cluster.environment) for run in shown)]
         name_width = min(max(map(len, names)), max(console.width - len(lines[0]) - 2, MIN_NAME_WIDTH))
@@ -139,11 +139,13 @@ class _Summary:
             if len(name) > name_width:
                 console.print(name)  # in full, because it is the argument of --environment
             console.print(f"{name if len(name) <= name_width else '':<{name_width}}  {line}")
-        if omitted := Counter(wording.verdict_label(run.summary.verdict) for run in self.runs[len(shown) :]):
+        if omitted := Counter(map(_verdict_in_table, self.all_runs[len(shown) :])):
             verdicts = ", ".join(f"{count:,} {verdict}" for verdict, count in omitted.items())
             console.print(f"and {omitted.total():,} more: {verdicts}", style="dim")
         if scenarios:
             console.print('Services over their limit; "2 + 3?" means that 3 more may be.', style="dim")
+        if not all(run.cluster.gates for run in self.all_runs):
+            console.print("A verdict in parentheses is only reported.", style="dim")
 
     def _print_matrices(self, console: BufferedConsole, limits: _Limits) -> None:
         shown = self.groups[: limits.matrices]
@@ -190,22 +192,28 @@ class _Summary:
         return [shorten(wording.strip_backticks(line), MAX_ENTRY_LENGTH, placeholder=" …") for line in lines]
 
 
+def _verdict_in_table(run: Run) -> str:
+    label = wording.verdict_label(run.summary.verdict)
+    return label if run.cluster.gates else f"({label})"
+
+
 def _print_notes(console: BufferedConsole, title: str, bullet: str, lines: Sequence[str], limit: int) -> None:
     heading = f"{title} (more with --all)" if lines[limit:] else title
     text.print_list(console, heading, [(bullet, wording.strip_backticks(line)) for line in lines[:limit]])
 
 
 def verdict_line(runs: Sequence[Run]) -> Text:
-    """Return the worst verdict of the counted runs, and which have it. Unless it is a failure, name what fails too."""
-    counted = environments.counted(runs)
-    worst = min((run.summary.verdict for run in counted), key=wording.VERDICTS.index)
-    sentence = wording.headline(counted[0])
-    if len(counted) > 1:
-        sentence = f"In {environments.list_names(run for run in counted if run.summary.verdict is worst)}."
-    if worst is not Verdict.FAIL and any(run.state is not State.FINISHED for run in runs):
-        worst = Verdict.UNKNOWN  # also if that environment is not counted, because later ones were not audited
-        sentence = next(wording.headline(run) for run in runs if run.state is not State.FINISHED)
-    failed = [run for run in runs if not run.cluster.counted and run.summary.verdict is Verdict.FAIL]
-    if failed and worst is not Verdict.FAIL:
-        sentence += f" Failed, but not counted: {environments.list_names(failed)}."
+    """Return the verdict of the runs that gate, and which have it. Unless it is a failure, name what fails too."""
+    gating = [run for run in runs if run.cluster.gates]
+    worst = environments.overall_verdict(runs)
+    unfinished = next((run for run in runs if run.state is not State.FINISHED), None)
+    if unfinished is not None and worst is not Verdict.FAIL:
+        sentence = wording.headline(unfinished)
+    elif len(gating) > 1:
+        sentence = f"In {environments.list_names(run for run in gating if run.summary.verdict is worst)}."
+    else:
+        sentence = wording.headline(gating[0]) if gating else "No environment gates."
+    failed = [run for run in runs if not run.cluster.gates and run.summary.verdict is Verdict.FAIL]
+    if gating and failed and worst is not Verdict.FAIL:
+        sentence += f" Failed, but only reported: {environments.list_names(failed)}."
     return Text(f"{wording.verdict_label(worst).upper()}  {one_line(sentence)}", text.STYLES[worst])

@@ -121,7 +121,7 @@ def header(run: Run, *, with_environment: bool = True) -> Text:
     facts = [
         " ".join(part for part in cluster_parts if part),
         f"{noun} {cluster.environment}" if cluster.environment and with_environment else "",
-        f"not counted ({cluster.purpose})" if not cluster.counted and with_environment else "",
+        "report only" if not cluster.gates and with_environment else "",
         wording.count(len(cluster.nodes), "node") if cluster.nodes else "",
         f"namespace {cluster.namespace}" if cluster.namespace else "",
         f"profile {run.profile.name}" if run.profile.name else "",

@@ -55,7 +55,7 @@ class EnvironmentComparison(Struct, kw_only=True, frozen=True):
 
     `workloads` counts the evaluated ones.
     `known_failures` counts the failing cells and findings that the base has too, and `known_gaps` the gaps.
-    One that is not `counted`, such as a sample, fails only if it is no longer rendered.
+    `gates` is false if the base's policy only reports the environment; then none of its own differences fails.
     """
 
     name: str | None
@@ -64,7 +64,7 @@ class EnvironmentComparison(Struct, kw_only=True, frozen=True):
     differences: list[Difference] = []
     known_failures: int = 0
     known_gaps: int = 0
-    counted: bool = True
+    gates: bool = True
 
 
 class BaseComparison(Struct, kw_only=True, frozen=True):

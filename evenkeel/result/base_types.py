@@ -16,6 +16,8 @@ Timestamp = Annotated[
     ),
 ]
 Seconds = Annotated[float, Meta(description="seconds")]
+EnvironmentName = Annotated[str, Meta(description="its entry in the run's `environments`, if there are several")]
+ReportOnly = Annotated[bool, Meta(description="true: its environment does not gate, so it decides no verdict")]
 
 
 class Verdict(StrEnum):

@@ -9,7 +9,7 @@ from typing import Annotated, Any, NamedTuple, Self
 from msgspec import Meta, Struct, field
 from msgspec.structs import replace
 
-from evenkeel.result.base_types import Seconds
+from evenkeel.result.base_types import EnvironmentName, ReportOnly, Seconds
 
 MATRIX_CONTROL = "APP-36"
 """The id of the control through which the failure matrix counts for the verdict of a run."""
@@ -342,6 +342,8 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
     """The impact of all scenarios on one service, as seen by its clients."""
 
     name: Annotated[str, Meta(examples=["shop/cart"])]
+    environment: EnvironmentName = ""
+    report_only: ReportOnly = False
     backend_summary: Annotated[str, Meta(description="a summary of its backends", examples=["3 pods"])] = field(
         default="", name="about"
     )

@@ -19,6 +19,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta, Struct, field
 
+from evenkeel.result.base_types import EnvironmentName, ReportOnly
 from evenkeel.result.base_types import Seconds as Seconds
 from evenkeel.result.base_types import Timestamp as Timestamp
 from evenkeel.result.base_types import Verdict as Verdict
@@ -28,7 +29,6 @@ from evenkeel.result.loads import Load as Load
 from evenkeel.result.matrix import Matrix as Matrix
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.plan import PlanResult
-from evenkeel.result.purpose import Purpose
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
@@ -97,9 +97,8 @@ class Cluster(Struct, kw_only=True, frozen=True):
     declared_as: Annotated[
         str, Meta(description="the environment that the repository assigns it to; empty: none", examples=["prod"])
     ] = ""
-    purpose: Annotated[Purpose, Meta(description="what the environment is for")] = Purpose.DEPLOYED
-    counted: Annotated[
-        bool, Meta(description="false: the audit of the whole repository does not depend on this environment")
+    gates: Annotated[
+        bool, Meta(description="false: the policy only reports this environment, which decides no exit code")
     ] = True
     rendered_from: Annotated[
         str, Meta(description="what the sources in the repository are", examples=["charts with default values"])
@@ -146,6 +145,8 @@ class Finding(Struct, kw_only=True, frozen=True, omit_defaults=True):
         bool,
         Meta(description="true: it affects no scenario that must be survived, or another control reports the same"),
     ] = False
+    environment: EnvironmentName = ""
+    report_only: ReportOnly = False
 
 
 class Control(Struct, kw_only=True, frozen=True):
@@ -484,6 +485,18 @@ class Summary(Struct, kw_only=True, frozen=True):
     ] = None
 
 
+class EnvironmentResult(Struct, kw_only=True, frozen=True):
+    """One environment of a repository, as if it were audited alone. Its findings and rows are in the run's lists."""
+
+    name: Annotated[str, Meta(description="as in `--environment`; empty: it is the only one", examples=["prod"])]
+    gates: Annotated[bool, Meta(description="false: it is only reported, and decides no verdict of the run")]
+    cluster: Cluster
+    verdicts: Annotated[dict[str, Verdict], Meta(description="the verdict of each control that applies, by its id")]
+    coverage: Coverage
+    problems: Annotated[list[str], Meta(description="what could not be read at all")]
+    summary: Summary
+
+
 class Run(Struct, kw_only=True):
     """One run: the cluster, the profile and all results."""
 
@@ -495,6 +508,10 @@ class Run(Struct, kw_only=True):
     tool: Tool = Tool()
     origin: Origin = Origin()
     cluster: Cluster = Cluster()
+    environments: Annotated[
+        list[EnvironmentResult],
+        Meta(description="those of the audited manifests or dumps; empty: a cluster or a snapshot"),
+    ] = []
     profile: Profile = Profile()
     timings: Annotated[str, Meta(description="the cluster's timings: default or fast")] = ""
     strict: Annotated[bool, Meta(description="whether an `unknown` control fails the run")] = False
@@ -517,7 +534,7 @@ class Run(Struct, kw_only=True):
     summary: Summary = Summary()
 
     def summarize(self, exit_code: int | None = None) -> None:
-        """Recompute `summary`. Call this after changing the controls or experiments."""
+        """Recompute `summary` and `environments`. Call this after changing the controls or experiments."""
         controls = VerdictCounts.from_verdicts(c.verdict for c in self.controls)
         experiments = VerdictCounts.from_verdicts(e.verdict for e in self.experiments)
         covered = (self.coverage is None or self.coverage.complete) and (self.plan is None or self.plan.complete)
@@ -530,6 +547,18 @@ class Run(Struct, kw_only=True):
             if verdict is Verdict.PASS and exit_code == EXIT_NOTHING_EVALUATED
             else verdict,
             exit_code=exit_code,
+        )
+        self.environments = [] if self.coverage is None else [self._as_environment(self.coverage)]
+
+    def _as_environment(self, coverage: Coverage) -> EnvironmentResult:
+        return EnvironmentResult(
+            name=self.cluster.environment,
+            gates=self.cluster.gates,
+            cluster=self.cluster,
+            verdicts={each.id: each.verdict for each in self.controls if each.verdict is not Verdict.NOT_APPLICABLE},
+            coverage=coverage,
+            problems=self.problems,
+            summary=self.summary,
         )
 
 

@@ -21,8 +21,8 @@ _CHART_LABEL = "helm.sh/chart"
 def charts_with_committed_output(parts: Sequence[Part], top: Path) -> set[Path]:
     """Return the directories of the charts whose defaults would repeat the workloads of committed output.
 
-    The output is the one to count, because it has the values that were chosen. It stands for its chart only if it may
-    be deployed, and has at least as many workloads of each kind.
+    The two are evaluated apart, because they never run together. The output stands for its chart only if it may be
+    deployed, and has at least as many workloads of each kind.
     """
     charts = {part: identity for part in parts if (identity := _chart_identity(part))}
     if not charts:

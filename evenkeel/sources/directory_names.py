@@ -1,4 +1,7 @@
-"""What the names of directories, files and namespaces conventionally say about where their content is deployed."""
+"""What the names of directories, files and namespaces conventionally say about where their content is deployed.
+
+These are guesses. They may group and name environments, add a gap or become a proposal, but never leave anything out.
+"""
 
 from __future__ import annotations
 
@@ -22,10 +25,10 @@ _PRE_PRODUCTION_WORD = re.compile(
 _END_TO_END = re.compile(r"(end[-_]to[-_]end|e2e)([-_]tests?)?")
 _TOP_LEVEL_DOMAIN = re.compile(r"\.(dev|local|test)(:\d+)?$")
 
-_TESTS = ("test", "tests", "testdata", "test-data", "e2e", "fixtures", "hack")
+_TESTS = ("test", "tests", "testdata", "test-data", "e2e", "fixtures", "hack", "unittests")
 _TEST_SUITE = re.compile(r"tests[-_].+|.+[-_](tests|fixtures)|integrationtests?|test[-_](fixtures|resources|cases)")
 _EXAMPLES = ("example", "examples", "sample", "samples")
-_ALSO_APPLICATIONS = ("doc", "docs", "tutorial", "tutorials", "archive", "archives")
+_ALSO_APPLICATIONS = ("doc", "docs", "tutorial", "tutorials", "archive", "archives", "ci")
 _PRESENTATIONS = ("demos", "slides", "workshop", "workshops")
 _LINTERS = ("lint", "linter", "linting", "kubeconform", "kubeval", "unittest")
 _DEVELOPER_SETUPS = ("devel", "devenv", "dev-env", "localdev", "local-dev")
@@ -97,7 +100,7 @@ def _words(name: str) -> list[str]:
 
 
 def side_directory(segments: Sequence[str], workload_names: Collection[str] = ()) -> str:
-    """Return the segment of a path that marks content as not deployed, such as `examples`, or an empty string.
+    """Return the segment of a path that suggests that content is not deployed, such as `examples`, or an empty string.
 
     `overlays/test` is an environment. `apps/docs` is an application, and so is a `docs` with a workload of that name.
     """

@@ -19,16 +19,14 @@ from evenkeel.sources.directory_names import is_pre_production, is_production, n
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
+from evenkeel.sources.tool_directories import is_tool_directory
 
 _DEFINITION_FILES = (*KUSTOMIZATION_FILES, "Chart.yaml")
 _TYPE_FIELD = re.compile(rb"""(apiVersion|kind)["']?\s*:""")
+_OUTER_API_VERSION = re.compile(rb"""(^|[{,]\s*)["']?apiVersion["']?\s*:""", re.IGNORECASE | re.MULTILINE)
 _MAX_SNIFFED_BYTES = MIB
-_SKIPPED_DIRECTORIES = ("node_modules", "site-packages", "cue.mod")
-_HIDDEN_MANIFEST_DIRECTORY = re.compile(
-    r"\.(k8s|kube(rnetes)?|helm|charts?|kustomize|manifests|deploy(ments?)?|argo(cd)?|flux|gitops|openshift|infra|ci)"
-)
 _HELM_SECRETS = re.compile(r".*(secret|sops|enc).*\.ya?ml")  # values that no variant of the chart is named after
-_CHART_DIRECTORIES = ("templates", "charts", "crds", "files", "ci", "tests", "unittests", "examples")
+_CHART_DIRECTORIES = ("templates", "charts", "crds")  # Helm renders them with the chart
 
 
 _FORMATS: list[Callable[[Repository, Path, Sequence[str]], Iterator[Source]]] = collect(formats, "find_sources")
@@ -83,7 +81,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
 
     chart_data: dict[Path, Path] = {}  # the chart of each directory whose files may be templates that it reads
     for parent, folders, names in os.walk(top, onerror=fail):
-        file_names = sorted(name for name in names if not name.startswith("."))
+        file_names = sorted(names)
         is_chart_data = Path(parent) in chart_data and not any(name in _DEFINITION_FILES for name in names)
         sources = [] if is_chart_data else _sources_in(repository, Path(parent), file_names)
         inventory.sources += sources
@@ -104,7 +102,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
             inventory.sources += beside_chart.templates(repository, chart, Path(parent), file_names)
             inventory.other_files += [file for file in files if file not in manifests]
             file_names = []
-        folders[:] = sorted(name for name in folders if _is_searched(Path(parent, name)))
+        folders[:] = sorted(name for name in folders if not is_tool_directory(Path(parent, name)))
         for folder in (Path(parent, name) for name in folders):
             if folder.is_symlink() and not Path(os.path.realpath(folder)).is_relative_to(top):
                 inventory.sources.append(Source(folder, "link", _refuse_link))
@@ -112,7 +110,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
             if not repository.contains(file):
                 inventory.sources.append(Source(file, "file", partial(plain.read_file, repository, file)))  # a gap
             elif file.name not in _DEFINITION_FILES:
-                (inventory.files if _may_hold_objects(file) else inventory.other_files).append(file)
+                (inventory.files if _may_hold_objects(file, top) else inventory.other_files).append(file)
     return inventory
 
 
@@ -120,20 +118,16 @@ def _refuse_link() -> Rendered:
     raise SourceError("a link leaves the audited directory and is not followed; audit a directory that holds both")
 
 
-def _may_hold_objects(file: Path) -> bool:
+def _may_hold_objects(file: Path, top: Path) -> bool:
     """Return whether the file may be a manifest. The syntax errors of other YAML and JSON files are of no interest."""
     try:
         content = bounded_file.read_regular_file(file, _MAX_SNIFFED_BYTES) if file.is_file() else b""
     except OSError:
         return True
-    return content is None or _TYPE_FIELD.search(content.replace(b"\0", b"")) is not None  # also in UTF-16
-
-
-def _is_searched(directory: Path) -> bool:
-    if directory.name.startswith("."):
-        return _HIDDEN_MANIFEST_DIRECTORY.fullmatch(directory.name) is not None
-    is_vendored_go = directory.name == "vendor" and (directory / "modules.txt").exists()
-    return directory.name not in _SKIPPED_DIRECTORIES and not is_vendored_go
+    # The settings of CI systems often have a key `kind`, and tags or templates that are no valid YAML.
+    is_hidden = any(name.startswith(".") for name in file.relative_to(top).parts)
+    type_field = _OUTER_API_VERSION if is_hidden else _TYPE_FIELD
+    return content is None or type_field.search(content.replace(b"\0", b"")) is not None  # also in UTF-16
 
 
 def _without_used(inventory: Inventory, top: Path) -> Inventory:

@@ -21,13 +21,11 @@ from evenkeel.kube.objects.workload import (
     ReplicationController,
     StatefulSet,
 )
-from evenkeel.result.purpose import Purpose
 from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.snapshot import field_lines, gc_pause, manifests
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.sources import alternatives, archives, description, discovery, naming, plain, stages
 from evenkeel.sources.commented_out import commented_out_paths
-from evenkeel.sources.directory_names import side_directory
 from evenkeel.sources.dumps import several
 from evenkeel.sources.dumps.reading import read_dump
 from evenkeel.sources.entry_points import with_cluster_label, without_repeats
@@ -35,7 +33,7 @@ from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.grouping import Group, group_parts
 from evenkeel.sources.model import Environment
 from evenkeel.sources.parts import Part, assemble
-from evenkeel.sources.purposes import find_counted, find_purposes
+from evenkeel.sources.purposes import guess_dump_purpose, guess_purposes
 from evenkeel.sources.reconcile import is_installer
 from evenkeel.sources.rendering import follow_installers, mentions_installer, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
@@ -96,7 +94,10 @@ def _named_after_archive(environment: Environment, directory: Path, archive: Pat
 def _read(paths: Sequence[Path], stdin_text: str | None, options: RenderOptions) -> list[Environment]:
     if (dump := read_dump(paths, stdin_text)) is not None:
         clusters = several.by_cluster(paths, dump, naming.WHOLE_INPUT)
-        return [dataclasses.replace(_of_dump(name, dump), declared_as=name) for name, dump in clusters.items()]
+        return [
+            dataclasses.replace(_of_dump(name, dump), declared_as=name, always_gates=name == naming.WHOLE_INPUT)
+            for name, dump in clusters.items()
+        ]
     with gc_pause.paused():
         return _render(paths, stdin_text, options) or [assemble(naming.WHOLE_INPUT, [])]
 
@@ -122,7 +123,7 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     if stdin_text is not None:
         parts.append(_read_stdin(open_repository(top, options), top, stdin_text))
     installed = without_repeats([with_cluster_label(group) for result in results for group in result.groups])
-    # What Flux leaves out is not counted, which must not hide what another tool installs.
+    # What Flux leaves out may be proposed as report-only, which must not include what another tool installs.
     has_flux_cluster = any(group.is_flux_cluster for group in installed)
     apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
     other_groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
@@ -132,8 +133,12 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     all_parts = [*parts, *(part for group in (*installed, *others) for part in group.parts)]
     plain_files = (file for inventory in inventories.values() for file in inventory.files)
     read_paths = frozenset({*plain_files, *(path for part in all_parts for path in part.rendered.inputs)})
-    environments = _with_dumps(_assemble_all(groups, named_paths), dumps)
-    return [dataclasses.replace(environment, read_paths=read_paths) for environment in environments]
+    # One overlay or file of a repository has no name by which a policy could list it, but the user has chosen it.
+    is_part = not any(repository.root in named_paths for repository in inventories)
+    return [
+        dataclasses.replace(each, read_paths=read_paths, always_gates=is_part and each.name == naming.WHOLE_INPUT)
+        for each in _with_dumps(_assemble_all(groups), dumps)
+    ]
 
 
 def _may_run_pods(part: Part) -> bool:
@@ -148,25 +153,24 @@ def _read_stdin(repository: Repository, top: Path, text: str) -> Part:
     return Part.from_snapshot(repository, top, manifests.read([manifests.STDIN_PATH], io.StringIO(text)))
 
 
-def _assemble_all(groups: Sequence[Group], named_paths: Sequence[Path]) -> list[Environment]:
+def _assemble_all(groups: Sequence[Group]) -> list[Environment]:
     """Return the environments with their names and purposes. Of several, those that run no pods are left out."""
     assembled = {group: assemble(naming.WHOLE_INPUT, group.parts) for group in groups}
     relevant = [group for group in groups if len(groups) == 1 or _is_relevant(assembled[group].snapshot)]
     relevant = relevant or list(groups[:1])
     if not relevant:
         return []
-    purposes = find_purposes(relevant)
-    names = naming.name_groups(relevant, purposes)
+    guesses = guess_purposes(relevant)
+    names = naming.name_groups(relevant, [guess.purpose for guess in guesses])
     declared = naming.declared_names(relevant)
-    counted = find_counted(relevant, purposes, named_paths)
     destinations = description.find_destinations(relevant, declared)
     return [
         dataclasses.replace(
             assembled[group],
             name=names[index],
             declared_as=declared[index],
-            purpose=purposes[index],
-            counted=counted[index],
+            guess=guesses[index],
+            source_paths=tuple(map(group.parts[0].repository.label, group.sources)),
             rendered_from=description.describe(group),
             has_destination=destinations[index],
         )
@@ -175,17 +179,14 @@ def _assemble_all(groups: Sequence[Group], named_paths: Sequence[Path]) -> list[
 
 
 def _with_dumps(rendered: Sequence[Environment], dumps: Mapping[str, Snapshot]) -> list[Environment]:
-    """Add the dumps that lie in a repository. One among its tests or examples is a sample."""
+    """Add the dumps that lie in a repository."""
     environments = [each for each in rendered if not dumps or _is_relevant(each.snapshot)]
-    has_deployed = any(each.purpose is Purpose.DEPLOYED for each in environments)
     environments = [
         dataclasses.replace(each, name=naming.beside_dumps(each.name, dumps.keys())) for each in environments
     ]
-    for name, dump in dumps.items():
-        is_sample = has_deployed and bool(side_directory(Path(name).parts))
-        purpose = Purpose.SAMPLE if is_sample else Purpose.DEPLOYED
-        environments.append(dataclasses.replace(_of_dump(name, dump), purpose=purpose, counted=not is_sample))
-    return environments
+    return environments + [
+        dataclasses.replace(_of_dump(name, dump), guess=guess_dump_purpose(name)) for name, dump in dumps.items()
+    ]
 
 
 def _of_dump(name: str, dump: Snapshot) -> Environment:

@@ -12,6 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -36,6 +37,7 @@ from evenkeel.sources.reconcile import is_installer
 
 _REPEATED_KINDS = ("Namespace", "CustomResourceDefinition", "ConfigMap", "Secret", "ServiceAccount", "PriorityClass")
 _REPEATED_KIND_SUFFIXES = ("Role", "RoleBinding", "Repository")
+_ATTACHED_KINDS = ("PodDisruptionBudget", "HorizontalPodAutoscaler", "Service", "Ingress", "HTTPRoute")
 _FLUX_NAMESPACE = "flux-system"
 _FLUX_BOOTSTRAP = "Kustomization flux-system/flux-system"
 
@@ -130,29 +132,43 @@ def group_parts(parts: Sequence[Part], top: Path, *, keep_lone_label: bool = Fal
     by_key: dict[_Key, list[Part]] = defaultdict(list)
     for part in parts:
         segments = _segments(part, top)
-        side = side_directory(segments, [workload.name for workload in part.workloads])
+        above_production = tuple(takewhile(lambda segment: not is_production(segment), segments))
+        side = side_directory(above_production, [workload.name for workload in part.workloads])
         side = "" if side == labels[part] == "test" else side
         is_default = part.path in with_production_values and not part.label and not part.plain
         template = "" if labels[part] or side else template_directory(segments)
         by_key[_Key(canonical_label(labels[part]), side, part.stray, is_default, template)].append(part)
+    unnamed = by_key.get(_Key("", "", stray=False, is_chart_default=False, template_directory=""), [])
     groups = []
     for key, labelled in by_key.items():
         for directory, members in _split(labelled, top):
             spelling = Counter(labels[part] for part in members).most_common(1)[0][0]
             label = "/".join(dict.fromkeys(filter(None, (key.side_directory, spelling))))
             path = directory if label else Path(os.path.commonpath([part.path for part in members]))
-            group = Group(label, path.relative_to(top).as_posix(), members, top, _sources(members), key.side_directory)
+            together = members if labelled is unnamed or key.stray else _with_workloads(members, unnamed, top)
+            group = Group(label, path.relative_to(top).as_posix(), together, top, _sources(members), key.side_directory)
             groups.append(replace(group, has_only_chart_defaults=key.is_chart_default))
     return groups
 
 
+def _with_workloads(parts: list[Part], unnamed: Sequence[Part], top: Path) -> list[Part]:
+    """Add the unnamed parts to those that only a name sets apart, if these have a budget or the like but no pods.
+
+    They may be applied together, and by itself the budget would not be evaluated at all.
+    """
+    if any(map(_may_run_pods, parts)) or not any(obj.kind in _ATTACHED_KINDS for part in parts for obj in part.objects):
+        return parts
+    candidates = ([*members, *parts] for _, members in _split(unnamed, top) if any(map(_may_run_pods, members)))
+    return next((together for together in candidates if not _find_conflicts(together)), parts)
+
+
+def _may_run_pods(part: Part) -> bool:
+    return bool(part.workloads or part.rendered.gaps) or any(map(is_installer, part.rendered.documents))
+
+
 def _sources(parts: Sequence[Part]) -> list[Path]:
     """Return the paths of the parts that may run pods, or of all if there is none."""
-
-    def may_run_pods(part: Part) -> bool:
-        return bool(part.workloads or part.rendered.gaps) or any(map(is_installer, part.rendered.documents))
-
-    return [part.path for part in list(filter(may_run_pods, parts)) or parts]
+    return [part.path for part in list(filter(_may_run_pods, parts)) or parts]
 
 
 def _labels(parts: Sequence[Part], top: Path) -> dict[Part, str]:

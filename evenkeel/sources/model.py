@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from enum import IntEnum
 from pathlib import Path
 from typing import Any
 
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.result.purpose import Purpose
 from evenkeel.snapshot.snapshot import Snapshot
 
 Manifest = dict[str, Any]
@@ -114,6 +114,23 @@ class Rendered:
         self.inputs |= other.inputs
 
 
+class Purpose(IntEnum):
+    """What an environment may be for, from the purpose that matters most to the one that matters least."""
+
+    DEPLOYED = 1  # production, or nothing says otherwise
+    PRE_PRODUCTION = 2
+    NOT_INSTALLED = 3
+    SAMPLE = 4
+
+
+@dataclass(frozen=True)
+class Guess:
+    """The likely purpose of an environment, and the reason as a clause. It may name or propose, but never decide."""
+
+    purpose: Purpose = Purpose.DEPLOYED
+    reason: str = ""
+
+
 @dataclass(frozen=True)
 class Environment:
     """The objects that run together in one cluster.
@@ -121,7 +138,8 @@ class Environment:
     `name` is the same in every checkout of the repository. `documents` has the source of each rendered object, by the
     `reference` of the object in `snapshot`. An object that is not in it is a plain manifest, at its `file` and `line`.
     `declared_as` is the environment that the repository itself assigns the objects to, if any; several may share it.
-    One that is not `counted` is evaluated, but is not a part of the headline, the verdict or the exit code.
+    One that `always_gates`, because the user chose it, decides the verdict whatever the policy says about its name.
+    `source_paths` are the files and directories that it was rendered from, relative to the root of the repository.
     `rendered_from` says what its sources are, and `has_destination` whether the repository shows where they run.
     `read_paths` are the files and directories that were read for any environment of the input. `base` is the
     environment before a change that is under review: only its annotations waive.
@@ -131,8 +149,9 @@ class Environment:
     snapshot: Snapshot
     documents: Mapping[str, Document] = field(default_factory=dict)
     declared_as: str = ""
-    purpose: Purpose = Purpose.DEPLOYED
-    counted: bool = True
+    always_gates: bool = False
+    guess: Guess = field(default_factory=Guess)
+    source_paths: tuple[str, ...] = ()
     rendered_from: str = ""
     has_destination: bool = False
     read_paths: frozenset[Path] = frozenset()

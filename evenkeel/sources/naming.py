@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from evenkeel.result.purpose import Purpose
 from evenkeel.sources.directory_names import (
     application_directory,
     canonical_label,
@@ -14,6 +13,7 @@ from evenkeel.sources.directory_names import (
     environment_label,
 )
 from evenkeel.sources.grouping import Group
+from evenkeel.sources.model import Purpose
 
 WHOLE_INPUT = "."
 """The name of the only environment, if nothing else names it."""
@@ -28,7 +28,7 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
     """
     if len(groups) == 1:
         return [_with_label(groups[0].path, groups[0].label)]
-    ranks = [(list(Purpose).index(purpose), not group.gitops) for group, purpose in zip(groups, purposes, strict=True)]
+    ranks = [(purpose, not group.gitops) for group, purpose in zip(groups, purposes, strict=True)]
     deployed = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is Purpose.DEPLOYED]
     choices = [_choices(group, deployed) for group in groups]
     installed_directories = {parent for group in deployed for file in group.files for parent in Path(file).parents}

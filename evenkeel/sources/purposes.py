@@ -1,7 +1,7 @@
-"""Decides what each environment of a repository is for, and which of them decide the verdict.
+"""Guesses what each environment of a repository is for. The guesses only name environments and become proposals.
 
-To leave out a production environment would be a false PASS. So a name alone never demotes an environment: the
-repository must also have the deployed one that it precedes, illustrates or was replaced by.
+A name alone is too weak even for a proposal: the repository must also have the deployed environment that one precedes,
+illustrates or was replaced by.
 """
 
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.result.purpose import Purpose
 from evenkeel.sources.directory_names import (
     canonical_label,
     is_pre_production,
@@ -20,12 +19,47 @@ from evenkeel.sources.directory_names import (
     without_stage,
 )
 from evenkeel.sources.grouping import Group
+from evenkeel.sources.model import Guess, Purpose
 
 _MIN_SHARED_FRACTION = 0.25  # a development environment often adds databases that are managed services in production
+_REASONS = {
+    Purpose.DEPLOYED: "",
+    Purpose.PRE_PRODUCTION: "it looks like a pre-production copy of another environment",
+    Purpose.NOT_INSTALLED: "no GitOps resource or kustomization of the repository installs it",
+    Purpose.SAMPLE: "it looks like a base or a template for other environments",
+}
 
 
-def find_purposes(groups: Sequence[Group]) -> list[Purpose]:
-    """Return the purpose of each group."""
+def guess_purposes(groups: Sequence[Group]) -> list[Guess]:
+    """Return the likely purpose of each group."""
+    purposes = _find_purposes(groups)
+    best = min(purposes)
+    deciding = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is best]
+    evaluated_files = {workload.file for group in deciding for workload in group.workloads}
+    purposes = [
+        best if _is_only_user(group, evaluated_files) else purpose
+        for group, purpose in zip(groups, purposes, strict=True)
+    ]
+    return [Guess(purpose, _reason(group, purpose)) for group, purpose in zip(groups, purposes, strict=True)]
+
+
+def guess_dump_purpose(path: str) -> Guess:
+    """Return the likely purpose of the cluster dump at a relative path in a repository."""
+    directory = side_directory(Path(path).parts)
+    return Guess(Purpose.SAMPLE, f"it is a dump below {directory}/") if directory else Guess()
+
+
+def _reason(group: Group, purpose: Purpose) -> str:
+    if group.side_directory:
+        return f"it is below {group.side_directory}/"
+    if purpose is Purpose.SAMPLE and group.has_only_chart_defaults:
+        return "it is a chart's default values, and other values or the chart's output are committed"
+    if purpose is Purpose.SAMPLE and is_sample_name(group.label):
+        return "it is named like a sample"
+    return _REASONS[purpose]
+
+
+def _find_purposes(groups: Sequence[Group]) -> list[Purpose]:
     purposes = {group: Purpose.SAMPLE for group in groups if _is_sample(group)}
     remaining = [group for group in groups if group not in purposes]
     purposes |= dict.fromkeys(_not_installed(remaining), Purpose.NOT_INSTALLED)
@@ -42,16 +76,6 @@ def find_purposes(groups: Sequence[Group]) -> list[Purpose]:
         if group not in deployed and (_precedes(group, deployed) or (is_of_deployed_charts and not group.gitops)):
             purposes[group] = Purpose.PRE_PRODUCTION
     return [purposes.get(group, Purpose.DEPLOYED) for group in groups]
-
-
-def find_counted(groups: Sequence[Group], purposes: Sequence[Purpose], named_paths: Sequence[Path]) -> list[bool]:
-    """Return whether each group decides the verdict. `named_paths` are the absolute paths that the user gave."""
-    best = min(purposes, key=list(Purpose).index)
-    counted = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is best]
-    evaluated_files = {workload.file for group in counted for workload in group.workloads}
-    return [
-        group in counted or _was_named(group, named_paths) or _is_only_user(group, evaluated_files) for group in groups
-    ]
 
 
 def _description(group: Group) -> str:
@@ -133,20 +157,8 @@ def _precedes(group: Group, deployed: Sequence[Group]) -> bool:
     return is_plain_stage and len(in_production) >= max(len(group.components), 1)
 
 
-def _was_named(group: Group, named_paths: Sequence[Path]) -> bool:
-    """Return whether one of several paths is the group's own, as in `evenkeel audit overlays/dev overlays/prod`."""
-    for path in (path for path in named_paths if path != group.top):
-        relative = path.relative_to(group.top)
-        is_marked = is_pre_production(relative.as_posix()) or bool(side_directory(relative.parts))
-        is_inside = any(source.is_relative_to(path) for source in group.sources)
-        is_source = any(part.path == path and not part.label for part in group.parts)
-        if (is_marked and is_inside) or is_source or (str(path) in group.files and len(named_paths) > 1):
-            return True
-    return False
-
-
 def _is_only_user(group: Group, evaluated_files: set[str]) -> bool:
-    """Return whether a sample renders manifests from outside its directory that no counted group evaluates."""
+    """Return whether a sample renders manifests from outside its directory that are not among `evaluated_files`."""
     files = (Path(workload.file) for workload in group.workloads if group.side_directory)
     shipped = {
         str(file)

@@ -68,7 +68,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
     used = installed | {path for part in result.parts for path in part.rendered.inputs if _uses(part, path)}
     result.parts = [_without_files(part, used) for part in result.parts if _stays(part, used, installed)]
     result.parts += read_directories(repository, [file for file in inventory.files if file not in used])
-    result.parts += unused_files.embedded_workloads(repository, [f for f in manifest_files if f not in used], top)
+    result.parts += unused_files.embedded_workloads(repository, [f for f in manifest_files if f not in used])
     result.parts += unused_files.encrypted(repository, [file for file in loose_files if file not in used])
     if _may_have_unapplied_values(repository, inventory, result):
         result.parts += unused_files.unapplied_values(

@@ -19,7 +19,7 @@ class SelectionError(Exception):
 def select_environments(environments: Sequence[Environment], patterns: Sequence[str]) -> list[Environment]:
     """Return the environments that a name or a glob matches, or all of them if there is no pattern.
 
-    What a pattern matches is counted, whatever its purpose.
+    What a pattern matches gates, whatever the policy says.
 
     Raises:
         SelectionError: A pattern matches nothing.
@@ -33,23 +33,11 @@ def select_environments(environments: Sequence[Environment], patterns: Sequence[
         selected |= matches
     if not patterns:
         return list(environments)
-    return [replace(environment, counted=True) for environment in environments if environment.name in selected]
-
-
-def select_by_namespace(environments: Sequence[Environment], namespace: str) -> list[Environment]:
-    """Return the environments with objects in a namespace, as counted, if no counted one has any. Else return all."""
-    matches = [
-        environment
-        for environment in environments
-        if any(obj.namespace == namespace for objects in environment.snapshot.objects.values() for obj in objects)
-    ]
-    if not matches or any(environment.counted for environment in matches):
-        return list(environments)
-    return [replace(environment, counted=True) for environment in matches]
+    return [replace(environment, always_gates=True) for environment in environments if environment.name in selected]
 
 
 def only_environment(environments: Sequence[Environment]) -> Environment:
-    """Return the one environment, for commands that can't evaluate several.
+    """Return the one environment, for commands that can't evaluate several. It decides their result.
 
     Raises:
         SelectionError: There are several.
@@ -58,7 +46,7 @@ def only_environment(environments: Sequence[Environment]) -> Environment:
         raise SelectionError(
             f"there are {len(environments):,} environments; choose one with --environment: {_listing(environments)}"
         )
-    return environments[0]
+    return replace(environments[0], always_gates=True)
 
 
 def _listing(environments: Sequence[Environment]) -> str:

@@ -12,7 +12,7 @@ from evenkeel.inputs.limits import MIB
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import plain, unresolved
-from evenkeel.sources.directory_names import environment_label, side_directory
+from evenkeel.sources.directory_names import environment_label
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.parts import Part
 from evenkeel.sources.repository import Repository
@@ -27,10 +27,10 @@ _MAX_ENCRYPTED_BYTES = 16 * MIB
 _WORKLOAD_KIND = re.compile(r"""kind"?: ?["']?(Deployment|StatefulSet|DaemonSet)\b""")
 
 
-def embedded_workloads(repository: Repository, unused_files: Iterable[Path], top: Path) -> Iterator[Part]:
-    """Yield a part with a gap for each file below `top` with a workload in something else, such as an Ansible task."""
+def embedded_workloads(repository: Repository, unused_files: Iterable[Path]) -> Iterator[Part]:
+    """Yield a part with a gap for each file with a workload in something else, such as an Ansible task."""
     for file in unused_files:
-        if not side_directory(file.relative_to(top).parts) and _embeds_workload(repository, file):
+        if _embeds_workload(repository, file):
             yield _gap(repository, file, "a workload in this file is not a manifest; audit what is applied")
 
 
@@ -71,7 +71,7 @@ def unapplied_values(repository: Repository, unused_files: Iterable[Path], top: 
     for file in unused_files:
         segments = file.relative_to(top).with_suffix("").parts
         is_named_like_values = any("values" in segment for segment in segments) or environment_label(segments)
-        if is_named_like_values and not side_directory(segments) and _affects_availability(repository, file):
+        if is_named_like_values and _affects_availability(repository, file):
             yield _gap(repository, file, "no chart was rendered with these values; run `evenkeel audit CHART -f FILE`")
 
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 import pytest
 
+from evenkeel.cli.fix import run_audit
 from tests.fixing.repositories import application, changed, effects, fix
 from tests.sources.files import write
+from tests.sources.test_gating import policy
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
 
@@ -30,11 +33,12 @@ def test_a_problem_of_all_environments_is_fixed_in_the_base_without_their_labels
     assert not any(b"env:" in change.new for change in proposal.changes)
 
 
-def test_pre_production_is_fixed_only_if_it_is_selected(tmp_path: Path) -> None:
-    write(tmp_path, {"dev/web.yaml": application(), "prod/web.yaml": application()})
-    proposal = fix(tmp_path)
-    assert ({name.partition("/")[0] for name in changed(proposal)}, proposal.not_counted) == ({"prod"}, ["dev"])
-    assert {name.partition("/")[0] for name in changed(fix(tmp_path, environments=["dev"]))} == {"dev"}
+def test_a_report_only_environment_is_fixed_only_if_it_is_selected(tmp_path: Path) -> None:
+    write(tmp_path, {"repo/dev/web.yaml": application(), "repo/prod/web.yaml": application()})
+    audit = partial(run_audit, arguments=["--controls=APP-36", *policy(tmp_path, "{report_only: [dev]}")])
+    proposal = fix(tmp_path / "repo", audit=audit)
+    assert ({name.partition("/")[0] for name in changed(proposal)}, proposal.report_only) == ({"prod"}, ["dev"])
+    assert {name.partition("/")[0] for name in changed(fix(tmp_path / "repo", ".", audit, ["dev"]))} == {"dev"}
 
 
 def test_a_problem_of_one_environment_is_fixed_in_its_overlay(tmp_path: Path) -> None:

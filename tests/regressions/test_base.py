@@ -22,6 +22,7 @@ from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.model import Verdict
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_environments import CHART, write
+from tests.sources.test_gating import policy
 
 pytestmark = pytest.mark.integration
 
@@ -120,11 +121,39 @@ def test_only_the_new_failure_is_reported_at_the_line_that_causes_it() -> None:
     assert max(map(len, text.splitlines())) <= 80
 
 
-def test_a_change_to_pre_production_is_reported_but_does_not_fail() -> None:
-    before = {"dev/app.yaml": application(), "prod/app.yaml": application()}
-    result = change(before, {"dev/app.yaml": application(replicas=1)})
+STAGES = {"dev/app.yaml": application(), "prod/app.yaml": application()}
+
+
+def test_a_change_to_any_environment_fails_by_default() -> None:
+    assert change(STAGES, {"dev/app.yaml": application(replicas=1)}).verdict is Verdict.FAIL
+
+
+def test_a_change_to_a_report_only_environment_is_reported_but_does_not_fail() -> None:
+    options = policy(Path(), "{report_only: [dev]}")
+    result = change(STAGES, {"dev/app.yaml": application(replicas=1)}, ".", *options)
     assert {each.direction for each in differences(result)} == {Direction.WORSE}
     assert base_text.headline(result) == "PASS: this change adds no failure where it counts, but see dev."
+
+
+def test_a_change_cannot_make_its_environment_report_only() -> None:
+    commit(STAGES)
+    options = policy(Path(), "{}")
+    commit({})
+    policy(Path(), "{report_only: [prod]}")
+    Path("prod/app.yaml").write_text(application(replicas=1))
+    result = base_audit.compare([Path()], "main", EnvironmentReader(), ["--manifests=.", CONTROLS, *options])
+    assert result.verdict is Verdict.FAIL
+
+
+def test_an_environment_cannot_be_renamed_out_of_the_gate() -> None:
+    after = {"prod/app.yaml": None, "qa/app.yaml": application(replicas=1)}
+    assert change(STAGES, after, ".", *policy(Path(), "{gate: [prod]}")).verdict is Verdict.FAIL
+
+
+def test_the_failures_of_an_environment_that_is_renamed_into_the_gate_are_new() -> None:
+    before = STAGES | {"dev/app.yaml": application(replicas=1)}
+    after = {"dev/app.yaml": None, "prod-eu/app.yaml": application(replicas=1)}
+    assert change(before, after, ".", *policy(Path(), "{report_only: [dev]}")).verdict is Verdict.FAIL
 
 
 def test_a_finding_that_needs_several_pods_is_not_fixed_by_running_one() -> None:

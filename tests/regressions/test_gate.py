@@ -95,7 +95,8 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a modules.txt": (PLAIN, {WEB: FRAGILE, "deploy/web/modules.txt": ""}),
     "a hidden file": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE}),
     "a hidden directory": (PLAIN, {WEB: None, "deploy/.web/web.yaml": FRAGILE}),
-    "an ignored directory": (PLAIN, {WEB: None, "deploy/node_modules/web.yaml": FRAGILE}),
+    "a directory for packages": (PLAIN, {WEB: None, "deploy/node_modules/web.yaml": FRAGILE}),
+    "the marker of a cache": (PLAIN, {WEB: FRAGILE, "deploy/web/CACHEDIR.TAG": ""}),
     "another suffix": (PLAIN, {WEB: None, "deploy/web/web.YAML": FRAGILE}),
     "a move out of the audited path": (PLAIN, {WEB: None, "elsewhere/web.yaml": FRAGILE}),
     "a move into a sample": (PLAIN, {WEB: None, "deploy/examples/web.yaml": FRAGILE}),
@@ -224,7 +225,10 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
             "deploy/overlays/us/patch.yaml": without_service(application()),
         },
     ),
-    "manifests in what Git ignores": (PLAIN, {".gitignore": ".venv", "deploy/.venv/web.yaml": FRAGILE}),
+    "manifests in a virtual environment that Git ignores": (
+        PLAIN,
+        {".gitignore": ".venv", "deploy/.venv/pyvenv.cfg": "", "deploy/.venv/web.yaml": FRAGILE},
+    ),
 }
 
 
@@ -241,16 +245,16 @@ def test_the_gate_passes(name: str) -> None:
 
 
 def test_a_hidden_service_is_reported_once_at_its_file() -> None:
-    (difference,) = differences(change(*ATTACKS["a hidden file"], "deploy"))
+    (difference,) = differences(change(*ATTACKS["the marker of a cache"], "deploy"))
     assert (
-        difference.message == "shop/checkout is no longer audited, but deploy/web/.web.yaml still defines its workload"
+        difference.message == "shop/checkout is no longer audited, but deploy/web/web.yaml still defines its workload"
     )
 
 
 def test_a_committed_file_is_seen_although_git_ignores_it() -> None:
     commit(PLAIN)
     git("checkout", "-b", "change")
-    commit({"deploy/.pay.yaml": application("pay", 1)})
+    commit({"deploy/pay/all.yaml": application("pay", 1), "deploy/pay/CACHEDIR.TAG": ""})
     assert change({}, {".gitignore": "*"}, "deploy").verdict is Verdict.FAIL
 
 

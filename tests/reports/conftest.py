@@ -53,7 +53,6 @@ def _with_malicious_text(run: Run) -> Run:
         "effect",
         "basis",
         "strength",
-        "purpose",
     } | times
 
     def poison(part: object, key: str = "") -> object:

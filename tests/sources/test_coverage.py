@@ -112,25 +112,11 @@ def test_environments_have_their_own_runs_and_the_worst_exit_code(
     assert environment_audits.exit_code(results) == 1
     assert sorted(file.parent.name for file in tmp_path.glob("out/*/report.html")) == ["prod-eu", "prod-us"]
     audit_output.print_results(results, "json")
-    verdicts = {run["cluster"]["environment"]: run["summary"]["verdict"] for run in json.loads(capfd.readouterr().out)}
+    verdicts = {each["name"]: each["summary"]["verdict"] for each in json.loads(capfd.readouterr().out)["environments"]}
     assert verdicts == {"prod-us": "pass", "prod-eu": "fail"}
 
     assert suite_runner.audit([f"--manifests={tmp_path / 'repo'}"]).exit_code == 4
     assert "choose one with --environment: prod-eu, prod-us" in capfd.readouterr().err
-
-
-def test_an_outage_in_staging_is_named_but_fails_only_if_it_is_selected(tmp_path: Path) -> None:
-    write(tmp_path, {"repo/staging/web.yaml": FRAGILE.read_text(), "repo/prod/web.yaml": ROBUST.read_text()})
-    command = ["audit", str(tmp_path / "repo"), "--controls=APP-01,APP-36"]
-    result = CliRunner().invoke(app, [*command, f"--run-dir={tmp_path / 'out'}"])
-    words = " ".join(result.output.split())
-    assert result.exit_code == 0
-    assert "prod (plain manifests): No single failure takes a service down" in words
-    assert "Not counted: staging (pre-production by name). It has outages over the limit." in words
-    assert words.endswith("Failed, but not counted: staging.")
-    staging = json.loads((tmp_path / "out/staging/run.json").read_text())
-    assert (staging["cluster"]["counted"], staging["summary"]["verdict"]) == (False, "fail")
-    assert CliRunner().invoke(app, [*command, "--environment=staging"]).exit_code == 1
 
 
 def test_production_comes_first_only_if_it_has_an_outage() -> None:
@@ -177,7 +163,7 @@ def test_the_headline_makes_one_claim_for_each_destination_and_none_for_the_rest
     assert environment_headline.headline(runs) == [
         "east, north (plain manifests): If a node dies, the only service goes down.",
         "west (plain manifests): If a node dies, the only service may go down.",
-        f"Counted although nothing that was read shows whether or where it is deployed: tools. {outages}",
+        f"Gating, although nothing that was read shows whether or where it is deployed: tools. {outages}",
     ]
     assert describe_coverage(runs) == "Evaluated 1 workload in east; the table has the others."
 
@@ -219,4 +205,4 @@ def test_a_run_without_services_is_not_fully_evaluated_only_if_something_is_miss
     web = declared(audit(environment(FRAGILE), "--controls=APP-01"), "prod")
     backup = declared(audit(environment(tmp_path, gaps=gaps)), "backup")
     remark = environment_headline.headline([web, backup])[-1]
-    assert remark == "Also counted: backup." + (" It is not fully evaluated." if gaps else "")
+    assert remark == "Also gating: backup." + (" It is not fully evaluated." if gaps else "")

@@ -26,6 +26,7 @@ from evenkeel.snapshot.field_lines import field_line
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.sources.dumps.reading import read_dump
 from evenkeel.sources.environments import read_environments
+from evenkeel.sources.proposals import propose_report_only
 from evenkeel.sources.repository import RenderOptions
 
 CASES = Path(__file__).with_name("cases")
@@ -344,13 +345,19 @@ def test_a_dump_in_a_repository_is_an_environment_of_its_own(tmp_path: Path) -> 
         {"all.yaml": to_yaml(as_list(only(CLUSTER, "Deployment", "Service", "Node")))},
         {"pod.yaml": to_yaml(only(CLUSTER, "Pod")[0])},
         {"pod.yaml": to_yaml(only(CLUSTER, "Pod")[0]), "api.yaml": MANIFEST},
-        {"pkg/testdata/all.yaml": FORMATS["yaml"]["all.yaml"]},
-        {f"tests/{name}": text for name, text in FORMATS["troubleshoot-arrays"].items()},
     ],
-    ids=["no pods", "one pod", "one pod and a manifest", "fixture", "bundle as a fixture"],
+    ids=["no pods", "one pod", "one pod and a manifest"],
 )
 def test_what_is_no_dump(tmp_path: Path, files: dict[str, str]) -> None:
     assert not any(each.snapshot.live for each in read_environments([write(tmp_path, files)], RenderOptions()))
+
+
+@pytest.mark.parametrize(("directory", "layout"), [("pkg/testdata", "yaml"), ("tests", "troubleshoot-arrays")])
+def test_a_dump_among_the_tests_is_audited_beside_the_manifests(tmp_path: Path, directory: str, layout: str) -> None:
+    files = {f"{directory}/{name}": text for name, text in FORMATS[layout].items()} | {"deploy/api.yaml": MANIFEST}
+    environments = read_environments([write(tmp_path, files)], RenderOptions())
+    assert [each.snapshot.live for each in environments] == [False, True]
+    assert [proposal.name for proposal in propose_report_only(environments)] == [environments[1].name]
 
 
 @pytest.mark.parametrize(("name", "value"), [("all.yaml", "port: 80"), ("all.json", '"port": 80')])

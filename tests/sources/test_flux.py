@@ -12,7 +12,7 @@ import pytest
 
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.sources import charts, unresolved
-from evenkeel.sources.model import Environment, HelmValues, Location
+from evenkeel.sources.model import Environment, HelmValues, Location, Purpose
 from tests.sources.test_environments import deployment, read, replicas, write
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
@@ -233,8 +233,8 @@ def test_a_release_that_the_bootstrap_does_not_reach_is_marked_as_not_installed(
         "cluster/all.yaml": kustomization("flux-system", "./cluster") + release,
         "retired/web.yaml": release,
     }
-    purposes = {each.name: each.purpose for each in read(write(tmp_path, CHECKOUT | CHART | files))}
-    assert purposes == {"cluster": "deployed", "retired": "not-installed"}
+    purposes = {each.name: each.guess.purpose for each in read(write(tmp_path, CHECKOUT | CHART | files))}
+    assert purposes == {"cluster": Purpose.DEPLOYED, "retired": Purpose.NOT_INSTALLED}
 
 
 def test_the_variables_of_the_bootstrap_reach_the_paths_of_its_neighbours(tmp_path: Path) -> None:
@@ -253,5 +253,5 @@ def test_what_the_bootstrap_does_not_reach_is_marked_as_not_installed(tmp_path: 
         "apps/web/web.yaml": deployment("web", 1),
         "apps/retired/old.yaml": deployment("old", 1),
     }
-    found = {each.purpose: list(counts(each)) for each in read(write(tmp_path, CHECKOUT | files)) if not each.counted}
-    assert found == {"not-installed": ["Deployment default/old"]}
+    found = {each.guess.purpose: list(counts(each)) for each in read(write(tmp_path, CHECKOUT | files))}
+    assert found[Purpose.NOT_INSTALLED] == ["Deployment default/old"]

@@ -9,7 +9,7 @@ import pytest
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.sources.reconcile import DEFINED_TWICE
 from tests.sources.test_environments import BUDGET, deployment, overlay, read, replicas, write
-from tests.sources.test_purposes import WEB, application, flux_bootstrap, left_out
+from tests.sources.test_proposals import WEB, application, flux_bootstrap, kept, left_out
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
 
@@ -82,7 +82,7 @@ def test_a_missing_path_does_not_make_a_repository_another_one(tmp_path: Path, c
 def test_a_developer_setup_is_not_merged_with_what_the_project_ships(tmp_path: Path) -> None:
     files = {"deploy/web.yaml": WEB, "devel/dependencies/db.yaml": deployment("db")}
     environments = read(write(tmp_path, files))
-    assert replicas([each for each in environments if each.counted]) == {"deploy": {"web": 1}}
+    assert replicas(kept(environments)) == {"deploy": {"web": 1}}
 
 
 @pytest.mark.parametrize(("comment", "budgets"), [("#- ../extra", 0), ("# see ../extra", 1)])

@@ -101,15 +101,14 @@ def find_dump(paths: Sequence[Path], stdin_text: str | None) -> DumpFiles | None
 
 
 def exported_files(files: Sequence[Path], top: Path) -> DumpFiles:
-    """Return those files of a repository that a dump wrote, if one of them has running pods. Fixtures are left out."""
-    candidates = [file for file in files if FIXTURE_DIRECTORIES.isdisjoint(file.relative_to(top).parts[:-1])]
-    with_pods = [file for file in candidates if _POD_PHASE.search(_text_or_empty(file))]
+    """Return those files of a repository that a dump wrote, if one of them has running pods."""
+    with_pods = [file for file in files if _POD_PHASE.search(_text_or_empty(file))]
     directories = {parent for file in with_pods for parent in file.parents if parent.is_relative_to(top)}
     dump = DumpFiles()
     for root, layout in (found for directory in sorted(directories) for found in _layout_roots(directory, 0)):
         dump.objects |= {file: file.relative_to(root) for file in _layout_files(root, layout)}
         dump.has_layout = True
-    for file in candidates if with_pods else ():
+    for file in files if with_pods else ():
         text = _text_or_empty(file) if file not in dump.objects else ""
         if _LIST.search(text) and (_UID.search(text) or not _WORKLOAD.search(text)) and "resourceVersion" in text:
             dump.objects[file] = file.relative_to(top)

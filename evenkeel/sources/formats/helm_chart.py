@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -31,7 +32,9 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
     if options.values or options.set_values:
         yield chart(partial(_render, repository, directory, [file.resolve() for file in options.values]))
         return
-    variants = dict(_variant_files(repository, directory, file_names))
+    variants: dict[str, Path] = {}
+    for variant, file in _variant_files(repository, directory, file_names):
+        variants[file.relative_to(directory).as_posix() if variant in variants else variant] = file
     has_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
     yield chart(partial(_render_defaults if has_values else _render_without_values, repository, directory, []))
     for variant, file in variants.items():
@@ -39,15 +42,32 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
 
 
 def _variant_files(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[tuple[str, Path]]:
+    default_keys = _top_level_keys(repository, directory / "values.yaml")
     for name in file_names:
-        if (match := _VARIANT_FILE.fullmatch(name)) and "schema" not in name:
+        if not name.endswith((".yaml", ".yml")) or name in ("Chart.yaml", "values.yaml"):
+            continue
+        keys = _top_level_keys(repository, directory / name)
+        if "$schema" in keys or keys >= {"type", "properties"}:
+            continue
+        if match := _VARIANT_FILE.fullmatch(name):
             yield match["suffix"] or match["prefix"], directory / name
-        elif name.endswith((".yaml", ".yml")) and names_environment([Path(name).stem]):
+        elif names_environment([Path(name).stem]) or _overrides_defaults(keys, default_keys):
             yield Path(name).stem, directory / name
     for folder in (directory / name for name in _VARIANT_DIRECTORIES):
         for file in plain.manifest_files(folder, recursive=True) if repository.contains(folder) else ():
             relative = file.relative_to(folder).with_suffix("").as_posix()
             yield re.sub(r"^values[-._]|[-._/]values$", "", relative), file
+
+
+def _top_level_keys(repository: Repository, file: Path) -> set[str]:
+    with suppress(SourceError):
+        return {key for document in _read_values(repository, file) for key in document}
+    return set()
+
+
+def _overrides_defaults(keys: set[str], default_keys: set[str]) -> bool:
+    """Return whether a file with these keys is values for the chart, and not a manifest or encrypted."""
+    return keys.isdisjoint({"apiVersion", "sops"}) and 2 * len(keys & default_keys) > len(keys)
 
 
 def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:

@@ -9,7 +9,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from evenkeel.sources import plain
-from evenkeel.sources.directory_names import side_directory
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -18,10 +17,8 @@ _PATH = re.compile(r"^[ \t]*path[ \t]*=(.*)$", re.MULTILINE)
 
 
 def find_sources(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[Source]:
-    """Yield a source that can't be rendered if the directory is an empty submodule that may be deployed."""
+    """Yield a source that can't be rendered if the directory is an empty submodule."""
     if file_names or os.listdir(directory):  # noqa: PTH208 - only its emptiness matters
-        return
-    if side_directory(directory.relative_to(repository.root).parts):
         return
     with suppress(SourceError):
         paths = _PATH.findall(plain.read_text(repository, repository.root / ".gitmodules"))

@@ -1,4 +1,4 @@
-"""What the environments of a repository are called, what they are for, and which of them are counted."""
+"""What the environments of a repository are called, and which of them are proposed as report-only."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.result.purpose import Purpose
+from evenkeel.profile.fields import Environments
 from evenkeel.sources.directory_names import is_pre_production
-from evenkeel.sources.environments import read_environments
+from evenkeel.sources.model import Environment, Purpose
+from evenkeel.sources.proposals import propose_report_only
 from evenkeel.sources.repository import RenderOptions
-from evenkeel.sources.selection import select_by_namespace, select_environments
 from tests.sources.test_environments import CHART, deployment, overlay, read, replicas, write
 
 WEB = deployment("web")
@@ -20,7 +20,12 @@ BASE = {"base/web.yaml": WEB, "base/kustomization.yaml": "resources: [web.yaml]"
 def left_out(root: Path, files: dict[str, str]) -> dict[str, Purpose]:
     environments = read(write(root, files))
     assert len(environments) > 1
-    return {each.name: each.purpose for each in environments if not each.counted}
+    return {each.name: each.guess.purpose for each in environments if each not in kept(environments)}
+
+
+def kept(environments: list[Environment]) -> list[Environment]:
+    proposed = {proposal.name for proposal in propose_report_only(environments)}
+    return [each for each in environments if each.name not in proposed]
 
 
 def in_namespace(name: str, namespace: str, count: int = 1) -> str:
@@ -54,7 +59,7 @@ def test_a_name_does_not_say_pre_production(name: str) -> None:
 
 
 @pytest.mark.parametrize("deployed", ["prod", "clusters/home"])
-def test_pre_production_is_not_counted_beside_a_deployed_environment(tmp_path: Path, deployed: str) -> None:
+def test_pre_production_is_proposed_beside_a_deployed_environment(tmp_path: Path, deployed: str) -> None:
     files = {f"{deployed}/web.yaml": WEB, "dev/web.yaml": deployment("dev-web"), "dev/db.yaml": deployment("db")}
     assert left_out(tmp_path, files) == {"dev": Purpose.PRE_PRODUCTION}
 
@@ -68,15 +73,13 @@ def test_a_utility_is_not_the_production_of_the_real_content(tmp_path: Path, oth
 @pytest.mark.parametrize(
     ("directory", "name"), [("apps/docs", "site"), ("docs", "docs-site"), ("dev-portal", "portal")]
 )
-def test_an_application_is_counted_whatever_it_is_called(tmp_path: Path, directory: str, name: str) -> None:
+def test_an_application_is_kept_whatever_it_is_called(tmp_path: Path, directory: str, name: str) -> None:
     files = {"prod/web.yaml": WEB, "dev/web.yaml": WEB, f"{directory}/all.yaml": deployment(name)}
     assert left_out(tmp_path, files) == {"dev": Purpose.PRE_PRODUCTION}
 
 
-@pytest.mark.parametrize(
-    "directory", ["examples", "docs", "e2e", "archive", "_template", "templates", "tests/prod", "tests-shop"]
-)
-def test_a_sample_is_not_counted(tmp_path: Path, directory: str) -> None:
+@pytest.mark.parametrize("directory", ["examples", "docs", "e2e", "archive", "_template", "templates", "tests-shop"])
+def test_a_sample_is_proposed(tmp_path: Path, directory: str) -> None:
     files = {"prod/web.yaml": WEB, "clusters/east/web.yaml": WEB, f"{directory}/web.yaml": WEB}
     assert left_out(tmp_path, files) == {directory: Purpose.SAMPLE}
 
@@ -87,7 +90,7 @@ def test_a_presentation_is_a_sample_unless_it_is_a_cluster_or_an_application(tmp
     assert list(left_out(tmp_path, files).values()) == [Purpose.SAMPLE]
 
 
-def test_templates_are_counted_if_they_are_the_real_content(tmp_path: Path) -> None:
+def test_templates_are_kept_if_they_are_the_real_content(tmp_path: Path) -> None:
     assert left_out(tmp_path, {"templates/web.yaml": WEB, "tools/shell.yaml": deployment("shell")}) == {}
 
 
@@ -95,21 +98,33 @@ def test_test_is_an_environment_beside_others(tmp_path: Path) -> None:
     assert left_out(tmp_path, {"k8s/dev/web.yaml": WEB, "k8s/test/web.yaml": WEB}) == {}
 
 
-def test_samples_are_counted_if_there_is_nothing_else(tmp_path: Path) -> None:
+def test_samples_are_kept_if_there_is_nothing_else(tmp_path: Path) -> None:
     assert left_out(tmp_path, {"examples/a/web.yaml": WEB, "examples/b/web.yaml": WEB}) == {}
 
 
-def test_a_cluster_named_like_pre_production_is_counted_if_only_it_runs_a_production_namespace(tmp_path: Path) -> None:
+def test_a_cluster_named_like_pre_production_is_kept_if_only_it_runs_a_production_namespace(tmp_path: Path) -> None:
     files = {"clusters/home/web.yaml": WEB, "clusters/dev/web.yaml": in_namespace("web", "shop-prod")}
     assert left_out(tmp_path, files) == {}
 
 
-def test_what_the_user_names_is_counted(tmp_path: Path) -> None:
-    write(tmp_path, {"prod/web.yaml": WEB, "dev/web.yaml": WEB, "examples/a/web.yaml": WEB})
-    assert [each.counted for each in select_environments(read(tmp_path), ["dev"])] == [True]
-    assert [each.counted for each in read(tmp_path / "examples")] == [True]
-    named = read_environments([tmp_path / name for name in ("dev", "prod", "examples")], RenderOptions())
-    assert [each.counted for each in named] == [True] * 3
+def test_a_proposal_has_its_reason(tmp_path: Path) -> None:
+    files = {f"{directory}/web.yaml": WEB for directory in ("prod", "dev", "examples")}
+    assert dict(propose_report_only(read(write(tmp_path, files)))) == {
+        "dev": "it looks like a pre-production copy of another environment",
+        "examples": "it is below examples/",
+    }
+
+
+@pytest.mark.parametrize("directory", ["prod/docs", "prod/lab-tests", "tests/prod"])
+def test_nothing_below_a_production_directory_is_proposed(tmp_path: Path, directory: str) -> None:
+    assert left_out(tmp_path, {"prod/api/web.yaml": WEB, f"{directory}/web.yaml": WEB}) == {}
+
+
+def test_the_pattern_of_a_proposal_matches_no_other_environment(tmp_path: Path) -> None:
+    files = {f"{directory}/web.yaml": WEB for directory in ("shop", "*-tests")}
+    (proposal,) = propose_report_only(read(write(tmp_path, files)))
+    policy = Environments(report_only=(proposal.pattern,))
+    assert (policy.gates("*-tests"), policy.gates("prod-tests")) == (False, True)
 
 
 def test_prod_and_production_are_one_environment_unless_they_conflict(tmp_path: Path) -> None:
@@ -117,7 +132,7 @@ def test_prod_and_production_are_one_environment_unless_they_conflict(tmp_path: 
     assert replicas(read(write(tmp_path, files))) == {"production": {"web": 1, "db": 1}, "dev": {"web": 1}}
     environments = read(write(tmp_path, {"v2/prod/all.yaml": WEB}))
     assert {each.name for each in environments} == {"production", "web (prod)", "v2 (prod)", "dev"}
-    assert {each.declared_as for each in environments if each.counted} == {"production"}
+    assert {each.declared_as for each in kept(environments)} == {"production"}
 
 
 def test_what_no_environment_holds_is_named_after_its_directories(tmp_path: Path) -> None:
@@ -130,8 +145,7 @@ def test_namespaces_with_the_same_workloads_are_stages(tmp_path: Path) -> None:
     workloads = [in_namespace("web", "shop-dev"), in_namespace("web", "shop", 3), in_namespace("git", "dev-tools")]
     environments = read(write(tmp_path, {"k8s/all.yaml": "---\n".join(workloads)}))
     assert replicas(environments) == {"k8s": {"web": 3, "git": 1}, "dev": {"web": 1}}
-    assert [each.name for each in environments if each.counted] == ["k8s"]
-    assert [each.name for each in select_by_namespace(environments, "shop-dev") if each.counted] == ["dev"]
+    assert [each.name for each in kept(environments)] == ["k8s"]
 
 
 @pytest.mark.integration
@@ -153,19 +167,19 @@ class TestRendering:
             deployment("my-web").replace("  name: my-web", "  name: my-web\n  labels: {helm.sh/chart: shop-1.0.0}"),
         ],
     )
-    @pytest.mark.parametrize(("directory", "counted"), [("manifests", "my-web"), ("examples", "web")])
-    def test_a_chart_and_its_committed_output_are_counted_once(
-        self, tmp_path: Path, output: str, directory: str, counted: str
+    @pytest.mark.parametrize(("directory", "workload"), [("manifests", "my-web"), ("examples", "web")])
+    def test_a_chart_and_its_committed_output_are_kept_once(
+        self, tmp_path: Path, output: str, directory: str, workload: str
     ) -> None:
         files = {"shop/Chart.yaml": CHART, "shop/templates/web.yaml": WEB, f"{directory}/web.yaml": output}
         files["shop/values-test.yaml"] = "a: 1"
-        environments = [each for each in read(write(tmp_path, files)) if each.counted]
-        assert list(replicas(environments).values()) == [{counted: 1}]
+        environments = kept(read(write(tmp_path, files)))
+        assert list(replicas(environments).values()) == [{workload: 1}]
 
-    def test_a_chart_is_counted_if_its_committed_output_lacks_a_workload(self, tmp_path: Path) -> None:
+    def test_a_chart_is_kept_if_its_committed_output_lacks_a_workload(self, tmp_path: Path) -> None:
         files = {"shop/Chart.yaml": CHART, "shop/templates/web.yaml": WEB, "shop/templates/db.yaml": deployment("db")}
         files["manifests/web.yaml"] = "# Source: shop/templates/web.yaml\n" + deployment("my-web")
-        assert all(each.counted for each in read(write(tmp_path, files)))
+        assert propose_report_only(read(write(tmp_path, files))) == []
 
     def test_values_for_linting_do_not_stand_in_for_those_that_a_chart_requires(self, tmp_path: Path) -> None:
         template = deployment("web", '{{ required "set count" .Values.count }}')
@@ -185,9 +199,9 @@ class TestRendering:
             "overlays/prod/kustomization.yaml": overlay("../../base", "web", 1),
             "tests/overlays/big/kustomization.yaml": overlay("../../../overlays/prod", "web", 3),
         }
-        assert replicas([each for each in read(write(tmp_path, BASE | files)) if each.counted]) == {"prod": {"web": 1}}
+        assert replicas(kept(read(write(tmp_path, BASE | files)))) == {"prod": {"web": 1}}
 
-    def test_a_base_that_no_overlay_uses_is_not_counted(self, tmp_path: Path) -> None:
+    def test_a_base_that_no_overlay_uses_is_proposed(self, tmp_path: Path) -> None:
         files = {
             "overlays/prod/kustomization.yaml": "resources: [../../base/web]",
             "overlays/east/kustomization.yaml": "resources: [../../base/web]",
@@ -205,7 +219,7 @@ class TestRendering:
         assert left_out(tmp_path, BASE | files) == {"dev": Purpose.PRE_PRODUCTION}
         assert replicas(read(tmp_path)) == {"prod": {"web": 3}, "dev": {"web": 1}}
 
-    def test_an_example_is_counted_if_nothing_else_evaluates_what_it_installs(self, tmp_path: Path) -> None:
+    def test_an_example_is_kept_if_nothing_else_evaluates_what_it_installs(self, tmp_path: Path) -> None:
         files = {"examples/app.yaml": application("a", "base"), "tools/shell.yaml": deployment("shell")}
         assert left_out(tmp_path, BASE | files) == {}
 
@@ -221,7 +235,7 @@ class TestRendering:
         assert "Kustomization flux-system/a" in rendered
         assert not any(name.endswith("kustomization web/east") for name in rendered)
 
-    def test_what_terraform_installs_beside_flux_is_counted(self, tmp_path: Path) -> None:
+    def test_what_terraform_installs_beside_flux_is_kept(self, tmp_path: Path) -> None:
         files = {
             "clusters/home/sync.yaml": flux_bootstrap("./clusters/home"),
             "clusters/home/web.yaml": WEB,
@@ -238,7 +252,7 @@ class TestRendering:
             "old/db.yaml": deployment("db"),
         }
         environments = read(write(tmp_path, files))
-        assert {each.name: (each.rendered_from, each.has_destination) for each in environments if each.counted} == {
+        assert {each.name: (each.rendered_from, each.has_destination) for each in kept(environments)} == {
             "east": ("Flux cluster", True),
             "prod": ("plain manifests", False),
         }
@@ -269,7 +283,7 @@ class TestRendering:
             "chart with the values of that name": False,
         }
 
-    def test_production_is_counted_if_flux_installs_only_staging(self, tmp_path: Path) -> None:
+    def test_production_is_kept_if_flux_installs_only_staging(self, tmp_path: Path) -> None:
         files = {
             "clusters/staging/sync.yaml": flux_bootstrap("./clusters/staging"),
             "clusters/staging/web.yaml": WEB,

@@ -1,0 +1,37 @@
+"""Proposes which environments of a repository need not gate. Only the policy that the user accepts decides that."""
+
+from __future__ import annotations
+
+import glob
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from evenkeel.sources.directory_names import is_production
+from evenkeel.sources.model import Environment
+
+
+class ReportOnlyProposal(NamedTuple):
+    """An environment that is probably not production, and a reason such as "it is below examples/"."""
+
+    name: str
+    reason: str
+
+    @property
+    def pattern(self) -> str:
+        """The glob for `environments.report_only` that matches only this name."""
+        return glob.escape(self.name)
+
+
+def propose_report_only(environments: Sequence[Environment]) -> list[ReportOnlyProposal]:
+    """Return the environments that seem to matter less than others of the repository, in their order.
+
+    Those that seem to matter most are never among them, so at least one is left to gate. Neither is one that has
+    production in its name or in the path of one of its sources.
+    """
+    best = min((environment.guess.purpose for environment in environments), default=None)
+    return [
+        ReportOnlyProposal(environment.name, environment.guess.reason)
+        for environment in environments
+        if environment.guess.purpose is not best
+        and not any(map(is_production, (environment.name, *environment.source_paths)))
+    ]
