@@ -1,4 +1,4 @@
-"""One run of an experiment: the state that its steps share."""
+"""One run of an experiment: the live resources and the progress that its steps share."""
 
 from __future__ import annotations
 
@@ -58,7 +58,8 @@ class Clock:
 class ExperimentRun(msgspec.Struct):
     """The state that the steps of one experiment share. The run's Lease allows one experiment per cluster at a time.
 
-    Times are seconds on the monotonic clock, and `NEVER` (infinity) for events that have not happened.
+    Times are seconds on the monotonic clock, and `NEVER` (infinity) for events that have not happened. No verdict is
+    taken from this object: `conclusion.collection.collect` freezes what it has measured into an `ExperimentRecord`.
     """
 
     experiment: Experiment

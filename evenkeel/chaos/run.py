@@ -7,7 +7,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from evenkeel.chaos import progress
-from evenkeel.chaos.conclusion import verdict
+from evenkeel.chaos.checks.audits import Audits
+from evenkeel.chaos.conclusion.collection import collect
+from evenkeel.chaos.conclusion.record import ExperimentRecord
+from evenkeel.chaos.conclusion.summary import Conclusion
+from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
@@ -33,23 +37,33 @@ from evenkeel.snapshot.snapshot import Unreadable
 logger = logging.getLogger("evenkeel.experiments")
 
 
-def run(experiment: Experiment, settings: Settings, fault: Fault, *, may_repeat: bool = True) -> Result:
+def run(
+    experiment: Experiment, settings: Settings, fault: Fault, *, may_repeat: bool = True, audits: Audits | None = None
+) -> Result:
     """Inject a fault, measure the outages, and undo it. Errors are in the result's verdict and reason.
 
     When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
     experiment that has no verdict because other work starved the machine is run once more, if `may_repeat`.
+    `audits` run before and after it.
     """
-    first, repeatable = _attempt(experiment, settings, fault)
-    if not (may_repeat and repeatable and first.starvation and first.verdict == UNKNOWN):
-        return first
-    progress.report(f"{first.starvation}; trying once more")
-    second, _ = _attempt(experiment, settings, fault)
+    if audits is not None:
+        audits.before()
+    conclusion, repeatable = _attempt(experiment, settings, fault)
+    if may_repeat and repeatable and conclusion.record.starvation and conclusion.result().verdict == UNKNOWN:
+        progress.report(f"{conclusion.record.starvation}; trying once more")
+        conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
+    if audits is not None and conclusion.record.injected:
+        conclusion = conclusion.with_audit(audits.after())
+    return conclusion.result()
+
+
+def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
+    """Return the attempt that counts, with the other's reason as a note."""
+    starved, repeated = first.result(), second.result()
     # The first fault may have moved pods apart. A pass would then be that of another, better cluster.
-    if second.injected is None or (second.verdict == PASS and second.blast_radius != first.blast_radius):
-        first.checks.append(Check(name="retry", verdict=UNKNOWN, message=second.reason, affects_verdict=False))
-        return first
-    second.checks.append(Check(name="first-attempt", verdict=UNKNOWN, message=first.reason, affects_verdict=False))
-    return second
+    if repeated.injected is None or (repeated.verdict == PASS and repeated.blast_radius != starved.blast_radius):
+        return first.with_note(Check(name="retry", verdict=UNKNOWN, message=repeated.reason, affects_verdict=False))
+    return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=starved.reason, affects_verdict=False))
 
 
 @contextmanager
@@ -87,8 +101,8 @@ def injected(
         raise ClusterError("; ".join(experiment_run.problems))
 
 
-def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Result, bool]:
-    """Run the experiment once. Return its result, and whether it is safe to run it again."""
+def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool]:
+    """Run the experiment once. Return what it has shown, and whether it is safe to run it again."""
     progress.report(f"{experiment.name}: preflight and baseline")
     try:
         experiment_run = preparation.open_run(experiment, settings, fault)
@@ -100,9 +114,8 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             target=experiment.target,
             variant=experiment.target,
             verdict=UNKNOWN,
-            reason=f"not started: preflight failed: {error}",
         )
-        return not_started, False
+        return Conclusion(not_started, ExperimentRecord(refusals=(f"not started: preflight failed: {error}",))), False
     with graceful_shutdown(), _cleaned_up_if_aborted(experiment_run):
         try:
             preparation.check(experiment_run)  # permission, health, nobody else at work
@@ -140,9 +153,18 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
                 logger.exception("ending the experiment")
                 experiment_run.problems.append(f"{type(error).__name__}: {error}")
         progress.report("evaluating")
-        result = verdict.conclude(experiment_run)
+        conclusion = _annotated(collect(experiment_run), experiment_run)
     built_in = fault.id in catalogue.all_faults()  # the actions of a user's own file may not be repeatable
-    return result, built_in and experiment_run.recovered and not experiment_run.problems and not result.stop_reason
+    record = conclusion.record
+    return conclusion, built_in and experiment_run.recovered and not record.problems and record.stop is None
+
+
+def _annotated(conclusion: Conclusion, experiment_run: ExperimentRun) -> Conclusion:
+    """Annotate the fault in Grafana if that is configured, and note whether it worked."""
+    config = experiment_run.profile.grafana.with_url(experiment_run.settings.grafana_url)
+    if config.url and (check := grafana.annotate(config, conclusion.result(), experiment_run.context.cluster)):
+        return conclusion.with_note(check)
+    return conclusion
 
 
 @contextmanager

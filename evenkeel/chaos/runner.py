@@ -15,12 +15,11 @@ from evenkeel.chaos.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import consent, injection, preparation
-from evenkeel.chaos.result import FAIL, PASS, Result
+from evenkeel.chaos.result import Result
 from evenkeel.chaos.run import run as run_one
 from evenkeel.chaos.settings import Settings
 from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.result.probe_summary import with_probes
 from evenkeel.safety import lease, run_namespace
 from evenkeel.safety.journal import JournalError
 
@@ -82,17 +81,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
         raise UsageError(DISRUPTION_NOT_ALLOWED)
-    if audits is None:
-        return run_one(chosen, settings, fault)
-    audits.before()
-    result = run_one(chosen, settings, fault)
-    if result.injected is not None:
-        check = audits.after()
-        result.checks.append(check)
-        if check.verdict == FAIL and result.verdict == PASS:
-            result.reason = with_probes(f"{check.name}: {check.message}", result)
-            result.verdict = FAIL
-    return result
+    return run_one(chosen, settings, fault, audits=audits)
 
 
 def audits_for(settings: Settings) -> Audits:

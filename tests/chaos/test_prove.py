@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
@@ -13,13 +14,14 @@ from evenkeel.chaos.runner import UsageError
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
-from evenkeel.cli.prove_runner import exit_status
-from evenkeel.planning.model import PlannedFault
+from evenkeel.cli.prove_runner import execute, exit_status
+from evenkeel.planning.model import Plan, PlannedFault
 from evenkeel.proving import experiments
 from evenkeel.proving.findings import Findings
 from evenkeel.proving.scope import Scope
-from evenkeel.result.matrix import Cell, Effect, Scenario
-from evenkeel.result.model import Experiment, Verdict
+from evenkeel.report import runs
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
+from evenkeel.result.model import Experiment, State, Verdict
 from evenkeel.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
 from tests.chaos.fake_api import FakeApi
 from tests.planning.applications import application, cell, service
@@ -148,3 +150,19 @@ def test_summary_does_not_say_that_a_request_never_failed_when_locust_ended_earl
     measured = experiment(target(0, name="GET /", kind="traffic"))
     ended_early = experiment(target(0, name="GET /", kind="traffic", verdict=Verdict.UNKNOWN))
     assert prove_text.traffic_section([measured, ended_early])[2:] == ["  GET /: unknown in fault 2"]
+
+
+def test_a_run_is_recorded_and_compared_with_the_one_before(tmp_path: Path) -> None:
+    plan_run = Mock(findings=findings_of(experiment(target(3))), scope=Scope(service="shop/cart"), observations=None)
+    plan_run.estimates.snapshot.cluster = {"name": "prod", "provider": "kubeconfig"}
+    plan_run.estimates.matrix = Matrix(rows=[SHOP.services["shop/cart"].row])
+    plan_run.settings = Settings(profile="kubeadm", run_directory=str(tmp_path))
+    plan_run.plan = Plan([], [])
+    plan_run.blast_radii.return_value = []
+    plan_run.untested.return_value = []
+    codes = [execute(plan_run), execute(plan_run)]
+    recorded = runs.read_run(tmp_path / runs.RUN_FILE)
+    assert (recorded.state, recorded.summary.exit_code) == (State.FINISHED, codes[1])
+    assert (recorded.cluster.name, recorded.profile.name, len(recorded.experiments)) == ("prod", "kubeadm", 1)
+    assert recorded.diff_from_earlier is not None
+    assert (tmp_path / "report.html").is_file()

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 
 import psutil
@@ -16,7 +17,7 @@ import pytest
 
 from evenkeel.chaos.traffic.locustfile import SCRIPT
 from evenkeel.timing.waiting import attempts
-from tests.chaos.fake_api import FakeApi
+from tests.chaos.fake_api import RUN_LEASE, FakeApi
 from tests.chaos.run_process import INTERRUPTIBLE, ROOT, RUN_OBJECT_PATHS
 from tests.chaos.traffic.shop import Shop, write_locustfile
 
@@ -104,6 +105,23 @@ def test_the_documented_example_is_skipped_without_permission(start: Start, api:
     assert "1 skipped" in output
     assert "permit that with --allow-disruption" in output
     assert api.changed == []
+
+
+def test_a_run_is_refused_before_it_writes_a_file_while_another_disrupts_the_cluster(
+    start: Start, api: FakeApi, project: Path
+) -> None:
+    now = datetime.now(UTC).isoformat()
+    spec = {"holderIdentity": "somebody else", "leaseDurationSeconds": 600, "acquireTime": now, "renewTime": now}
+    api.objects[f"{RUN_LEASE}/evenkeel-run"] = {"metadata": {"name": "evenkeel-run"}, "spec": spec}
+    process = start(DRAIN, "--allow-disruption", "--run-dir=out")
+    assert "another run is in progress in this cluster: somebody else" in process.communicate(timeout=120)[0]
+    assert (process.returncode, api.changed, (project / "out").exists()) == (4, [], False)
+
+
+def test_an_unsupported_data_store_is_refused(start: Start, api: FakeApi) -> None:
+    process = start(DRAIN, "--allow-disruption", "--data=oracle://db")
+    assert "is not the URL of a supported data store" in process.communicate(timeout=120)[0]
+    assert (process.returncode, api.changed) == (4, [])
 
 
 def test_xdist_is_refused(start: Start, api: FakeApi) -> None:

@@ -1,0 +1,36 @@
+"""The frozen record of a finished experiment: everything that its verdict depends on, as plain data."""
+
+from __future__ import annotations
+
+import msgspec
+
+from evenkeel.chaos.result import Check, Target
+from evenkeel.result.dependency_outcomes import DependencyOutcome
+
+
+class Stop(msgspec.Struct, frozen=True, kw_only=True):
+    """The stop condition that ended an experiment."""
+
+    message: str
+    met: bool  # False: it could not be evaluated
+    since_injection_s: float | None  # None: it triggered before the injection
+
+
+class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
+    """What happened in one attempt at an experiment. The defaults describe one in which nothing happened."""
+
+    not_applicable: str = ""  # why this cluster cannot have the fault
+    refusals: tuple[str, ...] = ()  # why it was not started
+    problems: tuple[str, ...] = ()  # reasons why it can't pass, in order of occurrence
+    injected: bool = False  # the injection began
+    proven: bool = False  # the evidence showed the fault
+    healthy: bool = False  # the cluster was seen healthy again
+    interrupted: bool = False  # by a signal, so nobody waited for the recovery
+    lost_access: bool = False  # the credentials failed for a while after the injection
+    hit_unprobed: bool = False  # the fault hit the applications under test, and one of them was not probed
+    starvation: str = ""  # how other work starved the nodes' machine; `targets` and `checks` already allow for it
+    stop: Stop | None = None
+    targets: tuple[Target, ...] = ()
+    checks: tuple[Check, ...] = ()
+    dependencies: tuple[DependencyOutcome, ...] = ()
+    audit: Check | None = None  # the comparison of the audits before and after the fault, if they ran
