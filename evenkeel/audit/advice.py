@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
-from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
+from evenkeel.result.matrix import MATRIX_CONTROL, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.snapshot.views.workloads import Workload
-from evenkeel.software.replication import STATE_ANNOTATION
 
 ADVICE = "advice"
 ANY_OBJECT = ""
-NOT_IN_MANIFESTS = "; audit the cluster to see"
-"""Ends the reason of a cell that was simulated, but whose cause may be removed by something outside the manifests."""
 HIGH, MEDIUM, _ = SEVERITIES
 POSSIBLE_CAUSES = frozenset({"APP-01", "APP-03", "APP-09", "APP-12", "APP-13", "APP-17", "APP-18", "APP-19", "APP-20"})
 """The `advice` controls whose finding on a workload can be the primary cause of an outage.
@@ -32,7 +30,7 @@ class FindingClassifier:
         workload.
         """
         rows = matrix.rows if matrix is not None else []
-        self.has_matrix = bool(rows) or (matrix is not None and matrix.reason == NO_WORKLOAD)
+        self.has_matrix = bool(rows) or (matrix is not None and matrix.has_no_workload)
         self.severity_by_cause: dict[tuple[str, str], str] = {}  # severity, by control and object
         for cell in (cell for row in rows for cell in row.cells if cell.causes and cell.exceeds_limit):
             severity = HIGH if cell.effect in (Effect.OUT, Effect.STUCK) and not cell.possible else MEDIUM
@@ -78,6 +76,6 @@ class FindingClassifier:
 def _impact_is_unknown(row: Row, confined: bool) -> bool:
     """Return whether the service is already down, or a scenario could not be estimated for its own pods."""
     cells = [cell for cell in row.cells if not confined or cell.scenario in (Scenario.POD, Scenario.NODE)]
-    cells = [cell for cell in cells if STATE_ANNOTATION not in cell.reason]  # simulated, with a doubt about the data
-    cells = [cell for cell in cells if not cell.reason.endswith(NOT_IN_MANIFESTS)]
+    simulated = (ReasonCode.UNKNOWN_REPLICATION, ReasonCode.NOT_IN_MANIFESTS)
+    cells = [cell for cell in cells if cell.reason_code not in simulated]
     return bool(row.down_reason) or any(cell.effect is Effect.UNKNOWN and not cell.chain for cell in cells)

@@ -8,6 +8,7 @@ from typing import Any, NoReturn, Protocol
 
 from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.base import Object
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot import field_lines
 from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
 from evenkeel.snapshot.snapshot import Unreadable
@@ -70,7 +71,7 @@ class Expect:
 
     def __init__(self) -> None:
         self.findings: list[Finding] = []
-        self.unknown_reasons: list[str] = []
+        self.unknown_reasons: list[Reason] = []
         self.notes: list[str] = []
         self._checked: dict[str, set[str]] = defaultdict(set)  # the checked objects, by kind
         self._last_subject: Subject | str | None = None  # most controls expect several things of one object in a row
@@ -143,10 +144,10 @@ class Expect:
             return self(subject, True)
         return self(subject, False, f"has {count} {unit}, wanted {minimum}", path=path, value=value)
 
-    def uncertain(self, subject: Subject | str, reason: str) -> None:
+    def uncertain(self, subject: Subject | str, reason: str, code: ReasonCode = ReasonCode.NONE) -> None:
         """Record that this object cannot be checked. Unless the control fails, its verdict becomes `unknown`."""
         self._count(subject)
-        self.unknown_reasons.append(f"{_reference(subject)}: {redact.text(reason)}")
+        self.unknown_reasons.append(Reason(code, f"{_reference(subject)}: {redact.text(reason)}"))
 
     def note(self, text: str) -> None:
         """Add a remark for the report, such as what was accepted or not checked."""
@@ -165,13 +166,13 @@ class Expect:
         else:
             self.uncertain(subject, otherwise)
 
-    def unknown(self, reason: str) -> NoReturn:
+    def unknown(self, reason: str, code: ReasonCode = ReasonCode.NONE) -> NoReturn:
         """End the control with the verdict `unknown`.
 
         Raises:
             VerdictUnknown: Always.
         """
-        raise VerdictUnknown(reason)
+        raise VerdictUnknown(reason, code)
 
     def not_applicable(self, reason: str) -> NoReturn:
         """End the control with the verdict `not-applicable`.

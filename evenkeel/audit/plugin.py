@@ -26,6 +26,7 @@ from evenkeel.clusters.cluster import Cluster
 from evenkeel.inputs import limits
 from evenkeel.profile import Profile
 from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View
 from evenkeel.wording import printable
 
@@ -227,7 +228,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     if control.live and not session.input.live:
         outcome = verdict.compute_outcome(control, None, NoCluster("needs a live cluster"))
     elif control.cluster_wide and session.input.namespace:
-        outcome = verdict.compute_outcome(control, None, Unreadable(NEEDS_CLUSTER))
+        outcome = verdict.compute_outcome(control, None, Unreadable(NEEDS_CLUSTER, ReasonCode.NEEDS_CLUSTER))
     else:
         return
     _record(item, outcome)

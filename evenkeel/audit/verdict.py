@@ -17,6 +17,7 @@ from evenkeel.audit.waivers import NO_WAIVERS, Waivers
 from evenkeel.confidentiality import redact
 from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.ownership import owner
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable
 from evenkeel.wording import relative_path
 
@@ -35,6 +36,7 @@ class Outcome:
     duration_s: float = 0.0
     checked_counts: dict[str, int] = field(default_factory=dict)  # how many objects, by kind
     error: BaseException | None = None
+    reason_code: ReasonCode = ReasonCode.NONE
 
     @property
     def open_findings(self) -> list[Finding]:
@@ -54,6 +56,7 @@ class Outcome:
             "severity": self.severity,
             "verdict": self.verdict,
             "reason": self.reason,
+            "reason_code": self.reason_code.value,
             "findings": [_finding_as_dict(finding) for finding in self.findings],
             "checked": self.checked_counts,
             "duration_s": round(self.duration_s, 6),
@@ -96,7 +99,11 @@ def compute_outcome(
     findings = list(collected.findings)
     unknown_reasons = list(collected.unknown_reasons)
     if snapshot is not None and _has_gaps(snapshot):
-        unknown_reasons += [f"{each.object}: {each.message}, {UNLESS_IN_GAP}" for each in findings if each.absence]
+        unknown_reasons += [
+            Reason(ReasonCode.UNREADABLE, f"{each.object}: {each.message}, {UNLESS_IN_GAP}")
+            for each in findings
+            if each.absence
+        ]
         findings = [finding for finding in findings if not finding.absence]
     error_text = redact.text(str(error))  # the text may come from the cluster
     aborted = Outcome(control, "unknown", error_text, checked_counts=collected.checked_counts)
@@ -108,6 +115,7 @@ def compute_outcome(
                 aborted.verdict = "not-applicable"
                 return aborted
         case Unreadable() | LimitError():
+            aborted.reason_code = error.reason.code if isinstance(error, Unreadable) else ReasonCode.NONE
             return aborted  # earlier findings may depend on what could not be read
         case RecursionError():
             aborted.reason = "an object is nested too deeply to be checked"
@@ -115,7 +123,7 @@ def compute_outcome(
         case AssertionError():
             findings.append(Finding(control.title, "", None, error_text.partition("\n")[0] or "assertion failed"))
         case pytest.skip.Exception():
-            unknown_reasons.append(error_text)
+            unknown_reasons.append(Reason(ReasonCode.NONE, error_text))
         case _:
             aborted.reason = f"the control raised an error: {type(error).__name__}: {error_text}"
             aborted.error = error
@@ -131,7 +139,10 @@ def compute_outcome(
         outcome.verdict = "fail"
     elif unknown_reasons or unread:
         outcome.verdict = "unknown"
-        outcome.reason = "; ".join([*unknown_reasons, *(redact.text(str(item)) for item in unread)])
+        unknown_reasons += [Reason(ReasonCode.UNREADABLE, redact.text(str(item))) for item in unread]
+        outcome.reason = "; ".join(map(str, unknown_reasons))
+        codes = {reason.code for reason in unknown_reasons}
+        outcome.reason_code = codes.pop() if len(codes) == 1 else ReasonCode.NONE
     elif any(finding.waiver is None for finding in findings):
         outcome.verdict = "advice"
     elif findings:

@@ -14,6 +14,7 @@ from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
 from evenkeel.kube.objects.base import Object
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import MATRIX_CONTROL, Cause, Cell, Matrix, Row
 from evenkeel.result.model import Experiment, Verdict
 from evenkeel.snapshot.snapshot import Snapshot
@@ -156,7 +157,15 @@ def _root_causes(row: Row) -> Iterator[tuple[Cell | None, Cause]]:
     subject = row.workloads[0] if row.workloads else row.name
     if row.down_reason:
         controls = _DNS_DOWN_CONTROLS if row.shared else _SERVICE_DOWN_CONTROLS
-        yield None, Cause(object=subject, what=f"is down now: {row.down_reason}", controls=controls)
+        yield (
+            None,
+            Cause(code=CauseCode.DOWN_NOW, object=subject, what=f"is down now: {row.down_reason}", controls=controls),
+        )
     for cell in row.cells:
         if cell.exceeds_limit:
-            yield cell, cell.causes[0] if cell.causes else Cause(object=subject, what="exceeds its limit")
+            yield (
+                cell,
+                cell.causes[0]
+                if cell.causes
+                else Cause(code=CauseCode.OVER_LIMIT, object=subject, what="exceeds its limit"),
+            )

@@ -13,6 +13,7 @@ from evenkeel.chaos.procedure import preparation
 from evenkeel.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import Rest
 from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.safety import preflight
 from evenkeel.safety.preflight import Refusal
 from evenkeel.wording import join_truncated
@@ -29,6 +30,7 @@ class Ability(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     title: str = ""
     unavailable_reason: str = msgspec.field(default="", name="why_not")
+    reason_code: ReasonCode = ReasonCode.NONE
 
     @property
     def possible(self) -> bool:
@@ -95,6 +97,7 @@ def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Dia
                 name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
                 title=fault.title,
                 unavailable_reason=unavailable_reason,
+                reason_code=ReasonCode.NONE if fault.requirements.namespaced else ReasonCode.NEEDS_CLUSTER,
             )
         )
     return Diagnosis(
@@ -103,7 +106,10 @@ def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Dia
         profile=profile,
         node_access_method="",
         power_control_method="",
-        capabilities=[Ability(name=capability.value, unavailable_reason=NEEDS_CLUSTER) for capability in Capability],
+        capabilities=[
+            Ability(name=capability.value, unavailable_reason=NEEDS_CLUSTER, reason_code=ReasonCode.NEEDS_CLUSTER)
+            for capability in Capability
+        ],
         faults=faults,
         namespace=cluster.confined_to,
     )

@@ -14,6 +14,7 @@ import pytest
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
 from evenkeel.clusters.cluster import Cluster
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import one_line
 
 if TYPE_CHECKING:
@@ -158,6 +159,8 @@ def run(
             experiments.append(result)
         if result.verdict == NOT_APPLICABLE:
             raise NotApplicable(result.reason)
+        if result.reason_code is ReasonCode.NEEDS_CLUSTER:
+            raise VerdictUnknown(f"{name}: {result.reason}", result.reason_code)
         return result
 
     return run_experiment

@@ -186,7 +186,6 @@ def save(
     from evenkeel.audit.opening import InputError, InputOptions, connect
     from evenkeel.clusters.cluster import ClusterError
     from evenkeel.dependencies.graph import detect_graph
-    from evenkeel.result.model import NEEDS_CLUSTER
     from evenkeel.snapshot import evidence, saved
 
     with exit_on_error(InputError, ClusterError, OSError, ValueError):
@@ -198,7 +197,7 @@ def save(
     source = f"namespace {snapshot.namespace} of {name}" if snapshot.namespace else name
     typer.echo(f"{file}: {len(snapshot)} objects of {source}, {size / 1024:.0f} KiB")
     for model, reason in snapshot.unreadable.items():
-        if not reason.endswith(NEEDS_CLUSTER):
+        if model not in snapshot.beyond_namespace:
             print_stderr(f"not saved: {model.__name__}: {reason}")
 
 

@@ -17,7 +17,7 @@ from evenkeel.clusters.nodes.switches.command import CommandSwitch
 from evenkeel.clusters.nodes.switches.container import ContainerSwitch
 from evenkeel.profile import Power
 from evenkeel.report import table
-from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import printable
 
 
@@ -26,7 +26,7 @@ def diagnosis_text(diagnosis: Diagnosis) -> str:
     possible = [fault for fault in diagnosis.faults if fault.possible]
     header = f"{diagnosis.cluster}: {diagnosis.distribution or 'unknown distribution'}, profile {diagnosis.profile}"
     if diagnosis.namespace:
-        namespaced = [fault for fault in diagnosis.faults if fault.unavailable_reason != NEEDS_CLUSTER]
+        namespaced = [fault for fault in diagnosis.faults if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
         count = f"{len(possible)} faults can be tried in namespace {diagnosis.namespace}:"
         cluster_wide = len(diagnosis.faults) - len(namespaced)
         scope_note = f"Cluster-wide rights would add up to {cluster_wide} faults: nodes, DNS, control plane."

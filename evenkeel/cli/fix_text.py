@@ -11,7 +11,6 @@ from evenkeel.fixing.proposal import Proposal
 from evenkeel.fixing.writing import KilledWrite
 from evenkeel.inputs.limits import FIX_SEARCH_S
 from evenkeel.report.matrix import format_cell
-from evenkeel.result.matrix import NO_WORKLOAD
 from evenkeel.wording import join_truncated
 
 MAX_ENTRIES = 12
@@ -116,9 +115,13 @@ def _gaps(proposal: Proposal) -> Iterator[str]:
             subjects[gap.reason].append(Subject(name, gap.name))
         for problem in snapshot.problems:
             subjects[problem.message].append(Subject(name, problem.file.rpartition("/")[2]))
-        reason = audited.run.matrix.reason if audited.run.matrix is not None else ""
-        if reason and not snapshot.gaps and (reason != NO_WORKLOAD or len(proposal.after) == 1):
-            subjects[reason].append(Subject(name, "the failure matrix"))
+        matrix = audited.run.matrix
+        if (
+            matrix
+            and not snapshot.gaps
+            and (matrix.estimate_failed or (matrix.has_no_workload and len(proposal.after) == 1))
+        ):
+            subjects[matrix.reason].append(Subject(name, "the failure matrix"))
     for reason, members in subjects.items():
         yield f"{_names(proposal, members)}: {reason}"
 

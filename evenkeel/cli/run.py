@@ -19,7 +19,7 @@ from evenkeel.cli import options, suite_runner
 from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_stderr
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.provider import ProviderUnavailableError
-from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import one_line
 
 MAX_REASON_LENGTH = 300  # characters; the report has the full reason
@@ -111,7 +111,7 @@ class _Progress(suite_runner.SessionWatcher):
             if control["verdict"] == "not-applicable":
                 self.not_applicable += 1
                 continue
-            if control["verdict"] == "unknown" and control["reason"].endswith(NEEDS_CLUSTER):
+            if control["verdict"] == "unknown" and control.get("reason_code") == ReasonCode.NEEDS_CLUSTER:
                 continue  # the report counts them in one line
             reason = shorten(one_line(control.get("reason") or ""), MAX_REASON_LENGTH, placeholder=" …")
             line = f"  {_VERDICT_LABELS.get(control['verdict'], '?'):<6} {control['id']}  {control['title']}"

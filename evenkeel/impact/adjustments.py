@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from evenkeel.impact import unseen_remedies
 from evenkeel.kube.objects.policy import ScaledObject
 from evenkeel.result.matrix import Cell, Effect
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation.build.quota_excess import quota_excess
 from evenkeel.simulation.model import Backend
 from evenkeel.snapshot import rejected_objects
@@ -23,7 +24,9 @@ def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot) -> list[
     doubt = SCALED_FROM_ZERO if is_idle(backend) else _exceeded_quota(backend, snapshot)
     doubt = doubt or rejected_objects.doubt(snapshot, (*backend.services, *(each.object for each in backend.workloads)))
     return [
-        replace(cell, effect=Effect.UNKNOWN, reason=doubt) if doubt and cell.effect is Effect.OK else cell
+        replace(cell, effect=Effect.UNKNOWN, reason=doubt, reason_code=ReasonCode.NOT_MODELLED)
+        if doubt and cell.effect is Effect.OK
+        else cell
         for cell in cells
     ]
 

@@ -20,6 +20,7 @@ from evenkeel.impact.estimate import (
 )
 from evenkeel.impact.outages import worst_outage
 from evenkeel.result.matrix import Effect, Scenario
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.simulation.model import Backend, Cluster, Doubt, Owner, Traffic, Trigger
 from evenkeel.simulation.simulate import Disruption, simulate
 from evenkeel.simulation.timeline import ObstacleKind, Timeline
@@ -125,7 +126,7 @@ def _in_doubt(estimate: Estimate, doubt: Doubt, target: str) -> Estimate:
     """Return an unknown estimate, unless the service is down whatever the doubt."""
     if estimate.effect in (Effect.OUT, Effect.STUCK) and not (estimate.system and doubt.outlasts_election):
         return estimate
-    return Estimate(Effect.UNKNOWN, 0, 1.0, target, reason=doubt.reason)
+    return Estimate(Effect.UNKNOWN, 0, 1.0, target, reason=Reason(doubt.code, doubt.reason))
 
 
 def _with_shared_data(estimate: Estimate, owner: Owner, data: SharedData, target: str) -> Estimate:
@@ -140,7 +141,7 @@ def _unless_certain(estimate: Estimate, owner: Owner, target: str) -> Estimate:
     """Return an unknown estimate, unless the service is down with any update strategy of the owner."""
     if estimate.effect is Effect.OUT and owner.replicas == 1:
         return estimate
-    reason = f"{owner.reference} is not in the dump, only its pods"
+    reason = Reason(ReasonCode.UNREADABLE, f"{owner.reference} is not in the dump, only its pods")
     return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)
 
 
@@ -224,15 +225,19 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
     """Return the estimate, or an unknown one if it rests on something that was not modelled or not read."""
     for owner in owners:
         if owner.workload is not None and (doubt := owner.workload.replicas_doubt):
-            return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=doubt)
+            return Estimate(
+                Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=Reason(ReasonCode.NOT_MODELLED, doubt)
+            )
+        if owner.misplaced and estimate.effect is Effect.PART:  # the share would follow from an impossible placement
+            return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=_unmodelled(owner))
     if estimate.effect is Effect.PART:
         return estimate  # the remaining pods serve, whatever becomes of the others
     for owner in owners:
-        reason = ""
+        reason = None
         if owner in timeline.unknown_operators:
-            reason = timeline.unknown_operators[owner]
+            reason = Reason(ReasonCode.NOT_MODELLED, timeline.unknown_operators[owner])
         elif owner.unmodelled and (estimate is NO_IMPACT or _is_unschedulable(owner, timeline)):
-            reason = f"{owner.reference}: {owner.unmodelled}"
+            reason = _unmodelled(owner)
         elif estimate is NO_IMPACT and owner in timeline.awaited:
             reason = cluster.unknown_admission
         elif estimate.effect is Effect.STUCK and _is_unschedulable(owner, timeline):
@@ -242,3 +247,7 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
         if reason:
             return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)
     return estimate
+
+
+def _unmodelled(owner: Owner) -> Reason:
+    return Reason(ReasonCode.NOT_MODELLED, f"{owner.reference}: {owner.unmodelled}")

@@ -13,6 +13,7 @@ from evenkeel.impact.columns import SCENARIOS
 from evenkeel.impact.estimate import NO_IMPACT, Estimate, worst_estimate
 from evenkeel.profile import Profile
 from evenkeel.result.matrix import LEADER_FAULTS, Cell, Effect, Scenario, TargetImpact
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.software.catalogue import ELECTIONS
 
@@ -35,9 +36,11 @@ class CellBuilder:
         self._ok_cell = cache(self._new_ok_cell)
         self._undecodable = cache(self._find_undecodable)
 
-    def unknown(self, scenario: Scenario, objective: str, reason: str) -> Cell:
+    def unknown(self, scenario: Scenario, objective: str, reason: Reason) -> Cell:
         """Return a cell that could not be estimated. `objective` selects the recovery objectives in the profile."""
-        return replace(self._ok_cell(scenario, objective), effect=Effect.UNKNOWN, reason=reason)
+        return replace(
+            self._ok_cell(scenario, objective), effect=Effect.UNKNOWN, reason=reason.text, reason_code=reason.code
+        )
 
     def worst_of(
         self,
@@ -56,7 +59,7 @@ class CellBuilder:
         worst = worst_estimate(estimates, ok_cell.allowed_s) if estimates else NO_IMPACT
         if worst.effect is Effect.OK:
             problem = self._undecodable(scenario, namespace) if self._snapshot.problems else ""
-            return self.unknown(scenario, objective, problem) if problem else ok_cell
+            return self.unknown(scenario, objective, Reason(ReasonCode.UNREADABLE, problem)) if problem else ok_cell
         own = worst_estimate(estimate for estimate in estimates if not estimate.chain) if worst.chain else NO_IMPACT
         impact = _target_impact(worst)
         is_accepted = self._only_default_elections(estimates, ok_cell, objective)
@@ -69,7 +72,8 @@ class CellBuilder:
             worst_case_target=worst.target,
             allowed_s=None if is_accepted else self._limit_s(worst, ok_cell, objective),
             causes=[*worst.causes, *(cause for cause in own.causes if cause not in worst.causes)],
-            reason=worst.reason,
+            reason=worst.reason.text if worst.reason else "",
+            reason_code=worst.reason.code if worst.reason else ReasonCode.NONE,
             chain=list(worst.chain),
             blocked=worst.blocked,
             by_target={name: _target_impact(each) for name, each in by_target.items()} if by_target else None,

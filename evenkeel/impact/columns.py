@@ -11,6 +11,7 @@ from evenkeel.impact.assessment import Impact, assess, combine_alternatives
 from evenkeel.impact.estimate import Estimate, worst_estimate
 from evenkeel.impact.propagation import ServiceGraph
 from evenkeel.result.matrix import Effect, Scenario
+from evenkeel.result.reasons import Reason
 from evenkeel.simulation import scenarios
 from evenkeel.simulation.model import Cluster
 from evenkeel.simulation.simulate import Disruption, ScenarioModel
@@ -32,7 +33,7 @@ class Column:
 
     candidates: dict[str, list[Estimate]] = field(default_factory=lambda: defaultdict(list))
     by_target: dict[str, dict[str, Estimate]] | None = None
-    unknown: str = ""
+    unknown: Reason | None = None
 
 
 class Columns:
@@ -56,7 +57,7 @@ class Columns:
         except NotApplicable:
             return None
         except Unreadable as error:
-            return Column(unknown=str(error))
+            return Column(unknown=error.reason)
         if model.evicts and cluster.unknown_budgets:
             return Column(unknown=cluster.unknown_budgets)
         if cluster.from_manifests:
@@ -69,6 +70,12 @@ class Columns:
                 for key, estimates in self._column([impact]).candidates.items() if disruption.target else ():
                     column.by_target[key][disruption.target] = worst_estimate(estimates)
         return column
+
+    def of_disruption(self, disruption: Disruption, scenario: Scenario) -> Column:
+        """Return the column of one disruption of a cluster. Where it blocks a drain, that hides no outage."""
+        [impacts] = self._assess(self._clusters[0], [disruption], scenario)
+        unblocked = {key: each._replace(overall=each.outage) for key, each in impacts.items() if each.overall.blocked}
+        return self._column([impacts | unblocked])
 
     def _over_placements(self, disruptions: Sequence[Sequence[Disruption]], scenario: Scenario) -> dict[str, Impact]:
         """Return the worst impact on manifests. It is only `possible` if another placement avoids it."""

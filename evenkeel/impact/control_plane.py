@@ -9,6 +9,7 @@ from evenkeel.impact.causes.common import cluster_cause
 from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, needs_intervention, worst_estimate
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.profile import Profile
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause, Effect, Scenario
 from evenkeel.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
 from evenkeel.snapshot.views import balancers
@@ -78,7 +79,9 @@ def _estimate_external_etcd(scenario: Scenario, hosts: Sequence[str], member_cou
 
 def _single_api_server() -> Cause:
     remedy = "Run three control-plane nodes in three zones"
-    return cluster_cause(API_SERVER, "has no other instance that could take over", remedy, "SYS-01")
+    return cluster_cause(
+        CauseCode.SINGLE_API_SERVER, API_SERVER, "has no other instance that could take over", remedy, "SYS-01"
+    )
 
 
 def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, str]:
@@ -95,18 +98,27 @@ def _estimate_etcd_failure(domain: str, failed_count: int, member_count: int) ->
         return full_outage(
             ETCD_LEADER_ELECTION_S,
             domain,
-            cluster_cause("etcd", "elects another leader, and accepts no writes meanwhile"),
+            cluster_cause(
+                CauseCode.ETCD_LEADER_ELECTION, "etcd", "elects another leader, and accepts no writes meanwhile"
+            ),
         )
     if failed_count == 1:
         return needs_intervention(domain, _too_few_etcd_members(member_count))
     problem = f"has most of its members in {domain}"
     remedy = "Spread the control-plane nodes over three zones"
-    return needs_intervention(domain, cluster_cause("etcd", problem, remedy, "SYS-14"))
+    return needs_intervention(domain, cluster_cause(CauseCode.ETCD_IN_ONE_ZONE, "etcd", problem, remedy, "SYS-14"))
 
 
 def _too_few_etcd_members(member_count: int) -> Cause:
     problem = f"has {member_count} member(s) of etcd: without one of them there is no majority"
-    return cluster_cause("the control plane", problem, "Run three control-plane nodes", "SYS-01", "SYS-09")
+    return cluster_cause(
+        CauseCode.TOO_FEW_ETCD_MEMBERS,
+        "the control plane",
+        problem,
+        "Run three control-plane nodes",
+        "SYS-01",
+        "SYS-09",
+    )
 
 
 def _estimate_load_balancer_failure(snapshot: Snapshot, profile: Profile) -> Estimate:
@@ -119,10 +131,16 @@ def _estimate_load_balancer_failure(snapshot: Snapshot, profile: Profile) -> Est
         raise Unreadable("the load balancer in front of the API servers can't be seen")
     smallest_group = min(balancer_groups, key=len)
     if len(smallest_group) > 1:
-        failover = cluster_cause("another load balancer", "takes over the address after three missed advertisements")
+        failover = cluster_cause(
+            CauseCode.LOAD_BALANCER_FAILOVER,
+            "another load balancer",
+            "takes over the address after three missed advertisements",
+        )
         return full_outage(profile.balancer_failover_s, f"Load balancer {smallest_group[0]}", failover)
     remedy = "Run two load balancers for the API, with a virtual IP address"
-    single_balancer = cluster_cause("balancers", "in front of the API servers: there is only one", remedy, "SYS-32")
+    single_balancer = cluster_cause(
+        CauseCode.SINGLE_LOAD_BALANCER, "balancers", "in front of the API servers: there is only one", remedy, "SYS-32"
+    )
     return needs_intervention(f"Load balancer {', '.join(smallest_group)}".strip(), single_balancer)
 
 
@@ -146,7 +164,9 @@ def estimate_controllers(scenario: Scenario, snapshot: Snapshot, profile: Profil
         domains = {zones[node] for node in nodes if node in zones} if scenario is Scenario.ZONE else nodes
         if len(domains) < 2 and scenario not in (Scenario.POD, Scenario.DRAIN):  # after those it is back quickly
             problem = "has a single instance: while it is down, no failed pod is replaced"
-            single_instance = cluster_cause(component, problem, "Run three control-plane nodes", "SYS-01", "SYS-02")
+            single_instance = cluster_cause(
+                CauseCode.SINGLE_CONTROLLER, component, problem, "Run three control-plane nodes", "SYS-01", "SYS-02"
+            )
             return needs_intervention(f"Node {', '.join(nodes)}".strip(), single_instance)
     api = estimate_api(scenario, snapshot, profile)
     return api if api.effect is Effect.STUCK else NO_IMPACT  # controllers can do nothing without the API

@@ -12,7 +12,8 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import ScaledObject
 from evenkeel.profile import Profile
 from evenkeel.result.coverage import Coverage, CoverageGap
-from evenkeel.result.matrix import NO_WORKLOAD, Cell, Effect, Matrix, Row, Scenario
+from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation.build.custom_resources import with_operands
 from evenkeel.simulation.build.inferred_workloads import with_inferred_workloads
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
@@ -28,13 +29,12 @@ def measure_coverage(snapshot: Snapshot, profile: Profile, matrix: Matrix, probl
     services = [row for row in matrix.rows if not row.shared]
     workloads = _workload_references(snapshot, profile) | {name for row in services for name in row.workloads}
     unknown = {name for row in services if _is_unknown(row) for name in row.workloads}
-    estimate_failed = matrix.reason not in ("", NO_WORKLOAD)
     gaps = [replace(gap, file=relative_path(gap.file)) for gap in snapshot.gaps]
     listed = {(gap.file, gap.line) for gap in gaps if gap.invalid}
     gaps += [_problem_gap(problem) for problem in problems if (problem.file, problem.line) not in listed]
     return Coverage(
         workloads=len(workloads) or len(services),
-        unknown_workloads=len(workloads if estimate_failed else unknown),
+        unknown_workloads=len(workloads if matrix.estimate_failed else unknown),
         scaled_to_zero=_count_scaled_to_zero(snapshot, profile),
         chart_defaults=len(workloads & snapshot.chart_defaults),
         out_of_scope=_count_out_of_scope(snapshot, profile),
@@ -48,7 +48,15 @@ def with_gap_rows(matrix: Matrix, gaps: Sequence[CoverageGap]) -> Matrix:
     columns = [scenario for scenario in Scenario if scenario in scenarios]
     rows: dict[str, Row] = {}
     for gap in gaps:
-        cells = [Cell(scenario=scenario, effect=Effect.UNKNOWN, reason=gap.reason) for scenario in columns]
+        cells = [
+            Cell(
+                scenario=scenario,
+                effect=Effect.UNKNOWN,
+                reason=gap.reason,
+                reason_code=gap.reason_code or ReasonCode.UNREADABLE,
+            )
+            for scenario in columns
+        ]
         row = Row(name=gap.name, backend_summary="not evaluated", probed_as="", gap=True, cells=cells)
         rows.setdefault(gap.name, row)
     # A resource that installs something also looks like one that runs pods. Its gap says more.

@@ -137,8 +137,8 @@ def _update_cause(owner: Owner) -> Cause | None:
         return None
     if owner.workload is None or bounds is None or not bounds.problem or bounds.unavailable < bounds.replicas:
         return None
-    if bounds.replicas == 1 and (risk := singletons.second_replica_risk(owner.workload)):
-        return rollouts.update_stops_singleton(owner, bounds, risk)
+    if bounds.replicas == 1 and singletons.second_replica_risk(owner.workload):
+        return rollouts.update_stops_singleton(owner, bounds)
     return rollouts.update_stops_all_pods(owner, bounds.problem)
 
 

@@ -8,6 +8,7 @@ from math import inf
 from msgspec import Struct
 
 from evenkeel.result.matrix import Cause, Effect, Severity
+from evenkeel.result.reasons import Reason
 
 INDEFINITE_S = inf
 NEGLIGIBLE_OUTAGE_S = 1.0
@@ -28,7 +29,7 @@ class Estimate(Struct, frozen=True):
     causes: Sequence[Cause] = ()
     possible: bool = False
     blocked: bool = False
-    reason: str = ""
+    reason: Reason | None = None
     chain: Sequence[str] = ()
     system: str = ""  # the product with a leader, such as "postgresql", whose recovery objectives apply to the outage
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
 
 from evenkeel.dependencies.detections import Gap, gap_sentences
-from evenkeel.dependencies.graph import build_graph
 from evenkeel.impact import adjustments, control_plane, dns, open_connections
 from evenkeel.impact.cells import CellBuilder
 from evenkeel.impact.columns import Column, Columns
@@ -18,13 +17,14 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolume
 from evenkeel.kube.ownership import owner
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import NO_WORKLOAD, Cell, Matrix, Row, Scenario
+from evenkeel.result.matrix import Cell, Matrix, Row, Scenario
 from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation import cloud
 from evenkeel.simulation.build import roles
-from evenkeel.simulation.build.cluster import build_clusters
-from evenkeel.simulation.build.custom_resources import is_placeholder, stands_for_resource, with_operands
-from evenkeel.simulation.build.inferred_workloads import NO_SERVICES, with_inferred_workloads
+from evenkeel.simulation.build.custom_resources import is_placeholder, stands_for_resource
+from evenkeel.simulation.build.inferred_workloads import NO_SERVICES
+from evenkeel.simulation.build.model import Model, build_model
 from evenkeel.simulation.build.synthetic import desired_replicas
 from evenkeel.simulation.model import Backend, Cluster
 from evenkeel.simulation.registry import controller_for
@@ -36,6 +36,8 @@ from evenkeel.snapshot.views.control_plane import NAMESPACE
 from evenkeel.snapshot.views.workloads import Workload
 
 NO_READY_POD = "no pod is Ready"
+Estimator = Callable[[Scenario], Estimate]
+"""Estimates the impact of a scenario on a part of the control plane. It may raise `NotApplicable` or `Unreadable`."""
 
 
 def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -> Matrix:
@@ -45,28 +47,39 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
     """
     with gc_pause.paused():
         try:
-            snapshot = snapshot.derive(with_operands).derive(with_inferred_workloads)
-            clusters = snapshot.derive(build_clusters, profile)
+            model = build_model(snapshot, profile)
         except Unreadable as error:
-            return Matrix(reason=str(error))
-        cluster = clusters[0]
-        graph = snapshot.derive(build_graph, profile)
-        names = {backend.key: row_name(backend, preferred) for backend in cluster.backends}
-        service_graph = ServiceGraph(cluster.links, names)
-        simulations = Columns(clusters, service_graph)
+            return Matrix(reason=error.reason.text, reason_code=error.reason.code)
+        graph = service_graph(model, preferred)
+        simulations = Columns(model.clusters, graph)
         columns = {scenario: column for scenario in Scenario if (column := simulations.compute(scenario))}
-        builder = _RowBuilder(snapshot, profile, columns)
-        shared_rows = list(builder.shared_rows(cluster)) if snapshot.live else []
-        dns_out = dns.outage_scenarios(shared_rows)
-        backends = [backend for backend in cluster.backends if has_row(backend, profile)]
-        backends.sort(key=lambda backend: (not backend.services, _subject(backend).namespace, names[backend.key]))
-        rows = [
-            builder.service_row(backend, names[backend.key], service_graph, graph.entry_points, dns_out)
-            for backend in backends
-        ]
-    rows = blame_single_node([*rows, *shared_rows], snapshot, cluster)
-    assumed = [*assumptions(cluster, snapshot), *graph.gaps, *open_connections.assumptions(cluster)]
-    return Matrix(rows=rows, assumed_defaults=assumed, reason="" if rows else NO_WORKLOAD)
+        rows = RowBuilder(model, profile, graph, columns).rows(
+            [backend for backend in model.cluster.backends if has_row(backend, profile)],
+            api=partial(control_plane.estimate_api, snapshot=model.snapshot, profile=profile),
+            controllers=partial(control_plane.estimate_controllers, snapshot=model.snapshot, profile=profile),
+        )
+    assumed = [
+        *assumptions(model.cluster, model.snapshot),
+        *model.dependencies.gaps,
+        *open_connections.assumptions(model.cluster),
+    ]
+    if not rows:
+        return Matrix(assumed_defaults=assumed, reason="there is no workload", reason_code=ReasonCode.NO_WORKLOAD)
+    return Matrix(rows=rows, assumed_defaults=assumed)
+
+
+def service_graph(model: Model, preferred: str = "") -> ServiceGraph:
+    """Return the dependencies between the model's backends, which have the names of their rows."""
+    names = {backend.key: row_name(backend, preferred) for backend in model.cluster.backends}
+    return ServiceGraph(model.cluster.links, names)
+
+
+def find_dns(model: Model, profile: Profile) -> Backend | None:
+    """Return the backend of cluster DNS, or None if it is not visible."""
+    with suppress(Unreadable):
+        service = ClusterDNS(model.snapshot, profile).service
+        return next((b for b in model.cluster.backends if b.pods and any(s is service for s in b.services)), None)
+    return None
 
 
 def _subject(backend: Backend, preferred: str = "") -> Service | Workload:
@@ -113,37 +126,42 @@ def assumptions(cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
     yield from gap_sentences(Gap(assumption, name) for name, assumption in by_owner.items() if assumption)
 
 
-class _RowBuilder:
-    """Builds rows from the simulated columns."""
+class RowBuilder:
+    """Builds rows from simulated columns: those of all disruptions for the matrix, or that of one for a prediction."""
 
-    def __init__(self, snapshot: Snapshot, profile: Profile, columns: Mapping[Scenario, Column]) -> None:
-        self._snapshot = snapshot
+    def __init__(self, model: Model, profile: Profile, graph: ServiceGraph, columns: Mapping[Scenario, Column]) -> None:
+        self._model = model
+        self._snapshot = model.snapshot
         self._profile = profile
+        self._graph = graph
         self._columns = columns
-        self._cells = CellBuilder(snapshot, profile)
+        self._cells = CellBuilder(model.snapshot, profile)
 
-    def service_row(
-        self,
-        backend: Backend,
-        name: str,
-        graph: ServiceGraph,
-        entry_points: frozenset[str],
-        dns_out: frozenset[Scenario],
-    ) -> Row:
+    def rows(self, backends: Iterable[Backend], *, api: Estimator, controllers: Estimator) -> list[Row]:
+        """Return the rows of the backends, and for a cluster also those of the API, the controllers and DNS."""
+        shared_rows = list(self._shared_rows(api, controllers)) if self._snapshot.live else []
+        dns_out = dns.outage_scenarios(shared_rows)
+        ordered = sorted(
+            backends, key=lambda each: (not each.services, _subject(each).namespace, self._graph.name(each.key))
+        )
+        rows = [self._service_row(backend, dns_out) for backend in ordered]
+        return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
+
+    def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
         objective = backend.election.product.name if backend.election is not None else "app"
         is_idle = adjustments.is_idle(backend)
         cells = self._simulated_cells(backend, objective) if backend.serving or is_idle else []
         cells = adjustments.adjust(cells, backend, self._snapshot)
         return Row(
-            name=name,
+            name=self._graph.name(backend.key),
             backend_summary="scaled from zero" if is_idle else self._summary(backend),
             workloads=[workload.reference for workload in backend.workloads],
             shares_workload=_shares_workload(backend),
             owner=next(filter(None, map(owner, (*backend.services, *backend.workloads))), ""),
             probed_as="app" if backend.services else "",
             down_reason="" if backend.serving or is_idle else NO_READY_POD,
-            entry_point=any(service.reference in entry_points for service in backend.services),
-            depends_on=graph.dependencies(backend.key),
+            entry_point=any(service.reference in self._model.dependencies.entry_points for service in backend.services),
+            depends_on=self._graph.dependencies(backend.key),
             cells=dns.mark_dns_dependent(cells, (pod.info.spec for pod in backend.pods), dns_out),
         )
 
@@ -183,7 +201,7 @@ class _RowBuilder:
             )
         return cells
 
-    def shared_rows(self, cluster: Cluster) -> Iterator[Row]:
+    def _shared_rows(self, api: Estimator, controllers: Estimator) -> Iterator[Row]:
         """Yield the rows of the components that all services depend on: the API, the controllers and DNS."""
         if self._snapshot.namespace:
             for name in ("API", "DNS"):
@@ -191,17 +209,13 @@ class _RowBuilder:
                 yield Row(name=name, backend_summary="not read", shared=True, cells=cells)
             return
         for name, description, estimate, probed_as in (
-            ("API", "changes", control_plane.estimate_api, "api-write"),
-            ("Controllers", "replace lost pods", control_plane.estimate_controllers, ""),
+            ("API", "changes", api, "api-write"),
+            ("Controllers", "replace lost pods", controllers, ""),
         ):
-            of_scenario = partial(estimate, snapshot=self._snapshot, profile=self._profile)
-            if cells := self._estimated_cells(of_scenario, probed_as or "takeover"):
+            if cells := self._estimated_cells(estimate, probed_as or "takeover"):
                 yield Row(name=name, backend_summary=description, shared=True, probed_as=probed_as, cells=cells)
-        with suppress(Unreadable):
-            service = ClusterDNS(self._snapshot, self._profile).service
-            for backend in cluster.backends:
-                if backend.pods and any(candidate is service for candidate in backend.services):
-                    yield self._dns_row(backend)
+        if backend := find_dns(self._model, self._profile):
+            yield self._dns_row(backend)
 
     def _dns_row(self, backend: Backend) -> Row:
         return Row(
@@ -213,7 +227,7 @@ class _RowBuilder:
             cells=self._simulated_cells(backend, "dns") if backend.serving else [],
         )
 
-    def _estimated_cells(self, estimate: Callable[[Scenario], Estimate], objective: str) -> list[Cell]:
+    def _estimated_cells(self, estimate: Estimator, objective: str) -> list[Cell]:
         cells = []
         for scenario in Scenario:
             try:
@@ -221,7 +235,7 @@ class _RowBuilder:
             except NotApplicable:
                 continue
             except Unreadable as error:
-                cells.append(self._cells.unknown(scenario, objective, str(error)))
+                cells.append(self._cells.unknown(scenario, objective, error.reason))
         return cells
 
 
@@ -243,7 +257,7 @@ def _has_no_rollout(backend: Backend) -> bool:
 def _outside_namespace(scenario: Scenario) -> Estimate:
     if scenario in (Scenario.BALANCER, Scenario.SPOT):
         raise NotApplicable("this scenario is not known to apply to a service in the namespace")
-    raise Unreadable(NEEDS_CLUSTER)
+    raise Unreadable(NEEDS_CLUSTER, ReasonCode.NEEDS_CLUSTER)
 
 
 def _format_pod_count(count: int) -> str:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from evenkeel.impact.estimate import Estimate, worst_estimate
 from evenkeel.kube.objects.policy import ScaledObject
 from evenkeel.result.matrix import Dependency, Effect, Strength
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.simulation.model import Backend, Link
 from evenkeel.snapshot.views.workloads import Workload
 
@@ -55,7 +56,12 @@ class ServiceGraph:
                     _Caller(source.key, edge.strength is Strength.HARD, edge.external_only)
                 )
                 if reason := _why_down(target):
-                    self.down_now[target.key] = Estimate(Effect.UNKNOWN, reason=reason)
+                    code = ReasonCode.NOT_MODELLED if target.unknown else ReasonCode.DEPENDENCY_DOWN
+                    self.down_now[target.key] = Estimate(Effect.UNKNOWN, reason=Reason(code, reason))
+
+    def name(self, key: str) -> str:
+        """Return the name by which the backend is shown."""
+        return self._names[key]
 
     def dependencies(self, key: str) -> list[Dependency]:
         """Return what the backend needs."""
@@ -139,7 +145,8 @@ def _prepend(name: str, chain: tuple[str, ...]) -> tuple[str, ...]:
 
 def _inherit(outage: Estimate, certain: bool, chain: Sequence[str]) -> Estimate:
     if outage.effect is Effect.UNKNOWN:
-        return replace(outage, chain=chain, reason=f"it needs {chain[-1]}: {outage.reason}")
+        reason = outage.reason and Reason(outage.reason.code, f"it needs {chain[-1]}: {outage.reason}")
+        return replace(outage, chain=chain, reason=reason)
     # It is the dependency that is stuck. The caller recovers by itself when that is fixed.
     effect = Effect.OUT if outage.effect is Effect.STUCK else outage.effect
     return replace(outage, effect=effect, possible=not certain, chain=chain)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from evenkeel.impact.causes.common import cluster_cause
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import SINGLE_NODE_CONTROL, Cause, Cell, Row, Scenario
 from evenkeel.simulation.model import Cluster
 from evenkeel.snapshot.snapshot import Snapshot
@@ -29,7 +30,7 @@ def blame_single_node(rows: Sequence[Row], snapshot: Snapshot, cluster: Cluster)
         return list(rows)
     problem = "has only one node" if len(nodes) == 1 else "has only one node that accepts pods"
     remedy = "Add a second node: pods can't be spread or moved on one"
-    cause = cluster_cause("the cluster", problem, remedy, SINGLE_NODE_CONTROL)
+    cause = cluster_cause(CauseCode.SINGLE_NODE, "the cluster", problem, remedy, SINGLE_NODE_CONTROL)
     return [replace(row, cells=[_blame(cell, row, cause, len(nodes)) for cell in row.cells]) for row in rows]
 
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.advice import NOT_IN_MANIFESTS
-from evenkeel.impact.causes import evictions, redundancy, traffic
 from evenkeel.kube.objects.cluster import Namespace
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause, Cell, Effect
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation.model import Backend, Owner
 from evenkeel.snapshot.admission_policies import Addition, policy_that_may_add
 from evenkeel.snapshot.snapshot import Snapshot
@@ -20,27 +20,27 @@ def with_doubt(cell: Cell, backend: Backend, snapshot: Snapshot) -> Cell:
     doubt = _doubt(cause, owner, snapshot) if owner is not None else ""
     if not doubt:
         return cell
-    reason = f"{doubt}{NOT_IN_MANIFESTS}"
+    reason = f"{doubt}; audit the cluster to see"
     return Cell(
-        scenario=cell.scenario, effect=Effect.UNKNOWN, allowed_s=cell.allowed_s, fault=cell.fault, reason=reason
+        scenario=cell.scenario,
+        effect=Effect.UNKNOWN,
+        allowed_s=cell.allowed_s,
+        fault=cell.fault,
+        reason=reason,
+        reason_code=ReasonCode.NOT_IN_MANIFESTS,
     )
 
 
 def _doubt(cause: Cause, owner: Owner, snapshot: Snapshot) -> str:
-    if cause == traffic.no_readiness_gate(owner):
+    if cause.code is CauseCode.NO_READINESS_GATE:
         if snapshot.get_object(Namespace, "", owner.namespace) is not None:
             return ""
         return f"it needs a readiness gate, which a label of namespace {owner.namespace} may add"
     budget_policy = policy_that_may_add(snapshot, Addition.BUDGET, owner.kind, owner.namespace)
-    if budget_policy and cause == evictions.no_disruption_budget(owner):
+    if budget_policy and cause.code is CauseCode.NO_DISRUPTION_BUDGET:
         return f"{budget_policy} may generate a disruption budget"
     spread_policy = policy_that_may_add(snapshot, Addition.SPREAD, owner.kind, owner.namespace)
-    if spread_policy and cause in _causes_of_shared_nodes(owner):
+    # A drain without a budget stops all pods only if they are on the same node.
+    if spread_policy and cause.code in (CauseCode.NO_SPREAD_RULE, CauseCode.NO_DISRUPTION_BUDGET):
         return f"{spread_policy} may add a rule that spreads the pods"
     return ""
-
-
-def _causes_of_shared_nodes(owner: Owner) -> list[Cause]:
-    """A drain without a budget stops all pods only if they are on the same node."""
-    no_rules = [redundancy.no_spread_rule(owner, topology) for topology in redundancy.TOPOLOGY_KEYS]
-    return [*no_rules, evictions.no_disruption_budget(owner)]

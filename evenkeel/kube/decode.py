@@ -28,6 +28,7 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     patch: bool = False  # a Kustomize patch: valid, but not a complete object
     placeholder: bool = False  # the invalid field is a `${variable}`, which is replaced before the object is applied
     not_dumped: bool = False  # left out of a cluster dump
+    of_two_clusters: bool = False  # a dump has it twice, with different uids
 
     @property
     def reference(self) -> str:

@@ -52,7 +52,7 @@ def load(
         if result.verdict == NOT_APPLICABLE:
             raise NotApplicable(result.reason)
         if result.verdict == UNKNOWN:
-            raise VerdictUnknown(f"{name}: {result.reason}")
+            raise VerdictUnknown(f"{name}: {result.reason}", result.reason_code)
         for figure in result.metrics:
             subject = f"Load test {name}, {figure.name}"
             if figure.control != control:

@@ -35,6 +35,7 @@ from evenkeel.profile import Profile
 from evenkeel.result.loads import Load as Result
 from evenkeel.result.loads import LoadEvent, LoadMetric
 from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.safety import preflight, run_namespace
 from evenkeel.safety.guard import GuardError
 from evenkeel.safety.guarded import GuardedRest, guarded
@@ -108,6 +109,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     )
     if cluster.confined_to:
         result.reason = f"refused: this run is confined to {cluster.confined_to}, and a load test {NEEDS_CLUSTER}"
+        result.reason_code = ReasonCode.NEEDS_CLUSTER
         return result, False
     recording: Recording | None = None
     own_figures: list[LoadMetric] = []

@@ -10,9 +10,7 @@ from evenkeel.planning.model import Application, Call, Service
 from evenkeel.profile import Profile
 from evenkeel.result.dependencies import Edge
 from evenkeel.result.matrix import Row, Strength
-from evenkeel.simulation.build.cluster import build_clusters
-from evenkeel.simulation.build.custom_resources import with_operands
-from evenkeel.simulation.build.inferred_workloads import with_inferred_workloads
+from evenkeel.simulation.build.model import build_model
 from evenkeel.simulation.controllers.revisions import REVISION_LABELS
 from evenkeel.simulation.model import Backend
 from evenkeel.snapshot.snapshot import Snapshot
@@ -23,7 +21,7 @@ MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken
 
 def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row]) -> Application:
     """Return the application that consists of `rows` of the snapshot's matrix, without its calls."""
-    cluster = snapshot.derive(with_operands).derive(with_inferred_workloads).derive(build_clusters, profile)[0]
+    cluster = build_model(snapshot, profile).cluster
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
     return Application(

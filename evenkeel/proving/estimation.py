@@ -20,6 +20,7 @@ from evenkeel.proving.scope import Scope
 from evenkeel.result.dependencies import Edge, Observations
 from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery
 from evenkeel.result.matrix import Matrix
+from evenkeel.simulation.build.model import build_model
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.views.workloads import all_workloads
 
@@ -61,7 +62,7 @@ def estimate(
     calls = find_calls(
         application.services,
         written=build_graph(as_written, replace(profile, measured_dependencies=())).edges,
-        known=[*snapshot.derive(build_graph, profile).edges, *recorded.values()],
+        known=[*build_model(snapshot, profile).dependencies.edges, *recorded.values()],
         measured=[recorded[entry] for entry in current],
         unrecovered=[recorded[entry] for entry in current if entry.recovers is Recovery.NO],
     )

@@ -12,7 +12,6 @@ from evenkeel.regressions.changed_lines import ChangedLine
 from evenkeel.result.base_comparison import Difference, SourceLine
 from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.coverage import CoverageGap
-from evenkeel.result.matrix import NO_WORKLOAD
 from evenkeel.result.model import Run
 from evenkeel.sources.model import Environment
 from evenkeel.wording import relative_path
@@ -26,7 +25,7 @@ def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[Coverag
         *((gap.name, gap.reason, gap.file, gap.line) for gap in environment.snapshot.gaps),
         *((each.object, each.message, each.file, each.line) for each in environment.snapshot.problems),
     ]
-    if run.matrix and run.matrix.reason not in ("", NO_WORKLOAD) and not environment.snapshot.problems:
+    if run.matrix and run.matrix.estimate_failed and not environment.snapshot.problems:
         gaps.append(("the failure matrix", run.matrix.reason, "", 0))
     return [
         CoverageGap(name=name or relative_path(path), reason=reason, file=path, line=line)

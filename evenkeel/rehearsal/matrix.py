@@ -17,6 +17,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.rehearsal.exclusions import workload_reference
 from evenkeel.rehearsal.outcome import Disruption, Need, Outcome, Result
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, Severity, Strength, TargetImpact
 from evenkeel.snapshot.snapshot import Snapshot
 
@@ -198,6 +199,7 @@ def _cause(row: Row, disruption: Disruption, outcome: Outcome) -> Cause:
     effect = "lost some of its Ready pods" if outcome.effect is Effect.PART else "lost all of its Ready pods"
     what = f"in the rehearsal with {disruption.label}: {outcome.reason}" if outcome.reason else ""
     return Cause(
+        code=CauseCode.SEEN_IN_REHEARSAL,
         object=row.workloads[0] if row.workloads else f"Service {row.name}",
         what=what or f"{effect} in the rehearsal with {disruption.label}",
         owner=row.owner,

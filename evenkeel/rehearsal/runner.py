@@ -17,7 +17,7 @@ from evenkeel.rehearsal.outcome import Disruption, Need, Result
 from evenkeel.rehearsal.plan import Selection, make_plan
 from evenkeel.result.matrix import Matrix
 from evenkeel.simulation import cloud
-from evenkeel.simulation.build.cluster import build_clusters
+from evenkeel.simulation.build.model import build_model
 from evenkeel.snapshot.snapshot import Snapshot
 
 
@@ -85,7 +85,7 @@ class Rehearsal:
         return apply_results(self.estimate, self.snapshot, self.results, self.exclusions, self._provided_by_cloud())
 
     def _provided_by_cloud(self) -> set[Need]:
-        [cluster] = build_clusters(self.snapshot, self.profile)
+        cluster = build_model(self.snapshot, self.profile).cluster
         provided = set() if cluster.autoscaler is None else {Need.NEW_NODE}
         if any(map(cloud.is_cloud_instance, cluster.state.nodes.values())):
             provided.add(Need.NODE_DELETION)

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.report import wording
 from evenkeel.report.service_counts import application_services, count_services, evaluated_services
-from evenkeel.result.matrix import MATRIX_CONTROL, NO_WORKLOAD, Basis, Cell, Effect, Matrix, Row, Scenario
+from evenkeel.result.matrix import MATRIX_CONTROL, Basis, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.model import Run, Verdict
 from evenkeel.wording import join_truncated
 
@@ -150,7 +150,7 @@ def headline(matrix: Matrix) -> str:
     """Summarize the failure matrix in a few short sentences. Only what fails the audit is announced as an outage."""
     has_gaps = any(row.gap for row in matrix.rows)
     if all(row.gap for row in matrix.rows):
-        if matrix.reason not in ("", NO_WORKLOAD):
+        if matrix.estimate_failed:
             return f"The impact of failures is unknown: {matrix.reason}."
         return "The impact of failures is unknown." if has_gaps else ""
     violations = violation_count(matrix)

@@ -7,7 +7,7 @@ from textwrap import shorten
 
 from evenkeel.report import matrix, wording
 from evenkeel.result.matrix import Basis, Cell, Effect, Row
-from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import join_truncated
 
 MAX_NOTES = 4  # of each kind
@@ -57,7 +57,7 @@ def unknown_reasons(rows: Sequence[Row], prefix: str = "") -> list[str]:
     by_reason: dict[str, Cells] = {}
     for row in rows:
         for cell in row.cells:
-            if cell.effect is Effect.UNKNOWN and not row.gap and not cell.reason.endswith(NEEDS_CLUSTER):
+            if cell.effect is Effect.UNKNOWN and not row.gap and cell.reason_code is not ReasonCode.NEEDS_CLUSTER:
                 by_reason.setdefault(cell.reason, []).append((row, cell))
     lines = []
     for reason, cells in sorted(by_reason.items(), key=lambda item: len(item[1]), reverse=True):

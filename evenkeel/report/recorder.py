@@ -27,7 +27,6 @@ from evenkeel.report import failed_tests, origin, runs
 from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
 from evenkeel.report.writer import Header, RunWriter
 from evenkeel.result.model import (
-    NOT_REACHED,
     TESTS_LAYER,
     Control,
     Experiment,
@@ -35,6 +34,7 @@ from evenkeel.result.model import (
     State,
     Verdict,
 )
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import relative_path
 
 CONTROL_PROPERTY = "evenkeel.control"
@@ -143,7 +143,12 @@ class Recorder:
         self.collected = True
         for item in session.items:
             if declared := getattr(getattr(item, "function", None), "evenkeel_control", None):
-                planned = {**declared.as_dict(), "verdict": Verdict.UNKNOWN, "reason": NOT_REACHED}
+                planned = {
+                    **declared.as_dict(),
+                    "verdict": Verdict.UNKNOWN,
+                    "reason": "not evaluated: the run ended before this control",
+                    "reason_code": ReasonCode.NOT_REACHED,
+                }
                 self.controls[failed_tests.name_of(item)] = msgspec.convert(planned, Control)
         self._save()
         self.writer.mark_as_latest()
@@ -222,7 +227,7 @@ class Recorder:
         if not self.collected and session.exitstatus == pytest.ExitCode.USAGE_ERROR:
             self.writer.discard()
             return
-        has_unevaluated = any(control.reason == NOT_REACHED for control in self.controls.values())
+        has_unevaluated = any(control.reason_code is ReasonCode.NOT_REACHED for control in self.controls.values())
         aborted = self.interrupted or session.exitstatus in (
             pytest.ExitCode.INTERRUPTED,
             pytest.ExitCode.INTERNAL_ERROR,

@@ -17,8 +17,9 @@ from evenkeel.report import coverage, matrix, matrix_notes, matrix_table, wordin
 from evenkeel.report.fixes import rank_fixes
 from evenkeel.report.wording import one_line, verdict_label
 from evenkeel.result.matrix import Matrix, Row
-from evenkeel.result.model import NEEDS_CLUSTER, NOT_REACHED, Control, Experiment, Finding, Run, Verdict, VerdictCounts
+from evenkeel.result.model import Control, Experiment, Finding, Run, Verdict, VerdictCounts
 from evenkeel.result.probe_summary import describe_probes
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import without_ci_commands
 
 STYLES = {
@@ -98,7 +99,7 @@ def render(
 
 
 def _needs_cluster(result: Control | Experiment) -> bool:
-    return result.verdict is Verdict.UNKNOWN and result.reason.endswith(NEEDS_CLUSTER)
+    return result.verdict is Verdict.UNKNOWN and result.reason_code is ReasonCode.NEEDS_CLUSTER
 
 
 def _namespace_scope_note(run: Run) -> str:
@@ -202,7 +203,7 @@ def _print_controls(console: BufferedConsole, run: Run, *, advice: bool, max_fin
     if not_passed := [
         control
         for control in wording.failed_or_unknown(run)
-        if control.reason != NOT_REACHED and not _needs_cluster(control)
+        if control.reason_code is not ReasonCode.NOT_REACHED and not _needs_cluster(control)
     ]:
         console.print(
             "",

@@ -11,7 +11,6 @@ from typing import Any
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.loads import LoadMetric
 from evenkeel.result.model import (
-    NOT_REACHED,
     TESTS_LAYER,
     Control,
     Experiment,
@@ -25,6 +24,7 @@ from evenkeel.result.model import (
     parse_timestamp,
 )
 from evenkeel.result.probe_summary import bare_reason
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.wording import INLINE_CODE as INLINE_CODE
 from evenkeel.wording import join_truncated
 from evenkeel.wording import one_line as one_line
@@ -220,7 +220,7 @@ def headline(run: Run) -> str:
     unknown = counts({"control": controls.unknown, "fault": experiments.unknown})
     if run.state is not State.FINISHED:
         ended = "was interrupted" if run.state is State.INTERRUPTED else "has not ended, or was killed"
-        not_reached = sum(control.reason == NOT_REACHED for control in run.controls)
+        not_reached = sum(control.reason_code is ReasonCode.NOT_REACHED for control in run.controls)
         so_far = [f"{failed} failed so far"] if failed else []
         so_far += (
             [f"{count(not_reached, 'control')} {'was' if not_reached == 1 else 'were'} not evaluated"]

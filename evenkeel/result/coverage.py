@@ -6,6 +6,8 @@ from typing import Annotated
 
 from msgspec import Meta, Struct
 
+from evenkeel.result.reasons import ReasonCode, ReasonCodeField
+
 
 class CoverageGap(Struct, kw_only=True, frozen=True, omit_defaults=True):
     """A part of the input that may hold workloads, but was not evaluated. A run with a gap never passes."""
@@ -15,6 +17,7 @@ class CoverageGap(Struct, kw_only=True, frozen=True, omit_defaults=True):
         str,
         Meta(description="why, and what to do next; gaps with the same cause have the same text"),
     ]
+    reason_code: ReasonCodeField = ReasonCode.NONE
     file: Annotated[str, Meta(description="the file that declares it")] = ""
     line: Annotated[int, Meta(description="line in `file`, from 1; 0: unknown")] = 0
     invalid: Annotated[bool, Meta(description="true: the file is broken YAML, which gives exit code 4")] = False

@@ -7,6 +7,7 @@ from typing import Annotated
 from msgspec import Meta, Struct, field
 
 from evenkeel.result.base_types import Seconds, Timestamp, Verdict
+from evenkeel.result.reasons import ReasonCode, ReasonCodeField
 
 
 class LoadMetric(Struct, kw_only=True, frozen=True):
@@ -102,6 +103,7 @@ class Load(Struct, kw_only=True):
     driver: str = ""
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
+    reason_code: ReasonCodeField = ReasonCode.NONE
     started: Timestamp | None = None
     time_origin: Annotated[Timestamp | None, Meta(description="the time from which `t_s` is counted")] = field(
         default=None, name="zero"

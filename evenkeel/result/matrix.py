@@ -10,13 +10,13 @@ from msgspec import Meta, Struct, field
 from msgspec.structs import replace
 
 from evenkeel.result.base_types import EnvironmentName, ReportOnly, Seconds
+from evenkeel.result.cause_codes import CauseCode
+from evenkeel.result.reasons import ReasonCode, ReasonCodeField
 
 MATRIX_CONTROL = "APP-36"
 """The id of the control through which the failure matrix counts for the verdict of a run."""
 SINGLE_NODE_CONTROL = "SYS-19"
 """The id of the control that reports a cluster whose pods all run on one node."""
-NO_WORKLOAD = "there is no workload"
-"""The `reason` of a matrix that has no rows although everything could be read."""
 
 
 class ScenarioTraits(NamedTuple):
@@ -235,6 +235,7 @@ class Cause(Struct, kw_only=True, frozen=True):
 
     object: Annotated[str, Meta(description="kind, namespace and name", examples=["Deployment shop/cart"])]
     what: Annotated[str, Meta(examples=["runs one pod"])]
+    code: Annotated[CauseCode, Meta(description="the kind of the cause; unlike `what`, it is stable")] = CauseCode.NONE
     remedy: Annotated[str, Meta(description="what to change", examples=["set spec.replicas to 2"])] = ""
     controls: Annotated[list[str], Meta(description="ids of the controls that detect it", examples=[["APP-01"]])] = []
     shares_workload: Annotated[
@@ -272,6 +273,7 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     ] = None
     fault: Annotated[str, Meta(description="id of the fault that tests it", examples=["F-04"])] = ""
     reason: Annotated[str, Meta(description="why it is unknown")] = ""
+    reason_code: ReasonCodeField = ReasonCode.NONE
     causes: list[Cause] = []
     dns_out: Annotated[
         bool, Meta(description="true: `ok` only for requests that resolve no name, because cluster DNS may be down")
@@ -388,12 +390,23 @@ class Matrix(Struct, kw_only=True, frozen=True):
         list[str], Meta(description="settings that could not be read, for which Kubernetes defaults were assumed")
     ] = field(default_factory=list, name="assumed")
     reason: Annotated[str, Meta(description="why there are no rows")] = ""
+    reason_code: ReasonCodeField = ReasonCode.NONE
     evaluated: Annotated[
         bool, Meta(description=f"false: the run's verdict leaves the matrix out, because {MATRIX_CONTROL} did not run")
     ] = True
     what_if: Annotated[WhatIf | None, Meta(description="the what-if matrix, if a change was given")] = field(
         default=None, name="supposed"
     )
+
+    @property
+    def has_no_workload(self) -> bool:
+        """Whether there are no rows because nothing runs pods, although everything could be read."""
+        return self.reason_code is ReasonCode.NO_WORKLOAD
+
+    @property
+    def estimate_failed(self) -> bool:
+        """Whether there are no rows because the input could not be read or simulated."""
+        return bool(self.reason) and not self.has_no_workload
 
     @property
     def has_evaluated_service(self) -> bool:

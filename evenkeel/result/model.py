@@ -29,13 +29,12 @@ from evenkeel.result.loads import Load as Load
 from evenkeel.result.matrix import Matrix as Matrix
 from evenkeel.result.matrix import Scenario
 from evenkeel.result.plan import PlanResult
+from evenkeel.result.reasons import ReasonCode, ReasonCodeField
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
 NEEDS_CLUSTER = "needs access beyond one namespace"
-"""The suffix of the reason for an `unknown` verdict that is caused by confining the run to a namespace."""
-NOT_REACHED = "not evaluated: the run ended before this control"
-"""The reason of every control until it has been evaluated."""
+"""The words for `ReasonCode.NEEDS_CLUSTER`."""
 EXIT_NOTHING_EVALUATED = 5
 """The exit code of a run that evaluated no service, or to which no control applied."""
 TESTS_LAYER = "tests"
@@ -164,6 +163,7 @@ class Control(Struct, kw_only=True, frozen=True):
     severity: Annotated[str, Meta(examples=["critical", "high", "medium", "low"])] = ""
     verdict: Verdict
     reason: Annotated[str, Meta(description="the reason for the verdict; for `unknown`, what was missing")] = ""
+    reason_code: ReasonCodeField = ReasonCode.NONE
     findings: list[Finding] = []
     checked: Annotated[
         dict[str, int],
@@ -393,6 +393,7 @@ class Experiment(Struct, kw_only=True):
     ] = ""
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
+    reason_code: ReasonCodeField = ReasonCode.NONE
     simulated: Annotated[
         bool, Meta(description="true: the fault was injected into a substitute for the real component")
     ] = False

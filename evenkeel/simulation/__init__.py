@@ -1,4 +1,4 @@
 """A discrete-event simulation of how a whole cluster reacts to a disruption.
 
-`build.cluster.build_clusters` turns a snapshot into the model, and `simulate.simulate` returns a timeline.
+`build.model.build_model` turns a snapshot into the model, and `simulate.simulate` returns a timeline.
 """

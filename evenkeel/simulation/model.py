@@ -13,6 +13,7 @@ from evenkeel.kube.objects.extension import Webhook
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.result.dependencies import Edge
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.scheduling.pods import Pod, PodInfo, ResourceList
 from evenkeel.scheduling.state import ClusterState, NodeInfo
 from evenkeel.simulation.elections import LeaderElection
@@ -102,6 +103,7 @@ class Owner:
     pods: list[SimulatedPod] = field(default_factory=list)
     starts_after: tuple[Backend, ...] = ()  # what the init containers of its pods wait for
     inferred: bool = False  # a dump has only its pods, so its replicas and its update strategy are unknown
+    misplaced: bool = False  # its rules allow some of its pods on none of the nodes that are made up for manifests
 
     @property
     def reference(self) -> str:
@@ -120,6 +122,7 @@ class Doubt(NamedTuple):
     tolerated: int
     reason: str
     outlasts_election: bool = False  # a new leader may not end the outage
+    code: ReasonCode = ReasonCode.UNKNOWN_REPLICATION
 
 
 @dataclass(eq=False)
@@ -255,9 +258,9 @@ class Cluster:
     webhooks: Sequence[AdmissionWebhook] = ()
     control_plane: Mapping[str, Sequence[str]] = field(default_factory=dict)
     autoscaler: Autoscaler | None = None
-    unknown_admission: str = ""
-    unknown_budgets: str = ""
-    unknown_nodes: str = ""
+    unknown_admission: Reason | None = None
+    unknown_budgets: Reason | None = None
+    unknown_nodes: Reason | None = None
     next_revisions: dict[PodInfo, PodInfo] = field(default_factory=dict)  # a cache for rollouts
 
 

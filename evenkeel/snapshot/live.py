@@ -74,6 +74,7 @@ class Listing(msgspec.Struct):
 
     objects: list[Any] = []
     unreadable: str = ""
+    beyond_namespace: bool = False
     problems: list[Problem] = []
     taken: datetime | None = None
 
@@ -108,6 +109,7 @@ def read(
         source="live",
         taken=min(times, default=datetime.now(UTC)),
         unreadable={kind.model: listing.unreadable for kind, listing in listings.items() if listing.unreadable},
+        beyond_namespace=frozenset(kind.model for kind, listing in listings.items() if listing.beyond_namespace),
         problems=problems,
         cluster=facts,
         evidence_source=(lambda name, *arguments: _collect_evidence(client, name, *arguments)) if evidence else None,
@@ -191,7 +193,7 @@ def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter
             listing = Listing()
             continue
         if response.status == 403 and namespace and not kind.namespaced:
-            return Listing(unreadable=f"{raw.error_message(response)}; this {NEEDS_CLUSTER}")
+            return Listing(unreadable=f"{raw.error_message(response)}; this {NEEDS_CLUSTER}", beyond_namespace=True)
         if response.status != 200:
             return Listing(unreadable=raw.error_message(response))
         listing.taken = listing.taken or raw.server_time(response)

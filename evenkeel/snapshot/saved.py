@@ -53,6 +53,7 @@ class SnapshotFile(msgspec.Struct, kw_only=True):
     cluster: dict[str, Any] = {}
     objects: dict[str, list[msgspec.Raw]] = {}
     unreadable: dict[str, str] = {}
+    beyond_namespace: list[str] = []
     problems: list[Problem] = []
     evidence: dict[str, RecordedEvidence] = {}
     dependencies: DependencyGraph | None = None
@@ -89,6 +90,7 @@ def save(
         unreadable={
             key(kind): snapshot.unreadable[kind.model] for kind in ALL_KINDS if kind.model in snapshot.unreadable
         },
+        beyond_namespace=[key(kind) for kind in ALL_KINDS if kind.model in snapshot.beyond_namespace],
         problems=snapshot.problems,
         evidence=recorded,
         dependencies=dependencies or snapshot.recorded_dependencies,
@@ -146,6 +148,7 @@ def load(path: Path) -> Snapshot:
         source="saved",
         taken=saved.taken.astimezone(UTC),
         unreadable=unreadable,
+        beyond_namespace=frozenset(kind.model for kind in ALL_KINDS if key(kind) in saved.beyond_namespace),
         problems=problems,
         cluster=saved.cluster,
         evidence_source=replay_evidence(saved.evidence),

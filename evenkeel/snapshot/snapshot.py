@@ -16,6 +16,7 @@ from evenkeel.profile import Profile
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.dependencies import DependencyGraph, Observations
 from evenkeel.result.model import NEEDS_CLUSTER
+from evenkeel.result.reasons import Reason, ReasonCode
 
 T = TypeVar("T", bound=Object)
 S = TypeVar("S")
@@ -28,6 +29,10 @@ other object can reuse their ids.
 
 class Unreadable(Exception):
     """A control needs something that could not be read. Its verdict is `unknown`, with this message."""
+
+    def __init__(self, message: str, code: ReasonCode = ReasonCode.UNREADABLE) -> None:
+        super().__init__(message)
+        self.reason = Reason(code, message)
 
 
 class NotApplicable(Exception):
@@ -62,6 +67,7 @@ class Snapshot:
     fetches, by name, the evidence that API objects don't hold. `recorded_dependencies` is the dependency graph that a
     saved snapshot carries, because the addresses that showed it are redacted. `observations` are the dependencies that
     traffic showed. A changed copy must pass both on.
+    `beyond_namespace` has those `unreadable` kinds that rights in one namespace do not cover.
     `chart_defaults` and `pinned_by_chart` are references of workloads: those that a chart rendered without any values,
     and those whose chart allows only one replica.
     """
@@ -73,6 +79,7 @@ class Snapshot:
         source: str,
         taken: datetime | None = None,
         unreadable: Mapping[type[Object], str] | None = None,
+        beyond_namespace: frozenset[type[Object]] = frozenset(),
         problems: Sequence[Problem] = (),
         gaps: Sequence[CoverageGap] = (),
         other_objects: Sequence[Object] = (),
@@ -88,6 +95,7 @@ class Snapshot:
         self.taken = taken or datetime.now(UTC)
         self.objects = objects
         self.unreadable = dict(unreadable or {})
+        self.beyond_namespace = beyond_namespace
         self.problems = list(problems)
         self.gaps = list(gaps)  # what could not be rendered
         self.other_objects = list(other_objects)  # of unregistered kinds, with metadata only
@@ -112,15 +120,16 @@ class Snapshot:
         """
         self._read_mask |= self._kind_bits.setdefault(model, 1 << len(self._kind_bits))
         if model in self.unreadable:
-            raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}")
+            code = ReasonCode.NEEDS_CLUSTER if model in self.beyond_namespace else ReasonCode.UNREADABLE
+            raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}", code)
         return cast("Sequence[T]", self.objects.get(model, ()))
 
     @property
-    def unread_namespaces(self) -> str:
-        """Why some namespaces are unknown, or an empty string if all were read."""
+    def unread_namespaces(self) -> Reason | None:
+        """Why some namespaces are unknown, or None if all were read."""
         if self.namespace:
-            return NEEDS_CLUSTER
-        return "the dump has only some namespaces" if self.dumped_namespaces else ""
+            return Reason(ReasonCode.NEEDS_CLUSTER, NEEDS_CLUSTER)
+        return Reason(ReasonCode.UNREADABLE, "the dump has only some namespaces") if self.dumped_namespaces else None
 
     def has_namespace(self, namespace: str) -> bool:
         """Return whether the objects of a namespace were read. Cluster-scoped objects ("") always are."""
@@ -131,7 +140,7 @@ class Snapshot:
     def require_cluster(self) -> None:
         """Raise `Unreadable` unless all namespaces were read. Call it before relying on what other namespaces hold."""
         if reason := self.unread_namespaces:
-            raise Unreadable(reason)
+            raise Unreadable(reason.text, reason.code)
 
     def with_objects(self, objects: Mapping[type[Object], Sequence[Object]], *, evidence: bool = False) -> Snapshot:
         """Return a copy that has these objects instead, without cached results, and by default without `evidence`."""
@@ -140,6 +149,7 @@ class Snapshot:
             source=self.source,
             taken=self.taken,
             unreadable=self.unreadable,
+            beyond_namespace=self.beyond_namespace,
             problems=self.problems,
             gaps=self.gaps,
             other_objects=self.other_objects,
@@ -165,6 +175,7 @@ class Snapshot:
             source=self.source,
             taken=self.taken,
             unreadable=self.unreadable,
+            beyond_namespace=self.beyond_namespace,
             problems=[problem for problem in self.problems if problem.namespace in namespaces],
             gaps=self.gaps,
             cluster=self.cluster | {"namespace": namespace},

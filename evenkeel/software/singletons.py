@@ -18,8 +18,6 @@ from evenkeel.software.catalogue import product_of
 from evenkeel.software.replication import STATE_ANNOTATION, state_sign
 from evenkeel.software.single_instance import single_instance_sign
 
-UNKNOWN_RISK = "find out first whether two may run at once"
-"""How a risk begins if there is no sign of one, but something that could show one was not read."""
 PRECONDITION = "if they keep no local data, sessions or timers"
 """What must hold for two pods of a program about which the manifests say nothing."""
 _STATELESS_IMAGES = re.compile(r"cloudflared|coredns|envoy|haproxy|nginx(-unprivileged)?|oauth2-proxy|pgbouncer")
@@ -38,16 +36,29 @@ def responsible_control(workload: Workload) -> str:
 def second_replica_risk(workload: Workload) -> str:
     """Return why a second replica would be unsafe and what to do instead, or "" if no risk is visible."""
     try:
-        return (
-            _leader_election_risk(workload)
-            or _data_risk(workload)
-            or _recreate_strategy_risk(workload)
-            or _pod_limit_risk(workload)
-            or _single_instance_risk(workload)
-            or _host_port_risk(workload)
-        )
+        return _visible_risk(workload)
     except Unreadable as error:
-        return _local_data_risk(workload) or f"{UNKNOWN_RISK} ({error})"
+        return _local_data_risk(workload) or f"find out first whether two may run at once ({error})"
+
+
+def is_risk_unknown(workload: Workload) -> bool:
+    """Return whether there is no sign of a risk in a second replica, but something that could show one was not read."""
+    try:
+        _visible_risk(workload)
+    except Unreadable:
+        return not _local_data_risk(workload)
+    return False
+
+
+def _visible_risk(workload: Workload) -> str:
+    return (
+        _leader_election_risk(workload)
+        or _data_risk(workload)
+        or _recreate_strategy_risk(workload)
+        or _pod_limit_risk(workload)
+        or _single_instance_risk(workload)
+        or _host_port_risk(workload)
+    )
 
 
 def is_made_to_scale(workload: Workload) -> bool:

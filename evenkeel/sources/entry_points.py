@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.sources.directory_names import environment_label, stage_word
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.model import Document, Location, Rendered
 from evenkeel.sources.parts import Part
-from evenkeel.sources.reconcile import DEFINED_TWICE, is_installer
+from evenkeel.sources.reconcile import is_installer
 
 _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 
@@ -58,7 +59,9 @@ def _locations(group: Group) -> set[Location]:
 
 
 def _defines_workload_twice(group: Group) -> bool:
-    repeated = {gap.name for part in group.parts for gap in part.rendered.gaps if gap.reason == DEFINED_TWICE}
+    repeated = {
+        gap.name for part in group.parts for gap in part.rendered.gaps if gap.reason_code is ReasonCode.DEFINED_TWICE
+    }
     documents = (document for part in group.parts for document in part.rendered.documents)
     return any(each.reference in repeated for each in documents if each.kind in _WORKLOAD_KINDS or is_installer(each))
 

@@ -20,8 +20,6 @@ from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbo
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
-FAILED = "helm failed"
-"""The start of the message for an error that a chart's templates or schema raise."""
 _SOURCE_COMMENT = re.compile(r"^# Source: (.+)$", re.MULTILINE)
 _TEMPLATE_POSITION = re.compile(r"[\w./-]{1,200}/templates/[\w./-]{1,200}(?::\d+)?")
 _BEFORE_CAUSE = re.compile(r"(?:execution error at \(\S+\)|error calling \w+|>):\s")
@@ -31,6 +29,10 @@ _OTHER_TOP_LEVEL_LINE = re.compile(
     r"^(?!(apiVersion|metadata|spec|status):|kind: CustomRes|---\s*$)[^\s#]", re.MULTILINE
 )
 _INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-upgrade", "crd-install"})
+
+
+class TemplateError(SourceError):
+    """The templates or the schema of a chart raised an error."""
 
 
 @dataclass(frozen=True)
@@ -164,22 +166,22 @@ def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: boo
     try:
         return sandbox.render("helm", arguments, chart.files | values_files)
     except sandbox.ProgramError as error:
-        raise SourceError(_explain(error.stderr, release, chart)) from None
+        raise _explain(error.stderr, release, chart) from None
 
 
-def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> str:
-    """Return the template and the innermost cause of a failure, without the values of the release."""
+def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> SourceError:
+    """Return an error with the template and the innermost cause of a failure, without the values of the release."""
     message = stderr[stderr.find("Error: ") :].removeprefix("Error: ").partition("\n\nUse --debug")[0]
     if chart.missing and re.search(r"no template|not defined|nil pointer", message):
         dependency = chart.missing[0]  # the chart uses its named templates or default values
-        return f"it needs the chart {dependency.name}: {dependency.reason}"
+        return SourceError(f"it needs the chart {dependency.name}: {dependency.reason}")
     position = _TEMPLATE_POSITION.search(message)
     assignments = [*release.set_values, *release.set_string_values]
     assigned = [re.split(r"[,{}=]", assignment.partition("=")[2]) for assignment in assignments]
     confidential = [release.values, assigned, list(redaction.likely_secrets(_defaults(chart)))]
     cause = redaction.one_line(_BEFORE_CAUSE.split(message)[-1], confidential)
     place = f" at {position[0]}" if position and position[0] not in cause else ""
-    return f"{FAILED}{place}: {cause}"
+    return TemplateError(f"helm failed{place}: {cause}")
 
 
 def _defaults(chart: subcharts.AssembledChart, marker: bytes = b"") -> list[Manifest]:

@@ -10,6 +10,7 @@ from typing import Any
 
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
 
 Manifest = dict[str, Any]
@@ -88,9 +89,11 @@ class Document:
         """The kind, namespace and name, such as `HelmRelease shop/redis`."""
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
 
-    def gap(self, reason: str) -> CoverageGap:
+    def gap(self, reason: str, code: ReasonCode = ReasonCode.NONE) -> CoverageGap:
         """Return the gap that says why what this object installs was not evaluated."""
-        return CoverageGap(name=self.reference, reason=reason, file=str(self.location.file), line=self.location.line)
+        return CoverageGap(
+            name=self.reference, reason=reason, reason_code=code, file=str(self.location.file), line=self.location.line
+        )
 
 
 @dataclass

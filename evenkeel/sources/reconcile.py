@@ -9,6 +9,7 @@ from functools import cache, partial
 from evenkeel.extensions import collect_by_key
 from evenkeel.inputs.limits import MAX_GITOPS_RESOURCES
 from evenkeel.kube.unstructured import mappings, text
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.sources import gitops
 from evenkeel.sources.gitops.flux_kustomization import with_bootstrap_variables
 from evenkeel.sources.gitops.installer import Context, Installer, MissingReferenceError
@@ -137,7 +138,7 @@ class _Clusters:
             return
         if existing.location == document.location and _matches_template(spec, other_spec):
             return  # one definition, which was rendered before and after its variables were substituted
-        self._results[destination].gaps.append(document.gap(DEFINED_TWICE))
+        self._results[destination].gaps.append(document.gap(DEFINED_TWICE, ReasonCode.DEFINED_TWICE))
 
     def _may_follow(self, destination: str, resource: Document) -> bool:
         self._followed += 1

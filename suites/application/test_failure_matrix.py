@@ -8,8 +8,9 @@ from evenkeel.audit.fixtures import Expect, MatrixAudit, control
 from evenkeel.audit.violations import Violation
 from evenkeel.report.matrix import describe_cell
 from evenkeel.report.wording import count
-from evenkeel.result.matrix import NO_WORKLOAD, Cause, Effect, Matrix
-from evenkeel.result.model import NEEDS_CLUSTER, Verdict
+from evenkeel.result.matrix import Cause, Effect, Matrix
+from evenkeel.result.model import Verdict
+from evenkeel.result.reasons import Reason, ReasonCode
 
 MAX_UNKNOWN_REASONS = 5
 
@@ -35,10 +36,10 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
     matrix = matrix_audit.matrix
     if gaps := sum(row.gap for row in matrix.rows):
         expect.uncertain("input", f"{count(gaps, 'part')} could not be rendered or read")
-    if matrix.reason == NO_WORKLOAD:
-        expect.not_applicable(NO_WORKLOAD)
+    if matrix.has_no_workload:
+        expect.not_applicable(matrix.reason)
     if matrix.reason or not matrix.rows:
-        expect.unknown(f"there is no failure matrix: {matrix.reason}")
+        expect.unknown(f"there is no failure matrix: {matrix.reason}", matrix.reason_code)
     for row in matrix.rows:
         expect(row.name, True)
     reported = set()
@@ -76,13 +77,15 @@ def _describe(violation: Violation) -> str:
 
 
 def _report_unknown_cells(matrix: Matrix, expect: Expect) -> None:
-    services_by_reason: dict[str, dict[str, None]] = defaultdict(dict)
+    services_by_reason: dict[Reason, dict[str, None]] = defaultdict(dict)
     for row in matrix.rows:
         for cell in row.cells:
             if cell.effect is Effect.UNKNOWN and not row.gap:
-                services_by_reason[cell.reason][row.name] = None
+                services_by_reason[Reason(cell.reason_code, cell.reason)][row.name] = None
     # Reports collapse a control that lacks only cluster-wide access, which must not hide other reasons.
-    reasons = [reason for reason in services_by_reason if not reason.endswith(NEEDS_CLUSTER)] or [*services_by_reason]
-    for reason in reasons[:MAX_UNKNOWN_REASONS]:
+    reasons = [reason for reason in services_by_reason if reason.code is not ReasonCode.NEEDS_CLUSTER]
+    for reason in (reasons or [*services_by_reason])[:MAX_UNKNOWN_REASONS]:
         first, *others = services_by_reason[reason]
-        expect.uncertain(first, f"as for {count(len(others), 'other service')}, {reason}" if others else reason)
+        expect.uncertain(
+            first, f"as for {count(len(others), 'other service')}, {reason}" if others else reason.text, reason.code
+        )

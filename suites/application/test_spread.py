@@ -113,7 +113,7 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
             try:
                 node_placement = snapshot.derive(placement)
             except Unreadable as error:
-                expect.uncertain(workload, str(error))
+                expect.uncertain(workload, str(error), error.reason.code)
                 continue
             if restricts_nodes and len(node_placement.nodes) > 1:
                 names = [node.name for node in node_placement.eligible_nodes(workload.spec)]

@@ -107,7 +107,7 @@ def _check_metrics_exist(alerts: list[alerting.ParsedRule], generated: Set[str],
             raise Unreadable("found no Prometheus to query for its metrics; set prometheus.url in the profile")
         available = generated | set(monitoring.scrape_status(view).metrics)
     except Unreadable as error:
-        expect.uncertain("alert rules", f"can't tell whether the metrics exist: {error}")
+        expect.uncertain("alert rules", f"can't tell whether the metrics exist: {error}", error.reason.code)
         return
     for rule in alerts:
         missing = sorted(watched_metrics.required_metrics(rule.syntax_tree) - available) if rule.syntax_tree else []

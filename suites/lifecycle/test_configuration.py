@@ -49,7 +49,7 @@ def test_references_exist(workloads: Workloads, snapshot: Snapshot, expect: Expe
             try:
                 problem = _reference_problem(snapshot, workload.namespace, reference)
             except Unreadable as error:
-                expect.uncertain(workload, f"{reference.kind.__name__} {reference.name}: {error}")
+                expect.uncertain(workload, f"{reference.kind.__name__} {reference.name}: {error}", error.reason.code)
                 continue
             expect(workload, not problem, problem, path=path, value=reference.name)
 

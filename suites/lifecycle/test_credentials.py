@@ -64,4 +64,4 @@ def _check_secrets(view: View, expect: Expect) -> None:
                     secret, False, "holds credentials for access to a Kubernetes cluster", path=path, value=secret.name
                 )
     except Unreadable as error:
-        expect.uncertain("Secrets", str(error))
+        expect.uncertain("Secrets", str(error), error.reason.code)

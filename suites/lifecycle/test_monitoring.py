@@ -252,7 +252,7 @@ def _check_component_is_scraped(
             control_plane.snapshot.list_objects(Node) if component == "kubelet" else control_plane.pods(jobs[0])
         )
     except Unreadable as error:
-        expect.uncertain(component, str(error))
+        expect.uncertain(component, str(error), error.reason.code)
         return
     count = len({target.instance for target in targets if target.job in jobs and target.health == "up"})
     message = (

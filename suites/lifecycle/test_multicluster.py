@@ -61,7 +61,9 @@ def test_hub_is_redundant_and_clusters_are_available(
         for secret, path in access_keys.cluster_credentials(workloads):
             expect(secret, False, "stores a cluster's credentials on the hub cluster", path=path, value=secret.name)
     except Unreadable as error:
-        expect.uncertain("hub", f"can't tell whether it stores credentials of managed clusters: {error}")
+        expect.uncertain(
+            "hub", f"can't tell whether it stores credentials of managed clusters: {error}", error.reason.code
+        )
 
 
 def _check_managed_cluster(cluster: ManagedCluster, leases: Leases, expect: Expect) -> None:

@@ -6,7 +6,7 @@ from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, contro
 from evenkeel.kube.objects.cluster import ConfigMap, Node
 from evenkeel.kube.objects.operations import KarpenterNodePool
 from evenkeel.kube.objects.policy import LimitRange, ResourceQuota
-from evenkeel.simulation.build.cluster import build_clusters
+from evenkeel.simulation.build.model import build_model
 from evenkeel.simulation.capacity import unschedulable_pods
 from evenkeel.snapshot.namespace_coverage import NO_NAMESPACE
 
@@ -29,7 +29,7 @@ def test_pods_of_any_node_fit_on_the_others(snapshot: Snapshot, profile: Profile
     """
     snapshot.require_cluster()  # pods of every namespace take capacity
     nodes = [node for node in snapshot.list_objects(Node) if node.ready and not node.spec.unschedulable]
-    [cluster] = snapshot.derive(build_clusters, profile)
+    cluster = build_model(snapshot, profile).cluster
     for node in nodes:
         unschedulable = [
             pod.qualified_name for pod in unschedulable_pods(cluster.state, cluster.state.nodes[node.name])

@@ -195,7 +195,7 @@ def test_a_run_leaves_faults_and_load_tests_beyond_the_namespace_unknown(team: P
     assert result.returncode == 0, result.stdout + result.stderr
     run = json.loads((tmp_path / "run/run.json").read_text())
     assert set(verdicts(run).values()) == {"unknown"}
-    assert all("beyond one namespace" in control["reason"] for control in run["controls"]), result.stdout
+    assert {control["reason_code"] for control in run["controls"]} == {"needs-cluster"}, result.stdout
 
 
 def test_a_viewer_of_all_namespaces_gets_a_matrix_without_listing_nodes(server: ApiServer, tmp_path: Path) -> None:

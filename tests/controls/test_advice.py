@@ -9,7 +9,8 @@ from evenkeel.audit import catalogue
 from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.expect import Expect, Finding
 from evenkeel.audit.verdict import Outcome, compute_outcome
-from evenkeel.result.matrix import NO_WORKLOAD, Cause, Cell, Effect, Matrix, Row, Scenario
+from evenkeel.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
+from evenkeel.result.reasons import ReasonCode
 from tests.controls.arguments import evaluate_alone
 from tests.impact.clusters import Manifest, container, shop_object, snapshot, web
 
@@ -76,7 +77,9 @@ def test_without_a_matrix_nothing_is_advice() -> None:
 
 
 def test_advice_stays_advice_where_only_jobs_run() -> None:
-    assert outcome("APP-32", classifier=FindingClassifier(Matrix(reason=NO_WORKLOAD))).verdict == "advice"
+    assert (
+        outcome("APP-32", classifier=FindingClassifier(Matrix(reason_code=ReasonCode.NO_WORKLOAD))).verdict == "advice"
+    )
 
 
 def test_same_cause_fails_only_the_first_control_that_reports_it() -> None:

@@ -21,6 +21,7 @@ from evenkeel.report.exchange import sarif
 from evenkeel.result.matrix import MATRIX_CONTROL, Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.result.measurement import with_measurements
 from evenkeel.result.model import NEEDS_CLUSTER, Experiment, Verdict
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.reports.measurements import CART, experiment, target
 
@@ -127,7 +128,9 @@ def test_cause_that_is_no_kubernetes_object_is_waived_by_its_full_name() -> None
 
 
 def test_unknown_cell_is_never_a_pass_and_is_counted_in_the_headline() -> None:
-    confined = replace(OK, scenario=Scenario.ZONE, effect=Effect.UNKNOWN, reason=NEEDS_CLUSTER)
+    confined = replace(
+        OK, scenario=Scenario.ZONE, effect=Effect.UNKNOWN, reason=NEEDS_CLUSTER, reason_code=ReasonCode.NEEDS_CLUSTER
+    )
     outcome, final = audit(replace(DB, cells=[replace(OK, effect=Effect.UNKNOWN, reason="schedulerName"), confined]))
     assert (outcome.verdict, outcome.reason) == ("unknown", "shop/db: schedulerName")
     assert matrix.headline(final) == "No known impact exceeds its limit. 2 cells are unknown."

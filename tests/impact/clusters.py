@@ -13,6 +13,7 @@ from evenkeel.impact import matrix
 from evenkeel.result.matrix import Cell, Matrix, Scenario
 from evenkeel.snapshot import manifests
 from evenkeel.snapshot.snapshot import Snapshot
+from tests.impact import agreement
 
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
 PROBE = {"httpGet": {"port": 80}}
@@ -85,7 +86,12 @@ def snapshot(*objects: Manifest, live: bool = True) -> Snapshot:
 
 
 def estimate_matrix(*objects: Manifest, live: bool = True) -> Matrix:
-    return matrix.estimate_matrix(snapshot(*objects, live=live), profile.load("kubeadm"))
+    """Return the failure matrix of the objects, after checking that `simulate` and `prove` agree with it."""
+    state, kubeadm = snapshot(*objects, live=live), profile.load("kubeadm")
+    estimates = matrix.estimate_matrix(state, kubeadm)
+    agreement.check_simulate(state, kubeadm, estimates)
+    agreement.check_prove(state, kubeadm, estimates)
+    return estimates
 
 
 def cell(scenario: Scenario, *objects: Manifest, live: bool = True) -> Cell:

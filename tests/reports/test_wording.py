@@ -6,7 +6,6 @@ import pytest
 
 from evenkeel.report import wording
 from evenkeel.result.model import (
-    NOT_REACHED,
     Control,
     Experiment,
     Finding,
@@ -17,6 +16,7 @@ from evenkeel.result.model import (
     Verdict,
     Waiver,
 )
+from evenkeel.result.reasons import ReasonCode
 
 STARTED = "2026-01-31T09:30:00.000Z"
 
@@ -94,7 +94,7 @@ def test_the_headline_of_an_interrupted_run_says_what_was_not_evaluated() -> Non
     run.controls = [Control(id="APP-01", title="", verdict=Verdict.FAIL)]
     run.summarize()
     assert wording.headline(run) == "The run was interrupted; 1 control failed so far."
-    run.controls.append(Control(id="APP-02", title="", verdict=Verdict.UNKNOWN, reason=NOT_REACHED))
+    run.controls.append(Control(id="APP-02", title="", verdict=Verdict.UNKNOWN, reason_code=ReasonCode.NOT_REACHED))
     run.summarize()
     assert wording.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not evaluated."
 

@@ -9,7 +9,7 @@ from evenkeel.impact.matrix import estimate_matrix
 from evenkeel.kube.kinds import by_key
 from evenkeel.result.matrix import Matrix
 from tests.impact.clusters import Manifest, snapshot
-from tests.simulation.builders import app, budget, cell_of, estimate, nodes, state
+from tests.simulation.builders import ZONE, apart, app, budget, cell_of, estimate, nodes, outcome, state
 
 NODES = nodes("a1 b1 c1")
 
@@ -68,3 +68,8 @@ def test_without_a_basic_kind_the_matrix_says_why_it_is_empty(kind: str) -> None
     matrix = without(kind)
     assert not matrix.rows
     assert "forbidden" in matrix.reason
+
+
+def test_no_share_of_failed_requests_is_given_for_pods_that_need_more_zones_than_are_simulated() -> None:
+    assert outcome("zone", *app("web", 3, apart(ZONE)), live=False) == "part"
+    assert outcome("zone", *app("web", 6, apart(ZONE)), live=False) == "unknown"

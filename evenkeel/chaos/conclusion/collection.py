@@ -12,8 +12,10 @@ from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.measurement import recording_problems, targets
 from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.procedure import own_traffic
+from evenkeel.chaos.procedure.preparation import needs_cluster
 from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Phase, Proof, Result, parse_timestamp
 from evenkeel.prober.sample import SamplesError
+from evenkeel.result.reasons import ReasonCode
 
 PHASE_ORDER = ("detected", "acted", "recovered")
 
@@ -44,6 +46,8 @@ def collect(run: ExperimentRun) -> Conclusion:
         blast_radius=run.blast_radius,
         hit=run.hit,
     )
+    if run.refusals and needs_cluster(run.context, run.fault):
+        result.reason_code = ReasonCode.NEEDS_CLUSTER
     if run.injected < NEVER:
         _add_measurements(run, result)
         if contention := starvation.contention(run.cpu_usage):

@@ -193,9 +193,14 @@ def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
     )
 
 
+def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
+    """Return whether the run is confined to a namespace, and the fault can't be."""
+    return bool(context.cluster.confined_to) and not fault.requirements.namespaced
+
+
 def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
     """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
-    if context.cluster.confined_to and not fault.requirements.namespaced:
+    if needs_cluster(context, fault):
         return f"refused: this run is confined to {context.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
     refusals = _outside_namespace(context.applications, context.cluster.confined_to)
     return str(preflight.RefusedError(refusals)) if refusals else ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from evenkeel.kube import ownership
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause, Patch
 from evenkeel.simulation.model import Owner
 from evenkeel.simulation.registry import adapter_for
@@ -14,12 +15,13 @@ MEMBER_CONTROLS = ("APP-01", "LCM-12", "LCM-16", "LCM-17", "LCM-18")  # which on
 SCALING_CHECK = "first check that the operator supports scaling a running cluster"
 
 
-def cluster_cause(name: str, problem: str, remedy: str = "", *controls: str) -> Cause:
+def cluster_cause(code: CauseCode, name: str, problem: str, remedy: str = "", *controls: str) -> Cause:
     """Return a cause that lies in the cluster component `name` and cannot be fixed in a workload."""
-    return Cause(object=name, what=problem, remedy=remedy, controls=list(controls))
+    return Cause(code=code, object=name, what=problem, remedy=remedy, controls=list(controls))
 
 
 def workload_cause(
+    code: CauseCode,
     owner: Owner,
     problem: str,
     remedy: str = "",
@@ -28,6 +30,7 @@ def workload_cause(
 ) -> Cause:
     """Return a cause that lies in the owner. `patch` is offered only for a workload that no operator manages."""
     return Cause(
+        code=code,
         object=owner.reference,
         what=problem,
         remedy=remedy,

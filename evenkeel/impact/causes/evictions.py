@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from evenkeel.impact import patches
 from evenkeel.impact.causes.common import SCALING_CHECK, cluster_cause, workload_cause
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.model import Budget, Owner
 
@@ -11,7 +12,9 @@ from evenkeel.simulation.model import Budget, Owner
 def do_not_disrupt(owner: Owner) -> Cause:
     """Return the cause for a pod whose annotation keeps Karpenter from replacing its node."""
     remedy = "Use a disruption budget instead of the annotation, or set terminationGracePeriod on the NodePool"
-    return workload_cause(owner, "keeps Karpenter from replacing its node: karpenter.sh/do-not-disrupt", remedy)
+    return workload_cause(
+        CauseCode.DO_NOT_DISRUPT, owner, "keeps Karpenter from replacing its node: karpenter.sh/do-not-disrupt", remedy
+    )
 
 
 def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
@@ -23,10 +26,19 @@ def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
             "Add an instance in the operator's resource, or restore its health, so that its budget allows an eviction; "
             f"{SCALING_CHECK}"
         )
-        return cluster_cause(resource.reference, f"of {operator.kind} {operator.name} {problem}", remedy, "APP-13")
+        return cluster_cause(
+            CauseCode.BUDGET_BLOCKS_EVICTIONS,
+            resource.reference,
+            f"of {operator.kind} {operator.name} {problem}",
+            remedy,
+            "APP-13",
+        )
     if not budget.problem and not budget.problem_at_minimum:
-        return cluster_cause(resource.reference, problem, "Fix the pods that are not Ready")
+        return cluster_cause(
+            CauseCode.BUDGET_BLOCKS_EVICTIONS, resource.reference, problem, "Fix the pods that are not Ready"
+        )
     return Cause(
+        code=CauseCode.BUDGET_BLOCKS_EVICTIONS,
         object=resource.reference,
         what=problem,
         remedy="Let the disruption budget allow one eviction",
@@ -38,6 +50,7 @@ def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
 def lax_disruption_budget(budget: Budget) -> Cause:
     """Return the cause for a PodDisruptionBudget that lets a drain evict all pods of a service at once."""
     return Cause(
+        code=CauseCode.LAX_DISRUPTION_BUDGET,
         object=budget.object.reference,
         what="lets a drain evict all pods of the service at once",
         remedy="Let the disruption budget allow only one eviction at a time",
@@ -52,7 +65,9 @@ def overlapping_budgets(owner: Owner, names: str) -> Cause:
     Source: Kubernetes documentation, "API-initiated Eviction".
     """
     problem = f"can't be evicted: the disruption budgets {names} select the same pods"
-    return workload_cause(owner, problem, "Let only one disruption budget select each pod", "APP-15")
+    return workload_cause(
+        CauseCode.OVERLAPPING_BUDGETS, owner, problem, "Let only one disruption budget select each pod", "APP-15"
+    )
 
 
 def no_disruption_budget(owner: Owner) -> Cause:
@@ -62,4 +77,6 @@ def no_disruption_budget(owner: Owner) -> Cause:
     """
     problem = "has no disruption budget, so that a drain stops all its pods on a node at once"
     remedy = "Add a disruption budget with maxUnavailable 1"
-    return workload_cause(owner, problem, remedy, "APP-12", patch=patches.disruption_budget)
+    return workload_cause(
+        CauseCode.NO_DISRUPTION_BUDGET, owner, problem, remedy, "APP-12", patch=patches.disruption_budget
+    )

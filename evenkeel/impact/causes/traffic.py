@@ -6,6 +6,7 @@ from functools import cache, partial
 
 from evenkeel.impact import patches
 from evenkeel.impact.causes.common import cluster_cause, workload_cause
+from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause
 from evenkeel.simulation.build.load_balancers import DEREGISTRATION_S, INJECT_GATE_LABEL
 from evenkeel.simulation.model import Owner
@@ -21,9 +22,15 @@ def slow_node_failure_detection(seconds: float, managed: bool) -> Cause:
     """
     problem = f"sends requests to a dead node's pods for {seconds:g} s"
     if managed:
-        return cluster_cause("the control plane", f"{problem}; clients must retry")
+        return cluster_cause(
+            CauseCode.SLOW_NODE_FAILURE_DETECTION, "the control plane", f"{problem}; clients must retry"
+        )
     return cluster_cause(
-        "the control plane", problem, "Detect dead nodes sooner, or let clients retry another pod", "SYS-30"
+        CauseCode.SLOW_NODE_FAILURE_DETECTION,
+        "the control plane",
+        problem,
+        "Detect dead nodes sooner, or let clients retry another pod",
+        "SYS-30",
     )
 
 
@@ -34,7 +41,7 @@ def no_node_health_check(owner: Owner) -> Cause:
     """
     problem = "leaves its node without an endpoint: the traffic policy Local does not forward to other nodes"
     remedy = "Use the traffic policy Cluster, update with maxSurge, or have a load balancer health-check each node"
-    return workload_cause(owner, problem, remedy)
+    return workload_cause(CauseCode.NO_NODE_HEALTH_CHECK, owner, problem, remedy)
 
 
 def no_readiness_probe(owner: Owner) -> Cause:
@@ -43,14 +50,16 @@ def no_readiness_probe(owner: Owner) -> Cause:
     Source: Kubernetes documentation, "Pod Lifecycle".
     """
     problem = "gets requests before it can serve: it has no readiness probe"
-    return workload_cause(owner, problem, "Add readiness probes", "APP-04", patch=patches.readiness_probe)
+    return workload_cause(
+        CauseCode.NO_READINESS_PROBE, owner, problem, "Add readiness probes", "APP-04", patch=patches.readiness_probe
+    )
 
 
 def no_readiness_gate(owner: Owner) -> Cause:
     """Return the cause for old pods that stop before a cloud load balancer has registered the new ones."""
     problem = "stops old pods before the load balancer has registered the new ones: it has no readiness gate"
     remedy = f"Add readiness gates: label the namespace {INJECT_GATE_LABEL}=enabled"
-    return workload_cause(owner, problem, remedy)
+    return workload_cause(CauseCode.NO_READINESS_GATE, owner, problem, remedy)
 
 
 def stops_before_deregistration(owner: Owner) -> Cause:
@@ -58,12 +67,16 @@ def stops_before_deregistration(owner: Owner) -> Cause:
     problem = "stops while it is still a target of the load balancer"
     remedy = f"Keep serving after deletion: add a preStop sleep of at least {DEREGISTRATION_S:g} s"
     patch = partial(patches.shutdown_delay, seconds=DEREGISTRATION_S)
-    return workload_cause(owner, problem, remedy, "APP-20", patch=patch)
+    return workload_cause(CauseCode.STOPS_BEFORE_DEREGISTRATION, owner, problem, remedy, "APP-20", patch=patch)
 
 
 def killed_while_registered(seconds: float) -> Cause:
     """Return the cause for requests that a cloud load balancer sends to a killed pod for `seconds`."""
-    return cluster_cause("the load balancer", f"sends requests to a killed pod for {seconds:g} s; clients must retry")
+    return cluster_cause(
+        CauseCode.KILLED_WHILE_REGISTERED,
+        "the load balancer",
+        f"sends requests to a killed pod for {seconds:g} s; clients must retry",
+    )
 
 
 def no_shutdown_delay(owner: Owner) -> Cause:
@@ -71,7 +84,7 @@ def no_shutdown_delay(owner: Owner) -> Cause:
     problem = "may stop while a proxy or load balancer still sends it requests: it has no preStop hook"
     remedy = f"Keep serving after deletion: add a preStop sleep of {patches.SHUTDOWN_DELAY_S} s"
     patch = partial(patches.shutdown_delay, seconds=patches.SHUTDOWN_DELAY_S)
-    return workload_cause(owner, problem, remedy, "APP-20", patch=patch)
+    return workload_cause(CauseCode.NO_SHUTDOWN_DELAY, owner, problem, remedy, "APP-20", patch=patch)
 
 
 def proxy_exits_first(owner: Owner) -> Cause:
@@ -83,10 +96,15 @@ def proxy_exits_first(owner: Owner) -> Cause:
     remedy = (
         "Stop the proxy last: make it an init container with restartPolicy Always, or give it the same preStop hook"
     )
-    return workload_cause(owner, problem, remedy)
+    return workload_cause(CauseCode.PROXY_EXITS_FIRST, owner, problem, remedy)
 
 
 def node_agent_restarts(owner: Owner) -> Cause:
     """Return the cause for clients that call the DaemonSet's pod on their own node."""
     remedy = "Make its clients retry or call another node's pod, and update it with maxSurge if it has no host port"
-    return workload_cause(owner, "leaves the clients on a node without a pod while that pod is replaced", remedy)
+    return workload_cause(
+        CauseCode.NODE_AGENT_RESTARTS,
+        owner,
+        "leaves the clients on a node without a pod while that pod is replaced",
+        remedy,
+    )

@@ -4,21 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from evenkeel.dependencies.graph import build_graph
 from evenkeel.impact import matrix
-from evenkeel.impact.assessment import assess, other_variants
-from evenkeel.impact.cells import CellBuilder
+from evenkeel.impact.assessment import other_variants
 from evenkeel.impact.prediction import unknowns
 from evenkeel.impact.prediction.blockers import find_blockers, find_drain_flags
 from evenkeel.impact.prediction.moves import read_moves
-from evenkeel.impact.prediction.services import control_plane_impacts, find_dns, importance, service_impacts
+from evenkeel.impact.prediction.services import importance, predict_rows, service_impacts
 from evenkeel.impact.prediction.targets import Request, RequestError, disruption_of, find_nodes
 from evenkeel.profile import Profile
 from evenkeel.result.base_types import Verdict
 from evenkeel.result.matrix import Effect, Scenario
 from evenkeel.result.prediction import Blocker, Prediction, ServiceImpact
-from evenkeel.simulation.build.cluster import build_clusters
-from evenkeel.simulation.build.inferred_workloads import with_inferred_workloads
+from evenkeel.simulation.build.model import build_model
 from evenkeel.simulation.model import Cluster, pods_on
 from evenkeel.simulation.node_lifecycle import unavailable_component
 from evenkeel.simulation.simulate import Disruption, simulate
@@ -40,8 +37,8 @@ def predict(snapshot: Snapshot, profile: Profile, request: Request) -> Predictio
     """
     if not snapshot.live:
         raise RequestError(NEEDS_REAL_NODES)
-    snapshot = snapshot.derive(with_inferred_workloads)
-    cluster = snapshot.derive(build_clusters, profile)[0]
+    model = build_model(snapshot, profile)
+    snapshot, cluster = model.snapshot, model.cluster
     scenario = request.scenario
     draining = scenario is Scenario.DRAIN
     nodes = find_nodes(request, cluster)
@@ -52,13 +49,8 @@ def predict(snapshot: Snapshot, profile: Profile, request: Request) -> Predictio
     timeline = simulate(cluster, disruption, exhaustive=True)
     blockers = find_blockers(_variants(timeline, cluster, disruption), pods, cluster) if draining else []
 
-    graph = snapshot.derive(build_graph, profile)
-    impacts = assess(cluster, disruption, scenario)
-    outages = {key: impact.outage for key, impact in impacts.items() if impact.outage.effect is not Effect.OK}
-    services = list(service_impacts(outages, scenario, cluster, snapshot, profile))
-    if not draining:  # a drain does not evict static pods
-        services += control_plane_impacts(names, scenario, cluster, CellBuilder(snapshot, profile))
-    services.sort(key=lambda service: service.name)
+    rows = predict_rows(model, profile, scenario, disruption, names)
+    services = sorted(service_impacts(rows, model, profile), key=lambda service: service.name)
     services.sort(key=importance, reverse=True)
 
     gaps = list(unknowns.unread_objects(scenario, cluster, snapshot))
@@ -80,10 +72,10 @@ def predict(snapshot: Snapshot, profile: Profile, request: Request) -> Predictio
         contested=timeline.contested,
         added_nodes=timeline.added_nodes,
         drain_flags=find_drain_flags(pods) if draining else [],
-        down_now=sorted(_down_now(cluster, snapshot, profile)),
+        down_now=sorted(row.name for row in rows if row.down_reason),
         unknowns=gaps,
         warnings=list(_shutdown_warnings(names, cluster)) if draining else [],
-        assumptions=[*assumptions, *graph.gaps],
+        assumptions=[*assumptions, *model.dependencies.gaps],
     )
 
 
@@ -94,18 +86,11 @@ def _variants(nominal: Timeline, cluster: Cluster, disruption: Disruption) -> li
 
 
 def _verdict(blockers: Sequence[Blocker], services: Sequence[ServiceImpact], gaps: Sequence[str]) -> Verdict:
-    if blockers or any(service.exceeds_limit for service in services):
+    if blockers or any(service.cell.fails for service in services):
         return Verdict.FAIL
     if gaps or any(service.cell.effect is Effect.UNKNOWN for service in services):
         return Verdict.UNKNOWN
     return Verdict.PASS
-
-
-def _down_now(cluster: Cluster, snapshot: Snapshot, profile: Profile) -> Iterator[str]:
-    dns = find_dns(cluster, snapshot, profile)
-    for backend in cluster.backends:
-        if not backend.serving and (backend is dns or matrix.has_row(backend, profile)):
-            yield "DNS" if backend is dns else matrix.row_name(backend)
 
 
 def _shutdown_warnings(drained_nodes: set[str], cluster: Cluster) -> Iterator[str]:

@@ -2,85 +2,86 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Collection, Iterable, Iterator
+from functools import partial
 
 from msgspec.structs import replace
 
 from evenkeel.impact.causes import common, replacement
-from evenkeel.impact.cells import CellBuilder
+from evenkeel.impact.columns import Columns
 from evenkeel.impact.control_plane import ETCD_LEADER_ELECTION_S
-from evenkeel.impact.estimate import Estimate, full_outage, needs_intervention
-from evenkeel.impact.matrix import has_row, row_name
-from evenkeel.impact.propagation import ServiceGraph
+from evenkeel.impact.estimate import NO_IMPACT, Estimate, full_outage, needs_intervention
+from evenkeel.impact.matrix import RowBuilder, find_dns, has_row, row_name, service_graph
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import Cell, Effect, Scenario, Severity
+from evenkeel.result.cause_codes import CauseCode
+from evenkeel.result.matrix import Cell, Effect, Row, Scenario, Severity
 from evenkeel.result.prediction import ServiceImpact
-from evenkeel.simulation.model import Backend, Cluster
+from evenkeel.simulation.build.model import Model
+from evenkeel.simulation.model import Cluster
 from evenkeel.simulation.node_lifecycle import unavailable_component
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.views.cluster_dns import ClusterDNS
-from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, NAMESPACE
+from evenkeel.simulation.simulate import Disruption
+from evenkeel.snapshot.snapshot import NotApplicable
+from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD
 
 
-def service_impacts(
-    outages: Mapping[str, Estimate],
-    scenario: Scenario,
-    cluster: Cluster,
-    snapshot: Snapshot,
-    profile: Profile,
-) -> Iterator[ServiceImpact]:
-    """Yield the impact on each affected service, given the backends' own `outages` by their keys.
+def predict_rows(
+    model: Model, profile: Profile, scenario: Scenario, disruption: Disruption, nodes: Collection[str]
+) -> list[Row]:
+    """Return the rows of the failure matrix with one cell: the impact of this disruption of `nodes`.
+
+    Affected backends that the matrix leaves out get a row too.
+    """
+    cluster = model.cluster
+    graph = service_graph(model)
+    column = Columns(model.clusters, graph).of_disruption(disruption, scenario)
+    dns = find_dns(model, profile)
+    affected = (backend for backend in cluster.backends if backend.key in column.candidates and backend is not dns)
+    others = {
+        backend for backend in affected if backend.serving and (backend.services or backend.workloads[0].replicated)
+    }
+    failed = () if scenario is Scenario.DRAIN else nodes  # a drain does not evict static pods
+    api, controllers = _control_plane_estimates(cluster, failed)
+    return RowBuilder(model, profile, graph, {scenario: column}).rows(
+        [backend for backend in cluster.backends if backend in others or has_row(backend, profile)],
+        api=partial(_only_in, scenario, api),
+        controllers=partial(_only_in, scenario, controllers),
+    )
+
+
+def _only_in(simulated: Scenario, estimate: Estimate, scenario: Scenario) -> Estimate:
+    if scenario is not simulated:
+        raise NotApplicable("another scenario is simulated")
+    return estimate
+
+
+def _control_plane_estimates(cluster: Cluster, failed_nodes: Collection[str]) -> tuple[Estimate, Estimate]:
+    """Return the impact of the nodes' failure on writes to the API, and on the controllers."""
+    component = unavailable_component(cluster, failed_nodes)
+    lost = needs_intervention("", replacement.control_plane_down(component)) if component else NO_IMPACT
+    if component in (ETCD, API_SERVER):
+        return lost, lost
+    if any(node in failed_nodes for node in cluster.control_plane.get(ETCD, ())):
+        problem = "accepts no writes while it elects a leader, if the leader is lost"
+        cause = common.cluster_cause(CauseCode.ETCD_LEADER_ELECTION, ETCD, problem)
+        return replace(full_outage(ETCD_LEADER_ELECTION_S, "", cause), possible=True), lost
+    return NO_IMPACT, lost
+
+
+def service_impacts(rows: Iterable[Row], model: Model, profile: Profile) -> Iterator[ServiceImpact]:
+    """Yield the impact on each affected service among the `rows` of `predict_rows`.
 
     A service outside the profile's scope is included, without a limit, unless only some of its requests fail, or
     only the state of a dependency is unknown.
     """
-    names = {backend.key: row_name(backend) for backend in cluster.backends}
-    graph = ServiceGraph(cluster.links, names)
-    inherited = graph.propagate({**outages, **graph.down_now})
-    cells = CellBuilder(snapshot, profile)
-    dns = find_dns(cluster, snapshot, profile)
-    for backend in cluster.backends:
-        estimates = [outages[backend.key]] if backend.key in outages else []
-        estimates += inherited.get(backend.key, ())
-        if not estimates or not backend.serving:
-            continue
-        if backend is dns:
-            yield _impact("DNS", cells.worst_of(scenario, "dns", NAMESPACE, estimates), shared=True)
-            continue
-        objective = backend.election.product.name if backend.election is not None else "app"
-        cell = cells.worst_of(scenario, objective, backend.pods[0].info.namespace, estimates)
-        if has_row(backend, profile):
-            yield _impact(names[backend.key], cell)
-        elif cell.effect is Effect.UNKNOWN and cell.chain:
-            continue
-        elif cell.effect is not Effect.PART and (backend.services or backend.workloads[0].replicated):
-            yield _impact(names[backend.key], replace(cell, allowed_s=None), in_scope=False)
-
-
-def find_dns(cluster: Cluster, snapshot: Snapshot, profile: Profile) -> Backend | None:
-    """Return the backend of cluster DNS, or None if it is not visible."""
-    with suppress(Unreadable):
-        service = ClusterDNS(snapshot, profile).service
-        return next((b for b in cluster.backends if b.pods and any(s is service for s in b.services)), None)
-    return None
-
-
-def control_plane_impacts(
-    failed_nodes: Collection[str], scenario: Scenario, cluster: Cluster, cells: CellBuilder
-) -> Iterator[ServiceImpact]:
-    """Yield the impact of the nodes' failure on writes to the API and on the controllers, if there is one."""
-    component = unavailable_component(cluster, failed_nodes)
-    if component:
-        lost = needs_intervention("", replacement.control_plane_down(component))
-        if component in (ETCD, API_SERVER):
-            yield _impact("API", cells.worst_of(scenario, "api-write", NAMESPACE, [lost]), shared=True)
-        yield _impact("Controllers", cells.worst_of(scenario, "takeover", NAMESPACE, [lost]), shared=True)
-    members = cluster.control_plane.get(ETCD, ())
-    if component not in (ETCD, API_SERVER) and any(node in failed_nodes for node in members):
-        cause = common.cluster_cause(ETCD, "accepts no writes while it elects a leader, if the leader is lost")
-        election = replace(full_outage(ETCD_LEADER_ELECTION_S, "", cause), possible=True)
-        yield _impact("API", cells.worst_of(scenario, "api-write", NAMESPACE, [election]), shared=True)
+    in_scope = {row_name(backend) for backend in model.cluster.backends if has_row(backend, profile)}
+    for row in rows:
+        if row.shared and model.snapshot.namespace:
+            continue  # they were not read, which is one of the prediction's unknowns
+        for cell in (cell for cell in row.cells if cell.effect is not Effect.OK):
+            if row.shared or row.name in in_scope:
+                yield _impact(row.name, cell, shared=row.shared)
+            elif cell.effect is not Effect.PART and not (cell.effect is Effect.UNKNOWN and cell.chain):
+                yield _impact(row.name, replace(cell, allowed_s=None), in_scope=False)
 
 
 def importance(impact: ServiceImpact) -> tuple[bool, bool, bool, int, bool, Severity]:
@@ -91,4 +92,4 @@ def importance(impact: ServiceImpact) -> tuple[bool, bool, bool, int, bool, Seve
 
 def _impact(name: str, cell: Cell, *, shared: bool = False, in_scope: bool = True) -> ServiceImpact:
     cell = replace(cell, worst_case_target="")  # it would repeat the names of all the nodes for each service
-    return ServiceImpact(name=name, cell=cell, exceeds_limit=cell.exceeds_limit, shared=shared, in_scope=in_scope)
+    return ServiceImpact(name=name, cell=cell, exceeds_limit=cell.fails, shared=shared, in_scope=in_scope)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from evenkeel.kube import selectors
 from evenkeel.kube.selector_syntax import parse_selector
 from evenkeel.result.matrix import Scenario
+from evenkeel.result.reasons import Reason
 from evenkeel.scheduling.state import NodeInfo
 from evenkeel.simulation import cloud
 from evenkeel.simulation.model import Cluster
@@ -71,7 +72,7 @@ def disruption_of(scenario: Scenario, nodes: tuple[NodeInfo, ...]) -> Disruption
     return NodeFailure(nodes)
 
 
-def _named_nodes(names: Sequence[str], nodes: Sequence[NodeInfo], unknown_nodes: str) -> tuple[NodeInfo, ...]:
+def _named_nodes(names: Sequence[str], nodes: Sequence[NodeInfo], unknown_nodes: Reason | None) -> tuple[NodeInfo, ...]:
     known = {node.name for node in nodes if node.pods or not unknown_nodes}  # the others are made up
     for name in names:
         if unknown_nodes and name not in known:

@@ -19,6 +19,7 @@ from evenkeel.kube.objects.policy import LimitRange, PodDisruptionBudget, Priori
 from evenkeel.kube.objects.storage import CSINode, PersistentVolume, PersistentVolumeClaim
 from evenkeel.kube.objects.workload import ReplicaSet
 from evenkeel.profile import Profile
+from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.scheduling import scheduler
 from evenkeel.scheduling.pods import PodInfo, ResourceList, parse_resources
 from evenkeel.scheduling.state import ClusterState, NodeInfo
@@ -117,7 +118,7 @@ def _assemble(snapshot: Snapshot, profile: Profile, state: ClusterState, owners:
     unknown_nodes = why_unreadable(snapshot, Node)
     unknown_capacity = snapshot.unread_namespaces or unknown_nodes
     if snapshot.live and not unknown_nodes and not snapshot.list_objects(Node):
-        unknown_nodes = unknown_capacity = "the snapshot has no nodes"
+        unknown_nodes = unknown_capacity = Reason(ReasonCode.UNREADABLE, "the snapshot has no nodes")
     components = _control_plane(snapshot, profile)
     return Cluster(
         state,

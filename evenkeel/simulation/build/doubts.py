@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation.build.custom_resources import stands_for_resource
 from evenkeel.simulation.elections import LeaderElection
 from evenkeel.simulation.model import Backend, Doubt, SimulatedPod
@@ -18,14 +19,16 @@ def find_doubt(backend: Backend) -> Doubt | None:
     workloads = [workload for workload in backend.workloads if workload.replicated]
     if reason := replication.unreplicated_state(workloads):
         owner = backend.pods[0].owner
-        return Doubt(0, f"{owner.reference}: {owner.unmodelled}" if owner.unmodelled else reason)
+        if owner.unmodelled:
+            return Doubt(0, f"{owner.reference}: {owner.unmodelled}", code=ReasonCode.NOT_MODELLED)
+        return Doubt(0, reason)
     for workload in sorted(workloads, key=lambda workload: workload.effective_replicas):
         if replication.is_state_declared(workload):
             continue
         if stands_for_resource(workload):
             if backend.election is not None and backend.election.doubt:
                 reason = f"{backend.election.doubt} (add the KafkaTopics to the manifests)"
-                return Doubt(_tolerated(backend.election), reason, outlasts_election=True)
+                return Doubt(_tolerated(backend.election), reason, outlasts_election=True, code=ReasonCode.NOT_MODELLED)
             continue
         if backend.election is not None:
             return _doubt_about_product(workload, backend.election, len(backend.pods))
@@ -44,7 +47,11 @@ def _doubt_about_ports(backend: Backend) -> Doubt | None:
             if 0 < len(others) < len(backend.pods):
                 reason = f"{service.reference} also selects {others[0].owner.reference}, which does not declare port"
                 advice = "narrow the selector, or declare the port"
-                return Doubt(len(backend.pods) - len(others) - 1, f"{reason} {port.target} ({advice})")
+                return Doubt(
+                    len(backend.pods) - len(others) - 1,
+                    f"{reason} {port.target} ({advice})",
+                    code=ReasonCode.NOT_MODELLED,
+                )
     return None
 
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from evenkeel.kube.objects.base import Object
+from evenkeel.result.reasons import Reason
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 T = TypeVar("T", bound=Object)
@@ -16,11 +17,11 @@ def list_if_readable(snapshot: Snapshot, model: type[T]) -> Sequence[T]:
     return () if model in snapshot.unreadable else snapshot.list_objects(model)
 
 
-def why_unreadable(snapshot: Snapshot, *models: type[Object]) -> str:
-    """Return why the first of these kinds that could not be listed is missing, or an empty string."""
+def why_unreadable(snapshot: Snapshot, *models: type[Object]) -> Reason | None:
+    """Return why the first of these kinds that could not be listed is missing, or None."""
     try:
         for model in models:
             snapshot.list_objects(model)
     except Unreadable as error:
-        return str(error)
-    return ""
+        return error.reason
+    return None

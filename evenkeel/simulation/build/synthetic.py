@@ -278,6 +278,7 @@ def _choose_node(
             break
     if best is not None:
         return best[1]
+    owner.misplaced = True
     owner.unmodelled = owner.unmodelled or (
         "its affinity or topology spread needs more than three zones, or pods that these manifests don't have"
     )

@@ -38,7 +38,7 @@ def _any_node(cluster: Cluster) -> Iterator[NodeFailure]:
 
 def _control_plane_node(cluster: Cluster) -> list[NodeFailure]:
     if cluster.unknown_nodes:
-        raise Unreadable(cluster.unknown_nodes)
+        raise Unreadable(cluster.unknown_nodes.text, cluster.unknown_nodes.code)
     failures = [NodeFailure((node,)) for node in cluster.state.nodes.values() if node.node.control_plane]
     if not failures:
         raise NotApplicable("no control-plane node is visible")

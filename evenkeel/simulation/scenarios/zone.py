@@ -29,7 +29,7 @@ class ZoneFailure:
 
 def _disruptions(cluster: Cluster) -> list[ZoneFailure]:
     if cluster.unknown_nodes:
-        raise Unreadable(cluster.unknown_nodes)
+        raise Unreadable(cluster.unknown_nodes.text, cluster.unknown_nodes.code)
     zones = sorted({node.zone for node in cluster.state.nodes.values()} - {""})
     if len(zones) < 2:
         raise NotApplicable("the cluster has fewer than two zones")

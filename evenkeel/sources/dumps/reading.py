@@ -92,7 +92,11 @@ def _distinct_objects(listings: Sequence[Listing]) -> tuple[dict[type[Object], l
             conflict = conflict or obj
         of_kind[obj.key] = obj
     if conflict is not None:
-        problems.append(Problem(kind="Pod", object=conflict.reference, message=TWO_CLUSTERS, file=conflict.file))
+        problems.append(
+            Problem(
+                kind="Pod", object=conflict.reference, message=TWO_CLUSTERS, file=conflict.file, of_two_clusters=True
+            )
+        )
     return {model: list(of_kind.values()) for model, of_kind in by_key.items()}, problems
 
 

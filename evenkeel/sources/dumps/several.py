@@ -8,12 +8,12 @@ from pathlib import Path
 
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.dumps import detection
-from evenkeel.sources.dumps.reading import TWO_CLUSTERS, read_dump, read_files
+from evenkeel.sources.dumps.reading import read_dump, read_files
 
 
 def by_cluster(paths: Sequence[Path], dump: Snapshot, name: str) -> dict[str, Snapshot]:
     """Return the dump of `paths` under `name`, or one for each path or subdirectory if they show different clusters."""
-    if not any(problem.message == TWO_CLUSTERS for problem in dump.problems):
+    if not any(problem.of_two_clusters for problem in dump.problems):
         return {name: dump}
     if len(paths) == 1 and paths[0].is_dir():
         paths = sorted(path for path in paths[0].iterdir() if not path.is_symlink())

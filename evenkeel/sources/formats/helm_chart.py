@@ -82,9 +82,7 @@ def _render_without_values(repository: Repository, chart: Path, files: Sequence[
     """Render a chart for which only the defaults are known. Many charts reject those on purpose."""
     try:
         return _render(repository, chart, files)
-    except SourceError as error:
-        if not str(error).startswith(helm.FAILED):
-            raise
+    except helm.TemplateError as error:
         raise SourceError(f"{error}; if it needs your values, pass them with -f or --set") from None
 
 
