@@ -1,7 +1,7 @@
 """Decides which findings count as failures, and their severity.
 
-A finding counts if it causes an outage in a scenario that must be survived, or if its control describes harm that needs
-no failure. All other findings are advice.
+A finding counts if it is `broken`: something does not work now, or a way to recover is disabled. It also counts if it
+causes an outage in a scenario that must be survived, or if its control does not give advice. All others are advice.
 """
 
 from __future__ import annotations
@@ -49,14 +49,7 @@ class FindingClassifier:
             ANY_OBJECT if control.layer == LAYERS["SYS"] else finding.object
         )  # system findings affect all services
         cause_severity = self.severity_by_cause.get((control.id, subject))
-        is_cause = cause_severity and (control.id, finding.object) not in self.explained
-        if finding.minor and not is_cause and self.has_matrix:
-            return ADVICE
-        if not cause_severity and self._is_irrelevant(control, finding):
-            return ADVICE
-        is_advice = control.advice and not finding.harmful
-        may_be_cause = control.id in POSSIBLE_CAUSES and finding.object in self.unknown_impact
-        if not cause_severity and is_advice and self.has_matrix and not may_be_cause:
+        if not finding.broken and self._is_only_hardening(control, finding, is_cause=bool(cause_severity)):
             return ADVICE
         if (finding.same_as, finding.object) in self.severity_by_cause:
             return ADVICE
@@ -64,6 +57,15 @@ class FindingClassifier:
             return ADVICE
         self.explained.add((control.id, finding.object))
         return cause_severity or control.severity
+
+    def _is_only_hardening(self, control: Control, finding: Finding, *, is_cause: bool) -> bool:
+        """Return whether nothing that must be survived depends on the finding, and its control does not insist."""
+        if finding.minor and self.has_matrix and (not is_cause or (control.id, finding.object) in self.explained):
+            return True
+        if is_cause:
+            return False
+        may_be_cause = control.id in POSSIBLE_CAUSES and finding.object in self.unknown_impact
+        return self._is_irrelevant(control, finding) or (control.advice and self.has_matrix and not may_be_cause)
 
     def _is_irrelevant(self, control: Control, finding: Finding) -> bool:
         """Return whether the finding is about a workload without pods, or only follows from a single node."""

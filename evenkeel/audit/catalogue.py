@@ -59,8 +59,8 @@ PAGE_HEADER = """# Controls
 
 Generated from the suites by `evenkeel catalogue --markdown`; edit the controls, not this page.
 *live* needs a cluster or a snapshot of one; the others check manifests too. *complete* belongs to runs of
-the complete set only (`--set complete`). What an *advice* control finds fails an audit only where the failure matrix
-names it as the cause of an outage that the profile does not allow. `evenkeel explain ID` shows the same text.
+the complete set only (`--set complete`). What an *advice* control finds fails an audit only if it is broken now,
+disables a way to recover, or causes an outage that is not allowed. `evenkeel explain ID` shows the same text.
 """
 
 

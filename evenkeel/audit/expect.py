@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, NoReturn, Protocol
 
 from evenkeel.confidentiality import redact
+from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot import field_lines
@@ -29,6 +31,14 @@ class Subject(Protocol):
         """The name of the subject in findings, such as "Deployment shop/web"."""
 
 
+@dataclass(frozen=True)
+class MissingObject:
+    """Where an object that was not found would be: its possible kinds and namespaces. No namespace means any."""
+
+    kinds: frozenset[str]
+    namespaces: frozenset[str]
+
+
 @dataclass
 class Finding:
     """One object that breaks one control, with the evidence: field path and value."""
@@ -39,9 +49,9 @@ class Finding:
     message: str
     subject: Any = None  # the object itself, for waivers; not part of a report
     same_as: str = ""  # the id of a control that reports the same problem
-    harmful: bool = False  # it does harm without any failure, so it is never advice
+    broken: bool = False  # something does not work now, or a way to recover is disabled, so it is never advice
     minor: bool = False  # it is often deliberate and does no harm by itself, so it is advice
-    absence: bool = False  # it says that an object does not exist
+    missing: MissingObject | None = None  # set if it says that an object does not exist
     waiver: dict[str, str] | None = None  # the waiver that covers it, as in run.json
     severity: str = ""  # from the failure matrix, if there is one; `ADVICE` for advice
 
@@ -97,14 +107,17 @@ class Expect:
         path: str = "",
         value: Any = None,
         same_as: str = "",
-        harmful: bool = False,
+        broken: bool = False,
         minor: bool = False,
     ) -> bool:
         """Check one object: record a finding if `ok` is false, and return whether `ok` is true.
 
         `message` says what is wrong. `path` is the field (`spec.replicas`) and `value` its value. `same_as` is the id
-        of a control that reports the same problem, so that it counts only once. A `harmful` finding counts even if
-        the control otherwise gives advice, and a `minor` one is advice even if the control otherwise fails.
+        of a control that reports the same problem, so that it counts only once.
+
+        A finding is `broken` if something does not work as configured even without a failure, or if a way to recover
+        is disabled. It counts whatever the failure matrix says. Missing hardening is not broken. A `minor` finding
+        is advice even if the control otherwise fails.
         """
         if subject is not self._last_subject:
             self._count(subject)
@@ -112,7 +125,7 @@ class Expect:
             return True
         resource = None if isinstance(subject, str) else subject
         finding = Finding(
-            _reference(subject), path, redact.value(value), redact.text(message), resource, same_as, harmful, minor
+            _reference(subject), path, redact.value(value), redact.text(message), resource, same_as, broken, minor
         )
         self.findings.append(finding)
         return False
@@ -123,17 +136,23 @@ class Expect:
         found: object,
         message: str,
         *,
+        kinds: Iterable[type[Object]],
+        namespaces: Iterable[str] = (),
         path: str = "",
         value: Any = None,
-        minor: bool = False,
+        broken: bool = True,
     ) -> bool:
         """Expect another object to exist, and return whether it was `found`.
 
-        If a part of the input was not rendered or read, the object may be in there, and the finding is only `unknown`.
+        A reference to nothing is `broken`. Set that to false for an object that is only recommended.
+        The object would have one of the `kinds`, and be in one of the `namespaces` (by default, in any). If a part of
+        the input that was not rendered or read could hold it, the finding is only `unknown`.
         """
-        if self(subject, found, message, path=path, value=value, minor=minor):
+        if self(subject, found, message, path=path, value=value, broken=broken):
             return True
-        self.findings[-1].absence = True
+        is_unplaced = isinstance(subject, _KUBERNETES_TYPES) and subject.unplaced  # it may be applied anywhere
+        names = frozenset(by_model(kind).name for kind in kinds)
+        self.findings[-1].missing = MissingObject(names, frozenset(() if is_unplaced else namespaces))
         return False
 
     def at_least(

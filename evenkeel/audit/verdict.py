@@ -16,13 +16,14 @@ from evenkeel.audit.expect import Expect, Finding, NotApplicable
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
 from evenkeel.confidentiality import redact
 from evenkeel.inputs.limits import LimitError
+from evenkeel.kube.decode import Problem
 from evenkeel.kube.ownership import owner
 from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable
+from evenkeel.snapshot.unread import UnreadPart, could_hold
 from evenkeel.wording import relative_path
 
 NOT_APPLICABLE_REASON = "there is nothing here to which it applies"
-UNLESS_IN_GAP = "unless that is in a part that was not rendered or read"
 
 
 @dataclass
@@ -96,15 +97,14 @@ def compute_outcome(
     control that checked no object is `not-applicable`.
     """
     collected = expect or Expect()
-    findings = list(collected.findings)
+    findings = []
     unknown_reasons = list(collected.unknown_reasons)
-    if snapshot is not None and _has_gaps(snapshot):
-        unknown_reasons += [
-            Reason(ReasonCode.UNREADABLE, f"{each.object}: {each.message}, {UNLESS_IN_GAP}")
-            for each in findings
-            if each.absence
-        ]
-        findings = [finding for finding in findings if not finding.absence]
+    for finding in collected.findings:
+        if snapshot is not None and (part := _unread_source(finding, snapshot)):
+            doubt = f"unless that is in {redact.text(part)}, which was not rendered or read"
+            unknown_reasons.append(Reason(ReasonCode.UNREADABLE, f"{finding.object}: {finding.message}, {doubt}"))
+        else:
+            findings.append(finding)
     error_text = redact.text(str(error))  # the text may come from the cluster
     aborted = Outcome(control, "unknown", error_text, checked_counts=collected.checked_counts)
     match error:
@@ -154,9 +154,15 @@ def compute_outcome(
     return outcome
 
 
-def _has_gaps(snapshot: Snapshot) -> bool:
-    """Return whether objects of any kind may be missing. `decode_problems` covers those of a known kind."""
-    return bool(snapshot.gaps) or any(not problem.kind for problem in snapshot.problems)
+def _unread_source(finding: Finding, snapshot: Snapshot) -> str:
+    """Return the name of an unread part that could hold the object that the finding misses, or an empty string."""
+    if (missing := finding.missing) is None:
+        return ""
+    parts: list[UnreadPart] = [*snapshot.gaps, *snapshot.problems]
+    part = next((each for each in parts if could_hold(each, missing.kinds, missing.namespaces)), None)
+    if isinstance(part, Problem):
+        return part.object or relative_path(part.file) or "a part of the input"
+    return part.name if part is not None else ""
 
 
 def evaluate_control(

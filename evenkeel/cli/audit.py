@@ -133,7 +133,7 @@ def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Control i
     typer.echo(f"{definition.id}  {definition.title}\n")
     for name, text in {
         "layer": f"{definition.layer}, severity {definition.severity}; applies to {scope}",
-        "effect": "fails the audit only where the failure matrix names it as a cause; otherwise it is advice"
+        "effect": "fails the audit for what is broken now, or causes an outage; otherwise it is advice"
         if definition.advice
         else "a finding fails the audit",
         "why": definition.reason,

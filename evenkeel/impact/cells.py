@@ -15,6 +15,7 @@ from evenkeel.profile import Profile
 from evenkeel.result.matrix import LEADER_FAULTS, Cell, Effect, Scenario, TargetImpact
 from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.snapshot.unread import could_hold
 from evenkeel.software.catalogue import ELECTIONS
 
 API_LOAD_BALANCER_FAULT = "F-20"
@@ -34,7 +35,7 @@ class CellBuilder:
         self._snapshot = snapshot
         self._profile = profile
         self._ok_cell = cache(self._new_ok_cell)
-        self._undecodable = cache(self._find_undecodable)
+        self._unread = cache(self._find_unread)
 
     def unknown(self, scenario: Scenario, objective: str, reason: Reason) -> Cell:
         """Return a cell that could not be estimated. `objective` selects the recovery objectives in the profile."""
@@ -58,7 +59,7 @@ class CellBuilder:
         ok_cell = self._ok_cell(scenario, objective)
         worst = worst_estimate(estimates, ok_cell.allowed_s) if estimates else NO_IMPACT
         if worst.effect is Effect.OK:
-            problem = self._undecodable(scenario, namespace) if self._snapshot.problems else ""
+            problem = self._unread(scenario, namespace)
             return self.unknown(scenario, objective, Reason(ReasonCode.UNREADABLE, problem)) if problem else ok_cell
         own = worst_estimate(estimate for estimate in estimates if not estimate.chain) if worst.chain else NO_IMPACT
         impact = _target_impact(worst)
@@ -128,20 +129,21 @@ class CellBuilder:
             fault, objective = (leader_fault, objective) if leader_fault else (fault, "app")
         return self._profile.budget(fault, objective)
 
-    def _find_undecodable(self, scenario: Scenario, namespace: str) -> str:
+    def _find_unread(self, scenario: Scenario, namespace: str) -> str:
+        """Return what was not read although it could change an `ok` cell, or an empty string."""
         evicts = scenario in SCENARIOS and SCENARIOS[scenario].evicts
         kinds = _KINDS_OF_ALL_SCENARIOS | _KINDS_OF_EVICTIONS if evicts else _KINDS_OF_ALL_SCENARIOS
-        if self._snapshot.source == "dump":
-            kinds |= {""}  # a broken part of a dump may hold any kind
         # The simulation infers the workloads that a dump lacks, and knows when admission matters.
         kinds_not_dumped = {"Service", "PodDisruptionBudget"} if evicts else {"Service"}
-        problems = (
-            problem
-            for problem in self._snapshot.problems
-            if problem.kind in (kinds_not_dumped if problem.not_dumped else kinds)
-            and problem.namespace in ("", namespace)
-        )
-        return next((redact.text(str(problem)) for problem in problems), "")
+        for problem in self._snapshot.problems:
+            # A broken part of a dump may hold any kind. One of manifests has a row of its own, like a gap.
+            is_relevant = problem.kind or self._snapshot.source == "dump"
+            if is_relevant and could_hold(problem, kinds_not_dumped if problem.not_dumped else kinds, [namespace]):
+                return redact.text(str(problem))
+        for gap in self._snapshot.gaps if evicts and not self._snapshot.live else ():
+            if gap.kinds and could_hold(gap, ["PodDisruptionBudget"], [namespace]):
+                return f"{gap.name}: {gap.reason}"
+        return ""
 
 
 def _fault(scenario: Scenario) -> str:

@@ -52,8 +52,25 @@ def chains(rows: Sequence[Row], prefix: str = "") -> list[str]:
     return _truncate(lines)
 
 
-def unknown_reasons(rows: Sequence[Row], prefix: str = "") -> list[str]:
-    """Return one line for each reason why cells are `?`. An audit of one namespace states its limits elsewhere."""
+def causes(rows: Sequence[Row], prefix: str = "") -> list[str]:
+    """Return one line for each service and root cause of its outages, whether or not they exceed their limit."""
+    lines = []
+    for row in rows:
+        by_cause: dict[str, Cells] = {}
+        for cell in row.cells:
+            for cause in cell.causes[:1]:
+                by_cause.setdefault(f"{cause.object} {cause.what}", []).append((row, cell))
+        for cause_text, cells in by_cause.items():
+            scenarios = ", ".join(cell.scenario.label for _, cell in cells)
+            lines.append(wording.one_line(f"{row.name.removeprefix(prefix)} ({scenarios}): {cause_text}"))
+    return lines
+
+
+def unknown_reasons(rows: Sequence[Row], prefix: str = "", *, show_all: bool = False) -> list[str]:
+    """Return one line for each reason why cells are `?`. An audit of one namespace states its limits elsewhere.
+
+    Unless `show_all` is set, long reasons are shortened, and only the most frequent ones are returned.
+    """
     by_reason: dict[str, Cells] = {}
     for row in rows:
         for cell in row.cells:
@@ -62,9 +79,13 @@ def unknown_reasons(rows: Sequence[Row], prefix: str = "") -> list[str]:
     lines = []
     for reason, cells in sorted(by_reason.items(), key=lambda item: len(item[1]), reverse=True):
         names = list(dict.fromkeys(row.name.removeprefix(prefix) for row, _ in cells))
-        brief = shorten(wording.strip_backticks(reason), MAX_REASON_LENGTH, placeholder=" …")
-        lines.append(f"{join_truncated(names, 2)} ({_scenario_labels(cells)}): {brief}")
-    return _truncate(lines)
+        sentence = wording.strip_backticks(reason)
+        if show_all:
+            lines.append(wording.one_line(f"{', '.join(names)} ({_scenario_labels(cells)}): {sentence}"))
+        else:
+            brief = shorten(sentence, MAX_REASON_LENGTH, placeholder=" …")
+            lines.append(f"{join_truncated(names, 2)} ({_scenario_labels(cells)}): {brief}")
+    return lines if show_all else _truncate(lines)
 
 
 def _scenario_labels(cells: Cells) -> str:

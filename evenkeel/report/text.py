@@ -163,7 +163,10 @@ def _print_matrix(console: BufferedConsole, run: Run, estimates: Matrix, *, show
         console.print(footnote, style="yellow")
     print_list(console, "Not evaluated", [("?", _plain(line)) for line in coverage.gap_lines([run])])
     print_list(console, "Through dependencies", [("-", line) for line in matrix_notes.chains(rows, prefix)])
-    print_list(console, "Unknown", [("?", line) for line in matrix_notes.unknown_reasons(rows, prefix)])
+    if show_all:
+        print_list(console, "Causes", [("-", line) for line in matrix_notes.causes(rows, prefix)])
+    reasons = matrix_notes.unknown_reasons(rows, prefix, show_all=show_all)
+    print_list(console, "Unknown", [("?", line) for line in reasons])
     fixes = rank_fixes(rows, run.controls)[: None if show_all else MAX_FIXES]
     print_list(console, "Fix first", [(f"{number}.", str(fix)) for number, fix in enumerate(fixes, 1)])
     if not all(row.gap for row in rows):

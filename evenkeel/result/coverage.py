@@ -21,6 +21,8 @@ class CoverageGap(Struct, kw_only=True, frozen=True, omit_defaults=True):
     file: Annotated[str, Meta(description="the file that declares it")] = ""
     line: Annotated[int, Meta(description="line in `file`, from 1; 0: unknown")] = 0
     invalid: Annotated[bool, Meta(description="true: the file is broken YAML, which gives exit code 4")] = False
+    kinds: Annotated[tuple[str, ...], Meta(description="the only kinds of objects that it can hold; empty: any")] = ()
+    namespaces: Annotated[tuple[str, ...], Meta(description="the only namespaces that it affects; empty: any")] = ()
 
 
 class Coverage(Struct, kw_only=True, frozen=True):

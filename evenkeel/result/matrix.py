@@ -274,7 +274,10 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
     fault: Annotated[str, Meta(description="id of the fault that tests it", examples=["F-04"])] = ""
     reason: Annotated[str, Meta(description="why it is unknown")] = ""
     reason_code: ReasonCodeField = ReasonCode.NONE
-    causes: list[Cause] = []
+    causes: Annotated[
+        list[Cause],
+        Meta(description="why it is `part`, `out` or `stuck`, also within its limit; the first is the root"),
+    ] = []
     dns_out: Annotated[
         bool, Meta(description="true: `ok` only for requests that resolve no name, because cluster DNS may be down")
     ] = False

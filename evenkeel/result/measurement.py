@@ -18,12 +18,24 @@ from evenkeel.result.impact import (
     request_rate,
     worse_aspect,
 )
-from evenkeel.result.matrix import LEADER_FAULTS, Basis, Cell, Effect, Matrix, Measured, Row, Scenario, TargetImpact
+from evenkeel.result.matrix import (
+    LEADER_FAULTS,
+    Basis,
+    Cause,
+    Cell,
+    Effect,
+    Matrix,
+    Measured,
+    Row,
+    Scenario,
+    TargetImpact,
+)
 from evenkeel.result.model import Experiment, Target, Verdict
 
 STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
 MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
 TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
+NOT_PREDICTED = "failed requests in an experiment, for a reason that the estimate did not predict"
 _RELATED_FAULTS = {
     Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
     Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
@@ -91,7 +103,7 @@ def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, cu
         starved = experiment.starvation and experiment.verdict is Verdict.UNKNOWN
         if starved or _could_hide_worse_case(estimate, measurement, pods_moved=pods_moved):
             return estimate
-    return _replaced(estimate, measurement)
+    return _replaced(row, estimate, measurement)
 
 
 def at_least_as_measured(row: Row, cell: Cell, experiments: Sequence[Experiment]) -> Cell:
@@ -99,7 +111,7 @@ def at_least_as_measured(row: Row, cell: Cell, experiments: Sequence[Experiment]
     measurement = worst_measurement(row, cell, experiments)
     if measurement is None or not _shows_more_harm(measurement, cell):
         return cell
-    return _replaced(cell.estimate, measurement)
+    return _replaced(row, cell.estimate, measurement)
 
 
 def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
@@ -117,10 +129,14 @@ def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
     return measured.seconds * measured.share > claimed.seconds * claimed.share
 
 
-def _replaced(estimate: Cell, measurement: Measurement) -> Cell:
+def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
     impact = measurement.impact
     is_ok = impact.effect is Effect.OK
     explained = not is_ok and measurement.estimate.effect is not Effect.OK
+    causes = estimate.causes if explained else []
+    if not causes and not is_ok:
+        subject = row.workloads[0] if row.workloads else row.name
+        causes = [Cause(object=subject, what=NOT_PREDICTED, owner=row.owner)]
     return structs.replace(
         estimate,
         basis=Basis.MEASURED,
@@ -132,7 +148,7 @@ def _replaced(estimate: Cell, measurement: Measurement) -> Cell:
         reason="",
         dns_out=estimate.dns_out and is_ok,
         worst_case_target=measurement.target,
-        causes=estimate.causes if explained else [],
+        causes=causes,
         chain=estimate.chain if explained else [],
         waived=estimate.waived and measurement.over_limit,
         measured=Measured(

@@ -17,6 +17,7 @@ from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.dependencies import DependencyGraph, Observations
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.result.reasons import Reason, ReasonCode
+from evenkeel.snapshot.unread import could_hold
 
 T = TypeVar("T", bound=Object)
 S = TypeVar("S")
@@ -265,7 +266,7 @@ class Snapshot:
     def decode_problems(self) -> list[Problem]:
         """Return the problems with objects of the kinds in `kinds_read` that could not be decoded."""
         names = {by_model(model).name for model in self.kinds_read}
-        return [p for p in self.problems if p.kind in names]
+        return [problem for problem in self.problems if problem.kind and could_hold(problem, names)]
 
     def __len__(self) -> int:
         return sum(len(objects) for objects in self.objects.values())

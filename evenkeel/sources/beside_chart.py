@@ -1,4 +1,4 @@
-"""Finds the manifests and templates that lie in the directory of a chart, but that the chart does not render."""
+"""Finds the manifests, templates and encrypted files in the directory of a chart that the chart does not render."""
 
 from __future__ import annotations
 
@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from evenkeel.inputs import bounded_file
+from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.snapshot.manifests import FILE_SUFFIXES
-from evenkeel.sources import plain
+from evenkeel.sources import plain, unresolved
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -33,6 +35,19 @@ def templates(repository: Repository, chart: Path, directory: Path, file_names: 
         for file in files
         if _is_template(repository, file) and _MAY_RUN_PODS.search(_read(repository, file))
     ]
+
+
+def encrypted_files(repository: Repository, chart: Path, file_names: Sequence[str]) -> list[Path]:
+    """Return the YAML and JSON files beside a chart's default values that are encrypted, in part or as a whole."""
+    names = (name for name in sorted(file_names) if name.endswith(FILE_SUFFIXES) and name != "values.yaml")
+    return [chart / name for name in names if _may_be_encrypted(repository, chart / name)]
+
+
+def _may_be_encrypted(repository: Repository, file: Path) -> bool:
+    with suppress(OSError):
+        content = bounded_file.read_regular_file(file, unresolved.MAX_ENCRYPTED_BYTES, repository.root) or b""
+        return unresolved.is_encrypted_file(content) or ENCRYPTED_PREFIX.encode() in content
+    return False
 
 
 def _refuse_template() -> Rendered:

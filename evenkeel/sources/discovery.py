@@ -25,7 +25,6 @@ _DEFINITION_FILES = (*KUSTOMIZATION_FILES, "Chart.yaml")
 _TYPE_FIELD = re.compile(rb"""(apiVersion|kind)["']?\s*:""")
 _OUTER_API_VERSION = re.compile(rb"""(^|[{,]\s*)["']?apiVersion["']?\s*:""", re.IGNORECASE | re.MULTILINE)
 _MAX_SNIFFED_BYTES = MIB
-_HELM_SECRETS = re.compile(r".*(secret|sops|enc).*\.ya?ml")  # values that no variant of the chart is named after
 _CHART_DIRECTORIES = ("templates", "charts", "crds")  # Helm renders them with the chart
 
 
@@ -90,7 +89,7 @@ def _walk(repository: Repository, top: Path) -> Inventory:
             inventory.files += beside_chart.manifests(repository, Path(parent), Path(parent), file_names)
             inventory.sources += beside_chart.templates(repository, Path(parent), Path(parent), file_names)
             chart_data[Path(parent)] = Path(parent)
-            inventory.other_files += [Path(parent, name) for name in file_names if _HELM_SECRETS.fullmatch(name)]
+            inventory.other_files += beside_chart.encrypted_files(repository, Path(parent), names)
             file_names = []
             is_chart_data = not os.path.exists(Path(parent, ".git"))  # the root also holds the rest of the repository
         if is_chart_data:

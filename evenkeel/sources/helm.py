@@ -16,7 +16,16 @@ from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.snapshot.manifests import FILE_SUFFIXES
-from evenkeel.sources import capabilities, chart_files, plain, redaction, sandbox, subcharts, unresolved
+from evenkeel.sources import (
+    capabilities,
+    chart_files,
+    encrypted_values,
+    plain,
+    redaction,
+    sandbox,
+    subcharts,
+    unresolved,
+)
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -89,9 +98,6 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
     for link in chart.unreadable:
         reason = "a link in a chart is broken or leaves the repository; if you trust it, widen --root"
         rendered.gaps.append(CoverageGap(name=repository.label(link), reason=reason, file=str(link)))
-    if any(map(unresolved.has_encrypted_values, [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())])):
-        file = (release.editable.location if release.editable else fallback).file
-        rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))
     layers = (replace(release.editable, release=release),) if release.editable else ()
     include_crds = include_crds or _has_other_objects_in_crds(chart)
     occurrences: Counter[tuple[str, str]] = Counter()
@@ -105,6 +111,10 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
             duplicates = frozenset() if is_schema else duplicate_keys(text)
             rendered.documents.append(Document(manifest, location or fallback, layers, duplicates))
         occurrences[source, kind] += 1
+    values = [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())]
+    if encrypted_values.may_decide(values, chart.files, rendered.documents):
+        file = (release.editable.location if release.editable else fallback).file
+        rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))
     return rendered
 
 

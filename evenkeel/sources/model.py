@@ -12,6 +12,7 @@ from evenkeel.kube.unstructured import get_nested
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.result.reasons import ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.sources import reach
 
 Manifest = dict[str, Any]
 
@@ -91,8 +92,23 @@ class Document:
 
     def gap(self, reason: str, code: ReasonCode = ReasonCode.NONE) -> CoverageGap:
         """Return the gap that says why what this object installs was not evaluated."""
+        return self._gap(reason, code, (), reach.target_namespaces(self.content))
+
+    def own_gap(self, reason: str, code: ReasonCode = ReasonCode.NONE) -> CoverageGap:
+        """Return the gap that says why this object itself, which installs nothing, was not evaluated."""
+        kinds = reach.own_kinds(str(self.content.get("apiVersion")), self.kind)
+        return self._gap(reason, code, kinds, (self.namespace,) if self.namespace else ())
+
+    def _gap(self, reason: str, code: ReasonCode, kinds: tuple[str, ...], namespaces: tuple[str, ...]) -> CoverageGap:
+        file, line = str(self.location.file), self.location.line
         return CoverageGap(
-            name=self.reference, reason=reason, reason_code=code, file=str(self.location.file), line=self.location.line
+            name=self.reference,
+            reason=reason,
+            reason_code=code,
+            file=file,
+            line=line,
+            kinds=kinds,
+            namespaces=namespaces,
         )
 
 

@@ -6,11 +6,13 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, partial
 
+from msgspec.structs import replace
+
 from evenkeel.extensions import collect_by_key
 from evenkeel.inputs.limits import MAX_GITOPS_RESOURCES
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.result.reasons import ReasonCode
-from evenkeel.sources import gitops
+from evenkeel.sources import gitops, reach
 from evenkeel.sources.gitops.flux_kustomization import with_bootstrap_variables
 from evenkeel.sources.gitops.installer import Context, Installer, MissingReferenceError
 from evenkeel.sources.model import Document, Rendered, SourceError
@@ -86,11 +88,15 @@ def _install(contexts: dict[str, Context], item: Pending) -> list[Rendered] | No
     context.repository.options.progress(resource.reference)
     try:
         context.repository.check_deadline()
-        return INSTALLERS[resource.group, resource.kind](resource, context)
+        results = INSTALLERS[resource.group, resource.kind](resource, context)
     except SourceError as error:
         if isinstance(error, MissingReferenceError) and not context.final:
             return None
         return [Rendered(gaps=[resource.gap(str(error))])]
+    namespaces = reach.target_namespaces(resource.content)
+    for rendered in results:
+        rendered.gaps = [replace(gap, namespaces=gap.namespaces or namespaces) for gap in rendered.gaps]
+    return results
 
 
 def _matches_template(template: object, value: object) -> bool:
@@ -138,7 +144,8 @@ class _Clusters:
             return
         if existing.location == document.location and _matches_template(spec, other_spec):
             return  # one definition, which was rendered before and after its variables were substituted
-        self._results[destination].gaps.append(document.gap(DEFINED_TWICE, ReasonCode.DEFINED_TWICE))
+        gap = document.gap if is_installer(document) else document.own_gap
+        self._results[destination].gaps.append(gap(DEFINED_TWICE, ReasonCode.DEFINED_TWICE))
 
     def _may_follow(self, destination: str, resource: Document) -> bool:
         self._followed += 1

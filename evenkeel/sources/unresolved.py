@@ -12,14 +12,16 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.inputs.limits import MIB
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import by_api
-from evenkeel.kube.placeholders import is_encrypted, is_placeholder
-from evenkeel.kube.unstructured import get_nested, mapping
+from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.unstructured import get_nested
 from evenkeel.sources.model import Document, Rendered
 
 REASON = "its availability depends on a variable or an encrypted value that is not known; define it in the repository"
 ENCRYPTED = "it is encrypted, and may decide how pods run; decrypt it first, or move what is not secret to another file"
+MAX_ENCRYPTED_BYTES = 16 * MIB
 
 FieldPath = tuple[str, ...]
 
@@ -59,7 +61,7 @@ def withhold_undecidable(rendered: Rendered) -> Rendered:
     for document in rendered.documents:
         undecidable = is_undecidable(document)
         if undecidable:
-            result.gaps.append(document.gap(REASON))
+            result.gaps.append(document.own_gap(REASON))
         if not undecidable or (document.kind in _REFERENCED_KINDS and _decodes(document)):
             result.documents.append(document)
     return result
@@ -84,14 +86,6 @@ def has_undecidable_values(values: Any) -> bool:
     A template can branch on any value. So one that is entirely unknown counts, unless its key shows it to be harmless.
     """
     return any(_may_decide(path, value) for path, value in _placeholders(values))
-
-
-def has_encrypted_values(values: Any) -> bool:
-    """Return whether SOPS has encrypted all values, or one for which `has_undecidable_values` is true."""
-    if isinstance(values, dict) and set(values) == {"data", "sops"}:
-        return True
-    own = {key: value for key, value in mapping(values).items() if key != "sops"}
-    return any(is_encrypted(value) and _may_decide(path, value) for path, value in _placeholders(own))
 
 
 def is_encrypted_file(content: bytes) -> bool:

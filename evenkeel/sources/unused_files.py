@@ -8,11 +8,11 @@ from contextlib import suppress
 from pathlib import Path
 
 from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MIB
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import plain, unresolved
 from evenkeel.sources.directory_names import environment_label
+from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.parts import Part
 from evenkeel.sources.repository import Repository
@@ -22,8 +22,7 @@ _AVAILABILITY_KEY = re.compile(
     re.IGNORECASE | re.MULTILINE,
 )
 _API_VERSION = re.compile(r"^apiVersion:", re.MULTILINE)
-_API_VERSION_IN_CLEAR = re.compile(r"^apiVersion: *(?!ENC\[)\S", re.MULTILINE)
-_MAX_ENCRYPTED_BYTES = 16 * MIB
+_TYPE_IN_CLEAR = tuple(re.compile(rf"^{key}: *(?!ENC\[)\S", re.MULTILINE) for key in ("apiVersion", "kind"))
 _WORKLOAD_KIND = re.compile(r"""kind"?: ?["']?(Deployment|StatefulSet|DaemonSet)\b""")
 
 
@@ -52,13 +51,26 @@ def encrypted(repository: Repository, unused_files: Iterable[Path]) -> Iterator[
 
 def _hides_workload(repository: Repository, file: Path) -> bool:
     with suppress(OSError):
-        content = bounded_file.read_regular_file(file, _MAX_ENCRYPTED_BYTES, repository.root) or b""
+        content = bounded_file.read_regular_file(file, unresolved.MAX_ENCRYPTED_BYTES, repository.root) or b""
         if unresolved.is_encrypted_file(content):
             return True
         if ENCRYPTED_PREFIX.encode() in content:
             text = content.decode(errors="replace")
-            return _API_VERSION_IN_CLEAR.search(text) is None and _AVAILABILITY_KEY.search(text) is not None
+            if not all(field.search(text) for field in _TYPE_IN_CLEAR):
+                return _AVAILABILITY_KEY.search(text) is not None or _may_decide_for_chart(repository, file)
     return False
+
+
+def _may_decide_for_chart(repository: Repository, file: Path) -> bool:
+    """Return whether the file is in the directory of a chart, and rendering that does not show it to be harmless."""
+    directories = filter(repository.contains, file.parents)
+    chart = next((directory for directory in directories if (directory / "Chart.yaml").is_file()), None)
+    if chart is None:
+        return False
+    try:
+        return bool(helm_chart.render(repository, chart, [*map(Path.resolve, repository.options.values), file]).gaps)
+    except SourceError:
+        return True
 
 
 def _gap(repository: Repository, file: Path, reason: str) -> Part:

@@ -22,7 +22,7 @@ def without_repeats(objects: Iterable[Object]) -> tuple[list[Object], list[Cover
             others.append(obj)
             continue
         if (earlier := workloads.get(obj.reference)) is not None and earlier.spec != obj.spec:
-            gaps.append(_gap(earlier, _REPEATED))
+            gaps.append(_gap(earlier, _REPEATED, (earlier.kind,)))
         workloads[obj.reference] = obj
     return [*others, *workloads.values()], gaps
 
@@ -34,5 +34,8 @@ def unserved(other_objects: Sequence[Object]) -> Iterator[CoverageGap]:
             yield _gap(obj, f"Kubernetes serves no {obj.kind} in {obj.api_version}; correct its apiVersion and kind")
 
 
-def _gap(obj: Object, reason: str) -> CoverageGap:
-    return CoverageGap(name=obj.reference, reason=reason, file=obj.file, line=obj.line)
+def _gap(obj: Object, reason: str, kinds: tuple[str, ...] = ()) -> CoverageGap:
+    namespaces = (obj.namespace,) if obj.namespace and not obj.unplaced else ()
+    return CoverageGap(
+        name=obj.reference, reason=reason, file=obj.file, line=obj.line, kinds=kinds, namespaces=namespaces
+    )

@@ -11,6 +11,7 @@ from evenkeel.kube.objects.cluster import ConfigMap, Namespace
 from evenkeel.kube.objects.istio import AuthorizationPolicy, PeerAuthentication
 from evenkeel.kube.objects.rbac import ServiceAccount
 from evenkeel.snapshot.namespace_coverage import covers_namespace
+from evenkeel.snapshot.unread import POD_SOURCES
 
 _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
 
@@ -55,9 +56,26 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
         return
     for namespace, policy in strict.items():
         message = f"covers only namespace {namespace}: the root namespace {root} has {missing}"
-        expect.present(policy, False, message, path="metadata.namespace", value=namespace)
+        expect.present(
+            policy,
+            False,
+            message,
+            path="metadata.namespace",
+            value=namespace,
+            broken=False,
+            kinds=[PeerAuthentication],
+            namespaces=[root],
+        )
     if not strict and covers_namespace(snapshot, root):
-        expect.present("mesh", False, f"the root namespace {root} has {missing}", path="spec.mtls.mode")
+        expect.present(
+            "mesh",
+            False,
+            f"the root namespace {root} has {missing}",
+            path="spec.mtls.mode",
+            broken=False,
+            kinds=[PeerAuthentication],
+            namespaces=[root],
+        )
     elif not strict:
         detail = "where a PeerAuthentication for the whole mesh would be"
         expect.uncertain("mesh", f"these manifests don't describe the root namespace {root}, {detail}")
@@ -96,7 +114,14 @@ def test_principals_exist(mesh: Mesh, workloads: Workloads, snapshot: Snapshot, 
                     if "*" not in namespace and snapshot.live:
                         exists = snapshot.get_object(Namespace, "", namespace)
                         message = f"a rule refers to source namespace {namespace}, which does not exist"
-                        expect.present(policy, exists, message, path=f"{path}.source.namespaces", value=namespace)
+                        expect.present(
+                            policy,
+                            exists,
+                            message,
+                            path=f"{path}.source.namespaces",
+                            value=namespace,
+                            kinds=[Namespace],
+                        )
 
 
 def _check_principal(
@@ -115,7 +140,15 @@ def _check_principal(
     else:
         exists = (namespace, account) in accounts or (account == "default" and not mesh.snapshot.live)
         message = f"a rule refers to ServiceAccount {namespace}/{account}, which does not exist"
-        expect.present(policy, exists, message, path=path, value=principal)
+        expect.present(
+            policy,
+            exists,
+            message,
+            path=path,
+            value=principal,
+            kinds=[ServiceAccount, *POD_SOURCES],
+            namespaces=[namespace],
+        )
 
 
 def _trust_domain(mesh: Mesh) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from difflib import get_close_matches
 from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
@@ -139,7 +140,8 @@ def test_no_deprecated_or_unknown_istio_fields(view: View, snapshot: Snapshot, e
     """VirtualServices, DestinationRules, ServiceEntries, PeerAuthentications and AuthorizationPolicies in scope must
     not use a field or value that has been replaced, such as consecutiveErrors, mirrorPercent or LEAST_CONN. Manifests
     must also not use a field that Istio's API doesn't have (a cluster has already dropped those), or a kind that
-    Istio's API groups don't have, such as MeshConfig.
+    Istio's API groups don't have, such as MeshConfig. Such a kind and a misspelt field always count, because
+    what they configure has no effect. Any other unknown field may be newer than Evenkeel.
     """
     for kind in CHECKED_KINDS:
         for resource in view.list_objects(kind):
@@ -152,13 +154,16 @@ def test_no_deprecated_or_unknown_istio_fields(view: View, snapshot: Snapshot, e
                     path=path,
                     value=value,
                 )
-            for path in _unknown_fields(resource.spec, kind.spec_type, "spec") if not snapshot.live else ():
-                expect(resource, False, "sets a field that Istio does not define", path=path)
+            for path, is_misspelt in (
+                _unknown_fields(resource.spec, kind.spec_type, "spec") if not snapshot.live else ()
+            ):
+                expect(resource, False, "sets a field that Istio does not define", path=path, broken=is_misspelt)
     for other in snapshot.other_objects:
         group = other.api_version.rpartition("/")[0]
         if group.endswith(".istio.io") and other.kind not in UNCHECKED_KINDS:
             replacement = f"; use {REMOVED_KINDS[other.kind]}" if other.kind in REMOVED_KINDS else ""
-            expect(other, False, f"Istio has no kind {other.kind}{replacement}", path="kind", value=other.kind)
+            message = f"Istio has no kind {other.kind}{replacement}"
+            expect(other, False, message, path="kind", value=other.kind, broken=True)
 
 
 def _deprecated_fields(raw: Any, path: str) -> Iterator[tuple[str, Any, str]]:
@@ -177,8 +182,11 @@ def _deprecated_fields(raw: Any, path: str) -> Iterator[tuple[str, Any, str]]:
             yield from _deprecated_fields(item, item_path)
 
 
-def _unknown_fields(raw: Any, schema: Any, path: str) -> Iterator[str]:
-    """Yield the paths of the fields that are not in `schema`. A free-form mapping accepts every field."""
+def _unknown_fields(raw: Any, schema: Any, path: str) -> Iterator[tuple[str, bool]]:
+    """Yield the path of each field that is not in `schema`, and whether it resembles one that is and is not set.
+
+    A free-form mapping accepts every field.
+    """
     if get_origin(schema) in (Union, UnionType):
         schema = next((item for item in get_args(schema) if item is not type(None)), Any)
     if get_origin(schema) is list and isinstance(raw, list):
@@ -190,4 +198,4 @@ def _unknown_fields(raw: Any, schema: Any, path: str) -> Iterator[str]:
             if key in field_types:
                 yield from _unknown_fields(value, field_types[key], f"{path}.{key}")
             elif key not in DEPRECATED_FIELDS:
-                yield f"{path}.{key}"
+                yield f"{path}.{key}", bool(get_close_matches(str(key), field_types.keys() - raw.keys(), cutoff=0.85))

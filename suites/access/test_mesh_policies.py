@@ -66,7 +66,8 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
     inherit it (subsets do). It must be able to eject one of n endpoints: 100 / n is at most maxEjectionPercent (10 by
     default), and the remaining share is at least minHealthPercent. Here n counts the Ready endpoints, or the minimum
     replicas in manifests. At the profile's `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects
-    an endpoint (5 by default) must be reached within `recovery_budget_s`.
+    an endpoint (5 by default) must be reached within `recovery_budget_s`. Outlier detection whose percentages keep it
+    from ever ejecting an endpoint always counts.
     """
     for service in mesh.routed_services():
         policies = list(mesh.effective_policies(service))
@@ -77,11 +78,10 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
             if detection is None:
                 expect(policy.rule, False, f"no outlier detection for {service.reference}", path=path)
                 continue
-            for field, value, problem in (
-                _ejection_delay_problem(detection, mesh.profile),
-                _ejection_limit_problem(detection, mesh, service, policy),
-            ):
-                expect(policy.rule, not problem, problem, path=f"{path}.{field}", value=value)
+            field, value, problem = _ejection_delay_problem(detection, mesh.profile)
+            expect(policy.rule, not problem, problem, path=f"{path}.{field}", value=value)
+            field, value, problem = _ejection_limit_problem(detection, mesh, service, policy)
+            expect(policy.rule, not problem, problem, path=f"{path}.{field}", value=value, broken=True)
 
 
 def _ejection_delay_problem(detection: OutlierDetection, profile: Profile) -> tuple[str, int | None, str]:

@@ -11,15 +11,21 @@ from evenkeel.kube.objects.gateway_api import Route
 from evenkeel.kube.objects.istio import (
     MESH_GATEWAY,
     Destination,
+    DestinationRule,
     HTTPRoute,
     IstioGateway,
+    ServiceEntry,
     VirtualService,
     route_destinations,
 )
+from evenkeel.kube.objects.knative import KnativeService
+from evenkeel.kube.objects.networking import Service
 from evenkeel.snapshot.namespace_coverage import covers_kind, covers_namespace
 from evenkeel.snapshot.views.control_plane import duration_s
 from evenkeel.snapshot.views.operators import possible_owner
 from evenkeel.snapshot.views.routes import is_mesh_route
+
+HOST_KINDS = (Service, KnativeService, ServiceEntry)
 
 
 @control(
@@ -96,13 +102,23 @@ def _check_destination(
                 f"destination host {host} does not exist{hint}",
                 path=f"{path}.host",
                 value=declared_host,
+                kinds=HOST_KINDS,
+                namespaces=[key[0], virtual_service.namespace] if key else (),
             )
     if destination.subset:
         names = [s.name for rule in mesh.destination_rules(host) for s in rule.typed_spec.subsets or ()]
         detail = f"its DestinationRule has {', '.join(names)}" if names else "no DestinationRule defines any"
         message = f"{declared_host} has no subset {destination.subset}: {detail}"
+        # Istio looks for a rule in the client's namespace, in that of the host, and in the root namespace.
+        namespaces = [virtual_service.namespace, key[0], mesh.profile.mesh.root_namespace] if key else []
         expect.present(
-            virtual_service, destination.subset in names, message, path=f"{path}.subset", value=destination.subset
+            virtual_service,
+            destination.subset in names,
+            message,
+            path=f"{path}.subset",
+            value=destination.subset,
+            kinds=[DestinationRule],
+            namespaces=namespaces,
         )
 
 
@@ -118,7 +134,15 @@ def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expec
         if key is not None and covers_namespace(snapshot, key[0]):
             host_exists = mesh.host_exists(qualified_host(host, own_namespace), own_namespace)
             if host_exists or not possible_owner(snapshot, *key):
-                expect.present(virtual_service, host_exists, f"its host {host} does not exist", path=path, value=host)
+                expect.present(
+                    virtual_service,
+                    host_exists,
+                    f"its host {host} does not exist",
+                    path=path,
+                    value=host,
+                    kinds=HOST_KINDS,
+                    namespaces=[key[0], own_namespace],
+                )
     for path, name in with_field_paths("spec.gateways", spec.gateways):
         namespace, _, gateway_name = name.rpartition("/")
         namespace = own_namespace if namespace in ("", ".") else namespace
@@ -128,7 +152,9 @@ def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expec
                 continue
             gateway = snapshot.get_object(IstioGateway, namespace, gateway_name)
             message = f"is bound to Gateway {namespace}/{gateway_name}, which does not exist"
-            expect.present(virtual_service, gateway, message, path=path, value=name)
+            expect.present(
+                virtual_service, gateway, message, path=path, value=name, kinds=[IstioGateway], namespaces=[namespace]
+            )
     for path, http in with_field_paths("spec.http", spec.http):
         if http.delegate is not None and covers_namespace(snapshot, http.delegate.namespace or own_namespace):
             delegate_key = (http.delegate.namespace or own_namespace, http.delegate.name)
@@ -137,7 +163,15 @@ def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expec
                 continue
             delegate = snapshot.get_object(VirtualService, *delegate_key)
             message = f"delegates to VirtualService {'/'.join(delegate_key)}, which does not exist"
-            expect.present(virtual_service, delegate, message, path=f"{path}.delegate", value=delegate_key[1])
+            expect.present(
+                virtual_service,
+                delegate,
+                message,
+                path=f"{path}.delegate",
+                value=delegate_key[1],
+                kinds=[VirtualService],
+                namespaces=[delegate_key[0]],
+            )
 
 
 @control(

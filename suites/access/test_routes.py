@@ -69,13 +69,19 @@ def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> N
         expect.uncertain(
             route, f"its backend Service {service_name} is not in these manifests, but {owner} may create it"
         )
-    elif snapshot.gaps:
-        expect.uncertain(route, f"its backend Service {service_name} may be in what was not rendered")
     elif _may_be_installed_separately(target, snapshot):
         detail = "is not in these manifests, nor is any other Service or workload of its namespace"
         expect.uncertain(route, f"its backend Service {service_name} {detail}")
     else:
-        expect.present(route, False, f"its backend Service {service_name} does not exist", path=target.path, value=name)
+        expect.present(
+            route,
+            False,
+            f"its backend Service {service_name} does not exist",
+            path=target.path,
+            value=name,
+            kinds=[Service, KnativeService],
+            namespaces=[namespace],
+        )
 
 
 def _may_be_installed_separately(target: RouteTarget, snapshot: Snapshot) -> bool:
@@ -111,7 +117,13 @@ def _check_parents(route: Route, snapshot: Snapshot, expect: Expect) -> None:
         gateway = snapshot.get_object(Gateway, parent.namespace or route.namespace, parent.name)
         if gateway is None:
             expect.present(
-                route, False, f"its parent Gateway {parent.name} does not exist", path=path, value=parent.name
+                route,
+                False,
+                f"its parent Gateway {parent.name} does not exist",
+                path=path,
+                value=parent.name,
+                kinds=[Gateway],
+                namespaces=[parent.namespace or route.namespace],
             )
         else:
             listeners = [listener.name for listener in gateway.spec.listeners or ()]

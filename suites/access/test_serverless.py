@@ -6,6 +6,7 @@ from evenkeel.audit import redundancy
 from evenkeel.audit.access.serverless import REQUIRED_COMPONENTS
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Serverless, Snapshot, control
 from evenkeel.kube.objects.knative import KnativeService, KnativeServing
+from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.profile import matches_any_glob
 
@@ -38,7 +39,13 @@ def test_knative_is_redundant(
             path = "status.readyReplicas"
             expect.at_least(component, ready, profile.min_replicas, "Ready pod(s)", path=path, value=ready)
     for name in REQUIRED_COMPONENTS if components and snapshot.live else ():
-        expect.present(f"Deployment knative-serving/{name}", name in components, "does not exist", path="metadata.name")
+        expect.present(
+            f"Deployment knative-serving/{name}",
+            name in components,
+            "does not exist",
+            path="metadata.name",
+            kinds=[Deployment],
+        )
     for budget in serverless.budgets():
         eviction = budgets.check_eviction(budget)
         if eviction is not None:

@@ -10,12 +10,15 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import DaemonSet, StatefulSet
 from evenkeel.kube.unstructured import parse_time
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.operators import possible_owner, workload_allowed_to_update
 from evenkeel.snapshot.views.ports import check_target_port
 from evenkeel.snapshot.views.services import namespaces_with_unexposed_workloads
 from evenkeel.snapshot.views.sidecars import may_be_injected_port
 
 LAST_CHANGE_ANNOTATION = "endpoints.kubernetes.io/last-change-trigger-time"
+
+INTERNAL_POLICY = "spec.internalTrafficPolicy"
 
 
 @control(
@@ -42,7 +45,15 @@ def test_selector_and_ports_match_pods(services: Services, snapshot: Snapshot, e
             expect.uncertain(service, f"selects no pod in these manifests, but {reason}")
             continue
         message = "its selector matches no pod and no workload"
-        if not expect.present(service, backends, message, path="spec.selector", value=service.spec.selector):
+        if not expect.present(
+            service,
+            backends,
+            message,
+            path="spec.selector",
+            value=service.spec.selector,
+            kinds=POD_SOURCES,
+            namespaces=[service.namespace],
+        ):
             continue
         for index, port in enumerate(service.spec.ports or ()):
             is_declared, declared = check_target_port(port, backends)
@@ -156,10 +167,12 @@ def test_local_traffic_policy_covers_every_node(
     externalTrafficPolicy Local. Every Ready node that accepts ordinary pods must have a ready endpoint. In manifests,
     only a DaemonSet without a node selector guarantees that. Nodes without endpoints are accepted behind a LoadBalancer
     with a health check node port, and behind a load balancer that checks the nodes' health
-    (`access.node_ports_health_checked` in the profile). ACC-02 reports Services without any endpoint.
+    (`access.node_ports_health_checked` in the profile). ACC-02 reports Services without any endpoint. An internal
+    policy in front of anything but a DaemonSet always counts, because clients on the other nodes fail now.
     """
     for service in services.with_selector():
         for path, is_health_checked in _local_policies(service, profile):
+            broken = path == INTERNAL_POLICY and any(w.kind != "DaemonSet" for w in services.workloads(service))
             if is_health_checked:
                 expect(service, True)
             elif not snapshot.live:
@@ -169,7 +182,7 @@ def test_local_traffic_policy_covers_every_node(
                         "its traffic policy is Local, "
                         f"so nodes without a pod of {', '.join(not_on_every_node)} drop the Service's traffic"
                     )
-                    expect(service, not not_on_every_node, message, path=path, value="Local")
+                    expect(service, not not_on_every_node, message, path=path, value="Local", broken=broken)
             elif ready := services.ready_endpoints(service):
                 endpoint_nodes = {endpoint.node_name for endpoint in ready.values()}
                 uncovered_nodes = sorted(node.name for node in nodes.schedulable() if node.name not in endpoint_nodes)
@@ -177,7 +190,7 @@ def test_local_traffic_policy_covers_every_node(
                     "its traffic policy is Local, so nodes without an endpoint drop its traffic: "
                     f"{', '.join(uncovered_nodes)}"
                 )
-                expect(service, not uncovered_nodes, message, path=path, value="Local")
+                expect(service, not uncovered_nodes, message, path=path, value="Local", broken=broken)
 
 
 def _local_policies(service: Service, profile: Profile) -> Iterator[tuple[str, bool]]:
@@ -186,7 +199,7 @@ def _local_policies(service: Service, profile: Profile) -> Iterator[tuple[str, b
     if service.headless:
         return
     if spec.internal_traffic_policy == "Local":
-        yield "spec.internalTrafficPolicy", False
+        yield INTERNAL_POLICY, False
     is_load_balancer = spec.type == "LoadBalancer"
     is_node_port = spec.type == "NodePort"
     if spec.external_traffic_policy == "Local" and (is_load_balancer or is_node_port or spec.external_ips):
@@ -217,6 +230,7 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
     """The Service that a running StatefulSet names in serviceName must exist in its namespace, have clusterIP None and
     select the StatefulSet's pods. A Service with publishNotReadyAddresses must be headless or select one member by
     name, and may select only StatefulSets. In manifests, a missing Service is unknown if an operator may create it.
+    A Service that is missing or selects other pods always counts, and so does a cluster IP that ignores readiness.
     """
     path = "spec.serviceName"
     for workload in workloads.replicated_nonzero():
@@ -226,7 +240,8 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
             message = f"its {service.reference} is not headless (clusterIP None)"
             expect(workload, service.headless, message, path=path, value=service.spec.cluster_ip)
             message = f"its {service.reference} does not select its pods"
-            expect(workload, workload in services.workloads(service), message, path=path, value=service.spec.selector)
+            is_selected = workload in services.workloads(service)
+            expect(workload, is_selected, message, path=path, value=service.spec.selector, broken=True)
         elif name and (owner := possible_owner(snapshot, workload.namespace, name)):
             expect.uncertain(
                 workload,
@@ -234,16 +249,21 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
             )
         elif name:
             expect.present(
-                workload, False, f"its governing Service {name} (serviceName) does not exist", path=path, value=name
+                workload,
+                False,
+                f"its governing Service {name} (serviceName) does not exist",
+                path=path,
+                value=name,
+                kinds=[Service],
+                namespaces=[workload.namespace],
             )
 
     path = "spec.publishNotReadyAddresses"
     for service in services.with_selector():
         if service.spec.publish_not_ready_addresses:
             message = "sends clients to pods that are not Ready: it has a cluster IP and publishNotReadyAddresses"
-            if expect(
-                service, service.headless or services.selects_single_pod(service), message, path=path, value=True
-            ):
+            is_for_members = service.headless or services.selects_single_pod(service)
+            if expect(service, is_for_members, message, path=path, value=True, broken=True):
                 others = [w.reference for w in services.workloads(service) if not isinstance(w.object, StatefulSet)]
                 message = (
                     f"publishes pods of {', '.join(others)} before they are Ready; only a StatefulSet's members need "

@@ -9,6 +9,8 @@ from evenkeel.audit.application.autoscaling import Autoscaler
 from evenkeel.audit.fixtures import Autoscalers, Expect, Profile, Snapshot, Workload, control
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.kube.unstructured import text
+from evenkeel.snapshot.unread import POD_SOURCES
+from evenkeel.snapshot.views.operators import possible_owner
 from evenkeel.snapshot.views.workloads import REPLICATED_KINDS
 
 
@@ -27,10 +29,11 @@ def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Pr
     """This control checks HorizontalPodAutoscalers and KEDA ScaledObjects, but not the HorizontalPodAutoscalers that
     KEDA generates. The target must exist, and no other autoscaler may scale it. The minimum (1 by default) must be at
     least the profile's `min_replicas`, unless KEDA may scale to zero, and the maximum must be above the minimum. The
-    target must not set spec.replicas in its manifest or in its last-applied configuration. That is not just advice if
-    it is below the minimum, because every release then removes pods that are needed. Utilization is measured against
-    requests, so every measured container needs one. A target of a kind that is not read is unknown, unless a live
-    cluster reports AbleToScale.
+    target must not set spec.replicas in its manifest or in its last-applied configuration. Utilization is measured
+    against requests, so every measured container and sidecar needs one. A target of a kind that is not read is unknown,
+    unless a live cluster reports AbleToScale. So is, in manifests, one that an operator or the cluster may create. An
+    autoscaler that can't work always counts. So does a spec.replicas below the minimum, because every release then
+    removes pods that are needed.
     """
     scalers = autoscalers.user_defined()
     count_by_target = Counter((scaler.namespace, scaler.target.kind, scaler.target.name) for scaler in scalers)
@@ -40,24 +43,38 @@ def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Pr
         target_exists = workload is not None or autoscalers.target_exists(scaler)
         target_name = f"{target.kind} {target.name}"
         path = "spec.scaleTargetRef.name"
-        if target_exists is None:
+        if target_exists is None or (not target_exists and _may_be_created_elsewhere(scaler, autoscalers)):
             expect.uncertain(scaler, f"can't tell whether {target_name} exists")
         else:
             expect.present(
-                scaler, target_exists, f"its target {target_name} does not exist", path=path, value=target.name
+                scaler,
+                target_exists,
+                f"its target {target_name} does not exist",
+                path=path,
+                value=target.name,
+                kinds=POD_SOURCES,
+                namespaces=[scaler.namespace],
             )
         count = count_by_target[scaler.namespace, target.kind, target.name]
-        expect(scaler, count == 1, f"{count} autoscalers scale {target_name}: keep one", path=path, value=target_name)
+        message = f"{count} autoscalers scale {target_name}: keep one"
+        expect(scaler, count == 1, message, path=path, value=target_name, broken=True)
         _check_replica_bounds(scaler, profile, expect)
         if workload is not None:
             fixed_replicas = _fixed_replicas(workload)
             message = f"the replica count is fixed in the manifest: each apply resets what {scaler.reference} scaled"
             below_minimum = fixed_replicas is not None and fixed_replicas < scaler.min_replicas
             unset = fixed_replicas in (None, 0)
-            expect(workload, unset, message, path="spec.replicas", value=fixed_replicas, harmful=below_minimum)
+            expect(workload, unset, message, path="spec.replicas", value=fixed_replicas, broken=below_minimum)
             missing_requests = _missing_requests(scaler, workload)
             message = f"can't compute utilization: no resource request for {', '.join(missing_requests)}"
-            expect(scaler, not missing_requests, message, path="spec.metrics", value=missing_requests)
+            expect(scaler, not missing_requests, message, path="spec.metrics", value=missing_requests, broken=True)
+
+
+def _may_be_created_elsewhere(scaler: Autoscaler, autoscalers: Autoscalers) -> bool:
+    """Return whether an operator or the cluster itself may create a target that the manifests lack."""
+    snapshot = autoscalers.snapshot
+    is_add_on = not snapshot.live and autoscalers.profile.scope.is_system(scaler.namespace)
+    return is_add_on or bool(possible_owner(snapshot, scaler.namespace, scaler.target.name))
 
 
 def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) -> None:
@@ -74,7 +91,7 @@ def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) 
             scaler, minimum, profile.min_replicas, "replica(s) as its lower scaling limit", path=min_path, value=minimum
         )
     message = f"can't scale up: its minimum is {minimum}, its maximum {maximum}"
-    expect(scaler, maximum > minimum, message, path=max_path, value=maximum)
+    expect(scaler, maximum > minimum, message, path=max_path, value=maximum, broken=True)
 
 
 def _fixed_replicas(workload: Workload) -> int | None:
@@ -101,7 +118,7 @@ def _missing_requests(scaler: Autoscaler, workload: Workload) -> list[str]:
         container_name = text(source, "container")
         if text(source, "target.type") != "Utilization":
             continue
-        for container in workload.spec.containers or ():
+        for container in workload.spec.running_containers:
             amounts = resources.effective_amounts(container, defaults)
             if container_name in ("", container.name) and resources.missing_resources(
                 amounts, workload.spec, [f"requests.{name}"]

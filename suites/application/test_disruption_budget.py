@@ -9,6 +9,7 @@ from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workload
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.scheduling.spread import is_kept_on_one_node
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.operators import possible_owner
 
 
@@ -102,8 +103,8 @@ def test_pdbs_select_pods_and_do_not_overlap(
     """Selectors are compared with the labels of pod templates, of a live StatefulSet's pods, and of live pods without a
     known owner. At most one budget may select each of them, and every budget must select at least one pod or template,
     even if that is scaled to zero. In manifests, a budget that selects nothing is unknown if custom resources or the
-    cluster itself (`scope.system`) may create matching pods. Otherwise a selector that matches nothing is advice:
-    APP-12 reports the workloads that lack a budget.
+    cluster itself (`scope.system`) may create matching pods. It is advice if an operator owns the budget, because it
+    may create the pods later.
     """
     for budget in budgets.list_objects(PodDisruptionBudget):
         if budgets.selects_any_pod(budget):
@@ -115,8 +116,13 @@ def test_pdbs_select_pods_and_do_not_overlap(
             expect.uncertain(budget, f"selects no pod in these manifests, but {owner} may create such pods")
             continue
         value = msgspec.to_builtins(budget.spec.selector)
+        if value is not None and budget.metadata.owner_references:
+            expect(budget, False, "selects no pod now", path="spec.selector", value=value, minor=True)
+            continue
         message = "selects no pod" if value is not None else "has no selector, so it selects no pod"
-        expect.present(budget, False, message, path="spec.selector", value=value, minor=value is not None)
+        expect.present(
+            budget, False, message, path="spec.selector", value=value, kinds=POD_SOURCES, namespaces=[budget.namespace]
+        )
     for subject, matching in budgets.covered_workloads():
         names = sorted(budget.name for budget in matching)
         message = (

@@ -23,7 +23,7 @@ def test_jobs_have_deadline_and_retries(workloads: Workloads, profile: Profile, 
     activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and the profile's
     `application.max_backoff_limit`; 0 is accepted with a podFailurePolicy or a backoffLimitPerIndex. A CronJob's
     concurrencyPolicy must not be Allow. Its startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob
-    controller checks only that often.
+    controller checks only that often; a shorter one always counts.
     """
     max_retries = profile.application.max_backoff_limit
     for workload in workloads.all():
@@ -60,4 +60,5 @@ def test_jobs_have_deadline_and_retries(workloads: Workloads, profile: Profile, 
             )
             acceptable = starting_deadline_s is None or starting_deadline_s >= CRONJOB_SYNC_PERIOD_S
             path = "spec.startingDeadlineSeconds"
-            expect(workload, acceptable, f"runs may be skipped: {detail}", path=path, value=starting_deadline_s)
+            message = f"runs may be skipped: {detail}"
+            expect(workload, acceptable, message, path=path, value=starting_deadline_s, broken=True)

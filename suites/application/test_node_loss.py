@@ -30,8 +30,9 @@ def test_node_failure_tolerations_are_short(
     """For every running Deployment, StatefulSet and ReplicaSet, the tolerationSeconds for the not-ready and unreachable
     taints must be at most the profile's `application.max_toleration_s`, which defaults to its `recovery_budget_s`. On a
     cluster the pods are read, because they have the tolerations that admission added. In manifests an absent toleration
-    means the default of 300 s. A toleration without tolerationSeconds never expires. SYS-30 checks the preceding time,
-    until the node failure is detected.
+    means the default of 300 s. A toleration without tolerationSeconds never expires. That always counts, except for a
+    StatefulSet, whose pods wait for their node anyway. SYS-30 checks the preceding time, until the node failure is
+    detected.
     """
     limit_s = profile.application.max_toleration_s
     limit_s = profile.recovery_budget_s if limit_s is None else limit_s
@@ -51,7 +52,8 @@ def test_node_failure_tolerations_are_short(
             duration, value = ("forever", None) if seconds == INDEFINITE_S else (f"for {seconds:g} s", seconds)
             message = f"pods stay on a failed node {duration}, the limit is {limit_s:g} s"
             path = f"{spec_path}.tolerations[{taint}].tolerationSeconds"
-            expect(workload, seconds <= limit_s, message, path=path, value=value, minor=True)
+            never_replaced = seconds == INDEFINITE_S and workload.kind != "StatefulSet"
+            expect(workload, seconds <= limit_s, message, path=path, value=value, broken=never_replaced, minor=True)
 
 
 @control(
@@ -95,7 +97,8 @@ def test_critical_workloads_have_higher_priority(
         elif value is None:
             message = f"uses PriorityClass {name}, which does not exist"
         path = f"{workload.spec_path}.priorityClassName"
-        expect(workload, name and value is not None and value > default_priority, message, path=path, value=name)
+        is_above_default = name and value is not None and value > default_priority
+        expect(workload, is_above_default, message, path=path, value=name, broken=bool(name) and value is None)
 
 
 def _critical_workloads(workloads: Workloads, services: Services, routes: Routes) -> Iterator[Workload]:

@@ -30,15 +30,15 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
     rounded down against the minimum replica count) must leave at least one pod, and must not be zero together with
     maxSurge. The defaults are 25 % of both for a Deployment, and 1 pod for a StatefulSet. A StatefulSet with OnDelete
     (unless an operator owns it) or with a partition that excludes every pod is a finding too, because its pods are
-    never updated. OnDelete is only advice, because some systems must be updated in their own order. A StatefulSet of
-    one pod can't be updated without an outage, nor can a Deployment of one pod that a second pod would harm; APP-01
-    reports them.
+    never updated or rolled back. That always counts, except for OnDelete, because some systems must be updated in
+    their own order. A StatefulSet of one pod can't be updated without an outage, nor can a Deployment of one pod that a
+    second pod would harm; APP-01 reports them.
     """
     for workload in workloads.replicated_nonzero():
         try:
             rollout = rollout_bounds(workload)
         except InvalidValueError as error:
-            expect(workload, False, str(error))
+            expect(workload, False, str(error), broken=True)
             continue
         if rollout is not None:
             # For some single-pod workloads, the old pod must be gone before the new one starts.
@@ -49,7 +49,16 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
             )
             acceptable = must_recreate or not rollout.problem
             is_manual = rollout.value == "OnDelete"
-            expect(workload, acceptable, rollout.problem, path=rollout.path, value=rollout.value, minor=is_manual)
+            is_frozen = not is_manual and rollout.unavailable == rollout.surge == 0
+            expect(
+                workload,
+                acceptable,
+                rollout.problem,
+                path=rollout.path,
+                value=rollout.value,
+                broken=is_frozen,
+                minor=is_manual,
+            )
 
 
 @control(
@@ -144,7 +153,7 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
     """The revisionHistoryLimit (10 by default) of Deployments, StatefulSets and DaemonSets must not be 0. A Deployment
     must not be paused. A DaemonSet must not use the OnDelete strategy, unless an operator owns it; APP-09 checks this
     for StatefulSets. A ReplicaSet or ReplicationController without an owner is a finding, because it never updates its
-    pods. In manifests, a limit of 0 is advice: their earlier version can be applied again.
+    pods.
     """
     for workload in workloads.long_running():
         resource = workload.object
@@ -155,7 +164,7 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
             limit = resource.spec.revision_history_limit
             path = "spec.revisionHistoryLimit"
             message = "no old revision is kept to roll back to"
-            expect(workload, limit != 0, message, path=path, value=limit, minor=not workload.snapshot.live)
+            expect(workload, limit != 0, message, path=path, value=limit)
         if isinstance(resource, Deployment):
             message = "is paused: changes are not rolled out until someone resumes it"
             expect(workload, not resource.spec.paused, message, path="spec.paused", value=resource.spec.paused)
@@ -184,7 +193,8 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
     flags and variables about shutdown or draining. Any other preStop hook, and a configured drain, are accepted without
     a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it. Behind an Ingress or a
     Gateway API route that is a failure, because the proxy learns of a deletion later than the pod does. It is advice
-    for a single pod, and if an update stops all pods anyway.
+    for a single pod, and if an update stops all pods anyway. A grace period that ends before the sleep and the delay
+    do always counts, because the process is killed before it begins to shut down.
     """
     limits = profile.application
     for workload in workloads.long_running():
@@ -204,14 +214,14 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                     f"but the preStop hook of {name} sleeps for {sleep_s:g} s"
                 )
                 if shutdown.has_pre_stop_hook or grace_s == 0:
-                    expect(workload, grace_s > sleep_s, message, path=path, value=grace_s)
+                    expect(workload, grace_s > sleep_s, message, path=path, value=grace_s, broken=sleep_s > 0)
                 continue
             serving_s = shutdown.serves_after_deletion_s
             needed_s = serving_s + (shutdown.drain_timeout_s or limits.drain_s)
             message = (
                 f"its termination grace period is {grace_s} s, but {name} needs more than {needed_s:g} s to shut down"
             )
-            if not expect(workload, grace_s > needed_s, message, path=path, value=grace_s):
+            if not expect(workload, grace_s > needed_s, message, path=path, value=grace_s, broken=grace_s <= serving_s):
                 continue
             if (
                 not shutdown.has_pre_stop_hook
@@ -224,7 +234,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                     minor = is_reported or workload.effective_replicas == 1 or _is_down_in_updates(workload)
                     is_reported = True
                     hook_path = f"{container_path}.lifecycle.preStop"
-                    expect(workload, False, message, path=hook_path, harmful=not minor, minor=minor)
+                    expect(workload, False, message, path=hook_path, broken=not minor, minor=minor)
                 else:
                     expect.uncertain(workload, f"can't tell what container {name} does on SIGTERM: {detail}")
                 continue

@@ -7,6 +7,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.snapshot.views import indexes, mounts
+from evenkeel.snapshot.views.operators import possible_owner
 from evenkeel.snapshot.views.software import image_name
 from evenkeel.snapshot.views.storage import MULTI_NODE_ACCESS_MODES
 from evenkeel.software import state
@@ -131,8 +132,18 @@ def _check_headless_service(workload: Workload, name: str, snapshot: Snapshot, e
     problem = ""
     if not name:
         problem = "has no serviceName: its pods get no DNS names"
+    elif service is None and (owner := possible_owner(snapshot, workload.namespace, name)):
+        expect.uncertain(workload, f"its Service {name} is not in these manifests, but {owner} may create it")
     elif service is None:
-        expect.present(workload, False, f"its Service {name} does not exist", path="spec.serviceName", value=name)
+        expect.present(
+            workload,
+            False,
+            f"its Service {name} does not exist",
+            path="spec.serviceName",
+            value=name,
+            kinds=[Service],
+            namespaces=[workload.namespace],
+        )
     elif not service.headless:
         problem = f"its Service {name} is not headless (clusterIP None): its pods get no DNS names"
     elif not indexes.selects(service, workload.pod_labels):

@@ -34,13 +34,23 @@ def test_removed_addons_left_nothing_behind(snapshot: Snapshot, profile: Profile
                 expect.note(f"{configuration.reference}: Service {name} of {webhook.name} does not exist")
                 continue
             message = f"Service {name} does not exist: webhook {webhook.name} blocks every request that it should check"
-            expect.present(configuration, service, message, path=f"{path}.clientConfig.service", value=name)
+            expect.present(
+                configuration,
+                service,
+                message,
+                path=f"{path}.clientConfig.service",
+                value=name,
+                kinds=[Service],
+                namespaces=[target.namespace],
+            )
     for api in snapshot.list_objects(APIService):
         if target := api.spec.service:
             service = snapshot.get_object(Service, target.namespace, target.name)
             name = f"{target.namespace}/{target.name}"
             message = f"Service {name} does not exist: API discovery of its group fails, so no namespace can be deleted"
-            expect.present(api, service, message, path="spec.service", value=name)
+            expect.present(
+                api, service, message, path="spec.service", value=name, kinds=[Service], namespaces=[target.namespace]
+            )
     for definition in snapshot.list_objects(CustomResourceDefinition):
         age = snapshot.age_s(definition.metadata.deletion_timestamp) or 0.0
         message = (

@@ -29,7 +29,12 @@ def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile
     """
     is_optional = "gitops" not in profile.lifecycle.required
     if not is_optional and not snapshot.list_objects(ArgoApplication):
-        expect.present("cluster", False, "the profile requires GitOps, but there is no Argo CD Application")
+        expect.present(
+            "cluster",
+            False,
+            "the profile requires GitOps, but there is no Argo CD Application",
+            kinds=[ArgoApplication],
+        )
     for subject, spec, path in argocd.application_specs(snapshot):
         if not profile.lifecycle.requires_approval(f"{subject.namespace}/{subject.name}"):
             _check_automated_sync(subject, spec, path, expect, minor=is_optional)

@@ -105,6 +105,7 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
     `evenkeel.dev/hot-reload: "true"`, or if it is mounted into a reloader sidecar (config-reloader, configmap-reload,
     k8s-sidecar). Such a ConfigMap must not be immutable, and no container may use it for environment variables or mount
     it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes.
+    A finding always counts if the annotation or the profile asks for hot reloading.
     """
     watched = {
         (workload.namespace, reference.name)
@@ -114,21 +115,29 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
         for _, _, reference in mounted_references(container, workload.spec)
         if reference.kind is ConfigMap
     }
-    hot_reloaded: set[tuple[str, str]] = set()
+    is_declared: dict[tuple[str, str], bool] = {}  # for each ConfigMap that must support hot reloading
     for config_map in snapshot.list_objects(ConfigMap):
         name = f"{config_map.namespace}/{config_map.name}"
         annotated = config_map.annotations.get(HOT_RELOAD_ANNOTATION) == "true"
         in_profile = any(fnmatchcase(name, glob) for glob in profile.lifecycle.hot_reload)
         if annotated or in_profile or config_map.key in watched:
-            hot_reloaded.add(config_map.key)
+            declared = is_declared[config_map.key] = annotated or in_profile
             message = "is meant to be reloaded without a pod restart, but is immutable"
-            expect(config_map, not config_map.immutable, message, path="immutable", value=config_map.immutable)
-    for workload in workloads.all() if hot_reloaded else ():
+            expect(
+                config_map,
+                not config_map.immutable,
+                message,
+                path="immutable",
+                value=config_map.immutable,
+                broken=declared,
+            )
+    for workload in workloads.all() if is_declared else ():
         if not any(key.startswith(RELOADER_ANNOTATION_PREFIXES) for key in workload.annotations):
             for name, path, usage in _config_map_uses(workload):
-                if (workload.namespace, name) in hot_reloaded:
+                if (workload.namespace, name) in is_declared:
                     message = f"uses ConfigMap {name} as a {usage}, which does not change without a restart"
-                    expect(workload, usage == "volume", message, path=path, value=name)
+                    declared = is_declared[workload.namespace, name]
+                    expect(workload, usage == "volume", message, path=path, value=name, broken=declared)
 
 
 def _config_map_uses(workload: Workload) -> Iterator[tuple[str, str, str]]:

@@ -52,13 +52,11 @@ def test_delivery_order(workloads: Workloads, services: Services, expect: Expect
 
 
 def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
-    # A chart rarely holds Flux resources, but anything else that was not rendered may.
-    is_complete = all(gap.name.startswith("HelmRelease ") for gap in snapshot.gaps)
     for kind in (Kustomization, HelmRelease):
         # An object without a namespace gets one from its kustomization, and one with a variable may have any name.
         objects = snapshot.list_objects(kind)
         unplaced = {obj.name for obj in objects if obj.unplaced or is_placeholder(obj.namespace)}
-        has_all_names = is_complete and not any(is_placeholder(obj.name) for obj in objects)
+        has_all_names = not any(is_placeholder(obj.name) for obj in objects)
         graph: dict[tuple[str, str], list[tuple[str, str]]] = {}
         for resource in objects:
             dependencies = [
@@ -71,7 +69,15 @@ def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
                 message = f"depends on {namespace}/{name}, which does not exist"
                 is_certain = has_all_names and name not in unplaced and not is_placeholder(name)
                 if dependency or (is_certain and covers_namespace(snapshot, namespace)):
-                    expect.present(resource, dependency, message, path="spec.dependsOn", value=name)
+                    expect.present(
+                        resource,
+                        dependency,
+                        message,
+                        path="spec.dependsOn",
+                        value=name,
+                        kinds=[kind],
+                        namespaces=[namespace],
+                    )
                 else:
                     expect.uncertain(resource, f"depends on {namespace}/{name}, which is not in these manifests")
         cycle = delivery_order.find_cycle(graph)
@@ -125,7 +131,12 @@ def _check_init_container_waits(in_scope: list[Workload], services: Services, ex
                 expect.uncertain(workload, f"waits for Service {namespace}/{name}, which is not in these manifests")
                 continue
             message = f"waits for Service {namespace}/{name}, which does not exist"
-            if expect.present(workload, service, message, path=path, value=name) and service is not None:
+            if (
+                expect.present(
+                    workload, service, message, path=path, value=name, kinds=[Service], namespaces=[namespace]
+                )
+                and service is not None
+            ):
                 backends = [backend.reference for backend in services.workloads(service)]
                 wait_graph.setdefault(workload.reference, []).extend(backends)
     cycle = delivery_order.find_cycle(wait_graph)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import logging_agents, members
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
 from evenkeel.snapshot.views.software import Software, find_by_image, find_without_operator
 
@@ -29,7 +30,9 @@ def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Pr
     if not agents:
         if "logging" not in profile.lifecycle.required:
             expect.not_applicable("no DaemonSet collects logs")
-        expect.present("cluster", False, "the profile requires logging, but no DaemonSet collects logs")
+        expect.present(
+            "cluster", False, "the profile requires logging, but no DaemonSet collects logs", kinds=POD_SOURCES
+        )
     covered = {pod.spec.node_name for agent in agents for pod in agent.ready_pods}
     message = f"has no Ready pod of {', '.join(agent.reference for agent in agents)}"
     for node in nodes.all():

@@ -6,13 +6,14 @@ from collections.abc import Sequence
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Services, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members, monitoring
-from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.cluster import Namespace, Node
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.observability import Alertmanager, Prometheus, ServiceMonitor
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.unstructured import get_nested, integer, mappings, text
 from evenkeel.snapshot.namespace_coverage import covers_namespace
 from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.sidecars import may_be_injected_port
 from evenkeel.snapshot.views.software import Software, find_without_operator
 
@@ -43,7 +44,12 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
     all_workloads = workloads.in_all_namespaces()
     if "monitoring" in limits.required:
         installed = monitoring.is_installed(snapshot)
-        expect.present("cluster", installed, "the profile requires monitoring, but there is no Prometheus")
+        expect.present(
+            "cluster",
+            installed,
+            "the profile requires monitoring, but there is no Prometheus",
+            kinds=[Prometheus, *POD_SOURCES],
+        )
     for resource in (*snapshot.list_objects(Prometheus), *snapshot.list_objects(Alertmanager)):
         required = limits.min_prometheus if isinstance(resource, Prometheus) else limits.min_alertmanagers
         count = members.check_spec_field(resource, "replicas", required, expect, default=1, role="replica")
@@ -89,7 +95,15 @@ def _check_operator_alerting(prometheus: Prometheus, snapshot: Snapshot, expect:
         )
         if exists or covers_namespace(snapshot, namespace):
             message = f"sends its alerts to Alertmanager Service {namespace}/{name}, which does not exist"
-            expect.present(prometheus, exists, message, path=f"{path}[{index}].name", value=name)
+            expect.present(
+                prometheus,
+                exists,
+                message,
+                path=f"{path}[{index}].name",
+                value=name,
+                kinds=[Service, Alertmanager],
+                namespaces=[namespace],
+            )
         else:
             expect.uncertain(
                 prometheus,
@@ -147,7 +161,14 @@ def test_monitors_select_targets_and_are_selected(services: Services, expect: Ex
             if not is_selected and monitoring.depends_on_unseen_namespace(services.snapshot, monitor):
                 expect.uncertain(monitor, "its Namespace, by whose labels a Prometheus may select it, was not seen")
             else:
-                expect.present(monitor, is_selected, message, path="metadata.labels", value=monitor.labels)
+                expect.present(
+                    monitor,
+                    is_selected,
+                    message,
+                    path="metadata.labels",
+                    value=monitor.labels,
+                    kinds=[Prometheus, Namespace],
+                )
         else:
             expect.uncertain(monitor, "there is no Prometheus object that could select it")
 
@@ -175,11 +196,16 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
     ):
         expect.uncertain(monitor, "selects nothing in these manifests, which don't describe all of its namespaces")
         return
-    if not selected and snapshot.gaps:
-        expect.uncertain(monitor, f"selects nothing, but its {target_kind} may be in what was not rendered")
-        return
     message = f"no {target_kind} in its namespaces matches its selector"
-    if not expect.present(monitor, selected, message, path="spec.selector", value=monitor.spec.get("selector")):
+    if not expect.present(
+        monitor,
+        selected,
+        message,
+        path="spec.selector",
+        value=monitor.spec.get("selector"),
+        kinds=[Service] if isinstance(monitor, ServiceMonitor) else POD_SOURCES,
+        namespaces=namespaces or (),
+    ):
         return
     ports = [port for spec in pods for container in spec.running_containers for port in container.ports or ()]
     declared = ({port.name for port in ports} | {str(port.container_port) for port in ports}) - {""}
@@ -190,7 +216,15 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
         if name not in names and names is declared and may_be_injected_port(snapshot, namespaces, name):
             expect.uncertain(monitor, f"{message}, but an injected sidecar may have it")
         else:
-            expect.present(monitor, name in names, message, path=f"spec.{endpoints}[{index}].{field}", value=name)
+            expect.present(
+                monitor,
+                name in names,
+                message,
+                path=f"spec.{endpoints}[{index}].{field}",
+                value=name,
+                kinds=[Service, *POD_SOURCES],
+                namespaces=namespaces or (),
+            )
 
 
 @control(
@@ -216,7 +250,12 @@ def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane
     if not workloads.profile.prometheus.url and not monitoring.is_installed(snapshot):
         if "monitoring" not in limits.required:
             expect.not_applicable("found no Prometheus in the cluster, and none is set in the profile (prometheus.url)")
-        expect.present("cluster", False, "the profile requires monitoring, but there is no Prometheus")
+        expect.present(
+            "cluster",
+            False,
+            "the profile requires monitoring, but there is no Prometheus",
+            kinds=[Prometheus, *POD_SOURCES],
+        )
         return
     targets = monitoring.scrape_status(workloads).targets
     for target in targets:

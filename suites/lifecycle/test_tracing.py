@@ -8,6 +8,7 @@ from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, contro
 from evenkeel.audit.lifecycle import members
 from evenkeel.kube.objects.observability import Jaeger, OpenTelemetryCollector, TempoStack
 from evenkeel.kube.unstructured import get_nested, integer, mapping, parse_embedded_yaml, text
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
 from evenkeel.snapshot.views.software import Software, config_map_entries, find_by_image, find_without_operator
 
@@ -47,7 +48,12 @@ def test_tracing_is_redundant_and_persistent(
         installed = any(map(snapshot.list_objects, (Jaeger, TempoStack, OpenTelemetryCollector))) or find_by_image(
             all_workloads, TRACING_IMAGES
         )
-        expect.present("cluster", installed, "the profile requires tracing, but no tracing system was found")
+        expect.present(
+            "cluster",
+            installed,
+            "the profile requires tracing, but no tracing system was found",
+            kinds=[Jaeger, TempoStack, OpenTelemetryCollector, *POD_SOURCES],
+        )
     for jaeger in snapshot.list_objects(Jaeger):
         _check_jaeger(jaeger, required, expect)
     for tempo in snapshot.list_objects(TempoStack):

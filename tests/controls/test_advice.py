@@ -208,8 +208,8 @@ def test_what_needs_a_second_node_is_advice_while_there_is_only_one() -> None:
     assert outcome("SYS-21", outage_row()).verdict == "fail"
 
 
-def test_an_empty_revision_history_is_advice_in_manifests() -> None:
-    assert not counts("APP-34", *web(2, revisionHistoryLimit=0))
+def test_a_workload_that_cannot_be_rolled_back_counts() -> None:
+    assert counts("APP-34", *web(2, revisionHistoryLimit=0))
     assert counts("APP-34", *web(2, paused=True))
 
 

@@ -10,7 +10,7 @@ import yaml
 
 from evenkeel import profile
 from evenkeel.impact import matrix
-from evenkeel.result.matrix import Cell, Matrix, Scenario
+from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.snapshot import manifests
 from evenkeel.snapshot.snapshot import Snapshot
 from tests.impact import agreement
@@ -85,12 +85,21 @@ def snapshot(*objects: Manifest, live: bool = True) -> Snapshot:
     return Snapshot(parsed.objects, source="saved", taken=NOON) if live else parsed
 
 
+def assert_explained(estimates: Matrix) -> None:
+    """Check that each outage has a cause, and each unknown cell a reason."""
+    for row in estimates.rows:
+        for each in row.cells:
+            explanation = each.reason if each.effect is Effect.UNKNOWN else each.causes and each.causes[0].what
+            assert each.effect is Effect.OK or explanation, f"{row.name}, {each.scenario}: {each.effect} has no cause"
+
+
 def estimate_matrix(*objects: Manifest, live: bool = True) -> Matrix:
-    """Return the failure matrix of the objects, after checking that `simulate` and `prove` agree with it."""
+    """Return the failure matrix of the objects, after checking that it is explained, and that other commands agree."""
     state, kubeadm = snapshot(*objects, live=live), profile.load("kubeadm")
     estimates = matrix.estimate_matrix(state, kubeadm)
     agreement.check_simulate(state, kubeadm, estimates)
     agreement.check_prove(state, kubeadm, estimates)
+    assert_explained(estimates)
     return estimates
 
 

@@ -74,7 +74,7 @@ def test_gap_fails_a_strict_run_whichever_controls_are_selected() -> None:
     assert audit(environment(ROBUST, gaps=(GAP,)), "--controls=APP-01", "--strict-verdicts").summary.exit_code == 1
 
 
-@pytest.mark.parametrize(("gaps", "verdict"), [((), Verdict.ADVICE), ((GAP,), Verdict.UNKNOWN)])
+@pytest.mark.parametrize(("gaps", "verdict"), [((), Verdict.FAIL), ((GAP,), Verdict.UNKNOWN)])
 def test_object_is_not_reported_missing_if_a_gap_may_supply_it(
     gaps: tuple[CoverageGap, ...], verdict: Verdict, tmp_path: Path
 ) -> None:

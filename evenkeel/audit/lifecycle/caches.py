@@ -15,6 +15,7 @@ from evenkeel.kube.objects.stateful import RedisCluster, RedisFailover, RedisRep
 from evenkeel.kube.quantities import InvalidValueError, quantity
 from evenkeel.kube.unstructured import integer, mapping, text, texts
 from evenkeel.snapshot.snapshot import View
+from evenkeel.snapshot.unread import POD_SOURCES
 from evenkeel.snapshot.views.software import (
     Software,
     config_map_names,
@@ -93,7 +94,14 @@ def check_operator_resources(view: View, expect: Expect) -> None:
             members.check_spec_field(replication, "sentinel.size", quorum, expect, role="sentinel", needs_quorum=True)
         else:
             message = "no RedisSentinel monitors it, so there is no failover"
-            expect.present(replication, False, message, path="spec.sentinel")
+            expect.present(
+                replication,
+                False,
+                message,
+                path="spec.sentinel",
+                kinds=[RedisSentinel],
+                namespaces=[replication.namespace],
+            )
     for cluster in view.list_objects(RedisCluster):
         masters = members.check_spec_field(cluster, "clusterSize", MIN_CLUSTER_MASTERS, expect, role="master")
         followers = integer(cluster.spec, "redisFollower.replicas", masters)
@@ -157,7 +165,15 @@ def _check_redis(software: Software, has_sentinel: bool, redis_pods: int, expect
     elif mode or _REPLICA_OF.search(config):
         message = "no Sentinel in its namespace, so there is no failover"
         is_replica = mode in ("slave", "replica") and redis_pods > count  # reported once, for its master
-        expect.present(workload, is_replica, message, path=f"{software.path}.image", value=software.container.image)
+        expect.present(
+            workload,
+            is_replica,
+            message,
+            path=f"{software.path}.image",
+            value=software.container.image,
+            kinds=POD_SOURCES,
+            namespaces=[workload.namespace],
+        )
     elif not all(
         workload.snapshot.get_object(ConfigMap, workload.namespace, name) for name in config_map_names(workload)
     ):

@@ -41,7 +41,7 @@ def _check_depends_on(
     for index, entry in enumerate(entries):
         for name in texts(entry, "dependsOn"):
             message = f"depends on {name}, which does not exist"
-            expect.present(application, name in graph, message, path=f"{path}[{index}].dependsOn", value=name)
+            expect(application, name in graph, message, path=f"{path}[{index}].dependsOn", value=name)
     cycle = find_cycle(graph)
     message = f"circular dependency: {' → '.join(cycle)}"
     expect(application, not cycle, message, path=f"{path}[].dependsOn", value=cycle)
@@ -67,7 +67,7 @@ def check_vela_application(application: VelaApplication, expect: Expect) -> None
             for name in texts(entry, "properties.policies") if entry.get("type") == "deploy" else ():
                 message = f"a deploy step of its workflow refers to policy {name}, which does not exist"
                 path = f"{section_path}[{index}].properties.policies"
-                expect.present(application, name in policies, message, path=path, value=name)
+                expect(application, name in policies, message, path=path, value=name)
             for source in (text(step_input, "from") for step_input in mappings(entry, "inputs")):
                 message = f"uses input {source}, which no workflow step declares as an output"
                 resolves = not source or "." in source or source in outputs

@@ -10,6 +10,7 @@ from evenkeel.kube.objects.policy import PriorityClass, RuntimeClass
 from evenkeel.simulation.build.limit_ranges import limit_range_violations
 from evenkeel.simulation.build.reading import list_if_readable
 from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.snapshot.unread import could_hold
 from evenkeel.snapshot.views.references import AUTO_CREATED_CONFIG_MAPS, references
 from evenkeel.snapshot.views.workloads import Workload
 
@@ -40,7 +41,11 @@ def _missing_objects(workload: Workload) -> Iterator[str]:
     if known_classes and snapshot.get_object(RuntimeClass, "", runtime_class or "") is None:
         yield f"there is no RuntimeClass {runtime_class}"
     for reference in references(workload):
-        if reference.optional or reference.name in AUTO_CREATED_CONFIG_MAPS or not _is_listed(snapshot, reference.kind):
+        if (
+            reference.optional
+            or reference.name in AUTO_CREATED_CONFIG_MAPS
+            or not _is_listed(snapshot, reference.kind, workload.namespace)
+        ):
             continue
         name = f"{reference.kind.__name__} {reference.name}"
         target = snapshot.get_object(reference.kind, workload.namespace, reference.name)
@@ -52,7 +57,9 @@ def _missing_objects(workload: Workload) -> Iterator[str]:
             yield f"{name} has no key {reference.key}"
 
 
-def _is_listed(snapshot: Snapshot, model: type[Object]) -> bool:
+def _is_listed(snapshot: Snapshot, model: type[Object], *namespaces: str) -> bool:
     """Return whether the snapshot has all objects of the kind. One without any was probably not asked for it."""
-    undecodable = any(problem.kind == model.__name__ for problem in snapshot.problems)
+    undecodable = any(
+        problem.kind and could_hold(problem, [model.__name__], namespaces) for problem in snapshot.problems
+    )
     return bool(list_if_readable(snapshot, model)) and not undecodable

@@ -23,6 +23,7 @@ from evenkeel.simulation.build.cluster import ADMISSION_KINDS
 from evenkeel.snapshot import field_lines, gc_pause
 from evenkeel.snapshot.manifests import STDIN_NAME
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.snapshot.unread import declared_kinds
 from evenkeel.sources.dumps import consistency, coverage, detection, parsing
 from evenkeel.sources.dumps.parsing import Listing
 from evenkeel.wording import join_truncated
@@ -163,12 +164,21 @@ def _incomplete(
     if namespaces is not None:
         lacking.append(f"namespaces other than {join_truncated(sorted(namespaces))}")
     if lacking:
-        yield CoverageGap(name=NOT_DUMPED_NAME, reason=f"the dump lacks {', and '.join(lacking)}; {COMPLETE_DUMP}")
+        reason = f"the dump lacks {', and '.join(lacking)}; {COMPLETE_DUMP}"
+        yield CoverageGap(name=NOT_DUMPED_NAME, reason=reason, kinds=tuple(kinds) if namespaces is None else ())
 
 
 def _problem_gap(problem: Problem) -> CoverageGap:
     name = problem.object or Path(problem.file).name
-    return CoverageGap(name=name, reason=problem.message, file=problem.file, line=problem.line)
+    namespaces = (problem.namespace,) if problem.namespace else ()
+    return CoverageGap(
+        name=name,
+        reason=problem.message,
+        file=problem.file,
+        line=problem.line,
+        kinds=declared_kinds(problem),
+        namespaces=namespaces,
+    )
 
 
 def _time_of_dump(listings: Sequence[Listing], objects: coverage.Objects) -> datetime | None:

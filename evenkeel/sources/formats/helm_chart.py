@@ -30,7 +30,7 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
     options = repository.options
     chart = partial(Source, directory, KIND, owns_directory=True)
     if options.values or options.set_values:
-        yield chart(partial(_render, repository, directory, [file.resolve() for file in options.values]))
+        yield chart(partial(render, repository, directory, [file.resolve() for file in options.values]))
         return
     variants: dict[str, Path] = {}
     for variant, file in _variant_files(repository, directory, file_names):
@@ -38,7 +38,7 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
     has_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
     yield chart(partial(_render_defaults if has_values else _render_without_values, repository, directory, []))
     for variant, file in variants.items():
-        yield chart(partial(_render, repository, directory, [file]), frozenset({file}), variant=variant)
+        yield chart(partial(render, repository, directory, [file]), frozenset({file}), variant=variant)
 
 
 def _variant_files(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[tuple[str, Path]]:
@@ -73,7 +73,7 @@ def _overrides_defaults(keys: set[str], default_keys: set[str]) -> bool:
 def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
     """Render a chart that has values for a deployed environment. Its defaults alone need not be complete."""
     try:
-        return _render(repository, chart, files)
+        return render(repository, chart, files)
     except SourceError:
         return Rendered()
 
@@ -81,12 +81,17 @@ def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path])
 def _render_without_values(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
     """Render a chart for which only the defaults are known. Many charts reject those on purpose."""
     try:
-        return _render(repository, chart, files)
+        return render(repository, chart, files)
     except helm.TemplateError as error:
         raise SourceError(f"{error}; if it needs your values, pass them with -f or --set") from None
 
 
-def _render(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
+def render(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
+    """Return the objects of a chart with these values files, which apply in order.
+
+    Raises:
+        SourceError: A file can't be read, or the chart can't be rendered.
+    """
     release = helm.Release(
         name=re.sub(r"[^a-z0-9]+", "-", _chart_name(repository, chart).lower())[:_MAX_RELEASE_NAME_LENGTH].strip("-"),
         chart=chart,

@@ -111,7 +111,8 @@ def _substitute_document(document: Document, variables: Variables, expander: _Ex
     expand_assumed = partial(expander.expand, lookup=variables.assume, assume_defaults=True)
     assumed = replace(document, content=_substitute_value(document.content, expand_assumed))
     is_doubtful = assumed != certain and _depends_on_unknown(certain) and not _depends_on_unknown(assumed)
-    return Rendered([assumed], [assumed.gap(unresolved.REASON)] if is_doubtful else [])
+    gap = assumed.gap if document.kind in ("HelmRelease", "ConfigMap") else assumed.own_gap  # these hold Helm values
+    return Rendered([assumed], [gap(unresolved.REASON)] if is_doubtful else [])
 
 
 def _depends_on_unknown(document: Document) -> bool:

@@ -222,6 +222,7 @@ UNREADABLE: dict[str, dict[str, str]] = {
     "values of SOPS": HEALTHY_CHART | {"values-prod.yaml": f"pdb: {{enabled: '{ENCRYPTED}'}}\nsops: {{}}"},
     "defaults of SOPS": HEALTHY_CHART | {"values.yaml": f"highAvailability: {ENCRYPTED}\nsops: {{}}"},
     "secrets beside a chart": HEALTHY_CHART | {"secrets.yaml": f"replicaCount: {ENCRYPTED}\nsops: {{}}"},
+    "a password beside a chart": HEALTHY_CHART | {"db.yaml": f"password: {ENCRYPTED.replace('bool', 'str')}"},
     "values of Ansible Vault": HEALTHY_CHART | {"values-prod.yaml": "$ANSIBLE_VAULT;1.1;AES256\n3030"},
     "a manifest of git-crypt": {"a.yaml": application(), "b.yaml": "\0GITCRYPT\0abc"},
     "a manifest of SOPS": {
