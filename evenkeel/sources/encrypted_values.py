@@ -6,6 +6,7 @@ The name of a key is no evidence that its value is harmless: a template can bran
 from __future__ import annotations
 
 import base64
+import hashlib
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -25,6 +26,23 @@ _INSPECTION = re.compile(
     r"|mustRegexMatch|semverCompare|fromYaml|fromJson|split|splitList)(?![\w\"])"
 )
 """The template functions whose result depends on what a string says, so that its encrypted form gives another one."""
+
+
+def assign_unknown(target: str) -> str:
+    """Return the `--set-string` for a value that can't be read. It is then judged like an encrypted string."""
+    return f"{target}={_stand_in(target)}".replace(",", "\\,")
+
+
+def unknown_layers(assignments: Iterable[str]) -> Iterator[dict[str, Any]]:
+    """Yield a layer of values for each of the assignments that `assign_unknown` made."""
+    for assignment in assignments:
+        target = assignment.rpartition("=")[0]
+        if assignment == assign_unknown(target):
+            yield {re.sub(r"\[\d+\]", "", target).rpartition(".")[2]: _stand_in(target)}
+
+
+def _stand_in(target: str) -> str:
+    return f"{ENCRYPTED_PREFIX}data:{hashlib.sha256(target.encode()).hexdigest()[:16]},type:str]"
 
 
 def may_decide(layers: Iterable[Any], chart_files: Mapping[str, bytes], documents: Sequence[Document]) -> bool:

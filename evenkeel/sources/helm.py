@@ -112,6 +112,7 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
             rendered.documents.append(Document(manifest, location or fallback, layers, duplicates))
         occurrences[source, kind] += 1
     values = [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())]
+    values += encrypted_values.unknown_layers(release.set_string_values)
     if encrypted_values.may_decide(values, chart.files, rendered.documents):
         file = (release.editable.location if release.editable else fallback).file
         rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))

@@ -26,6 +26,8 @@ def test_databases_have_standby_and_backup(workloads: Workloads, expect: Expect)
     with replication and failover (Patroni, repmgr, group replication, Galera, a replica set); without one, several
     instances count as one. They count as backed up if their namespace has a CronJob that names a backup tool, or if
     Velero covers it. If manifests have neither, the backup is unknown. Databases outside the cluster are not checked.
+    On a cluster, the last finished run of every such CronJob must have succeeded.
     """
     databases.check_operator_resources(workloads, expect)
     databases.check_plain_workloads(workloads, expect)
+    databases.check_backup_jobs(workloads, expect)

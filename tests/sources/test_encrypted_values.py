@@ -52,3 +52,23 @@ def test_a_template_may_check_that_a_password_is_set(tmp_path: Path) -> None:
 
 def test_an_encrypted_switch_is_a_gap_wherever_it_is_printed(tmp_path: Path) -> None:
     assert is_gap(tmp_path, "db.yaml", SECRET, PASSWORD.replace("type:str", "type:bool"))
+
+
+RELEASE = """\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: flux-system, namespace: flux-system}
+spec: {url: "https://example.com/a.git"}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: web, namespace: flux-system}
+spec:
+  chart: {spec: {chart: ./web, sourceRef: {kind: GitRepository, name: flux-system}}}
+  valuesFrom: [{kind: Secret, name: elsewhere, valuesKey: a, targetPath: password}]
+"""
+
+
+def test_a_password_that_flux_takes_from_an_unreadable_secret_needs_the_same_evidence(tmp_path: Path) -> None:
+    assert is_gap(tmp_path, "../release.yaml", SECRET + SERVICE, RELEASE)
+    assert not is_gap(tmp_path, "../release.yaml", SECRET, RELEASE)

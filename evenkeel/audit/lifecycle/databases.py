@@ -26,7 +26,7 @@ from evenkeel.kube.objects.stateful import (
     ZalandoPostgres,
 )
 from evenkeel.kube.objects.workload import CronJob
-from evenkeel.kube.unstructured import get_nested, integer, mapping, mappings, text, texts
+from evenkeel.kube.unstructured import get_nested, integer, mapping, mappings, parse_time, text, texts
 from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
 from evenkeel.snapshot.views.software import configuration_text, find_without_operator
 from evenkeel.snapshot.views.workloads import Workloads
@@ -178,16 +178,29 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
                 )
 
 
+def check_backup_jobs(view: View, expect: Expect) -> None:
+    """Check that the last run of each backup CronJob succeeded, unless it is still running."""
+    for job in filter(_makes_backups, view.list_objects(CronJob)):
+        status = job.status
+        scheduled, succeeded = parse_time(status.last_schedule_time), parse_time(status.last_successful_time)
+        if scheduled is not None and not status.active:
+            last_success = status.last_successful_time
+            message = f"its backup of {status.last_schedule_time} failed; last success: {last_success or 'none'}"
+            is_current = succeeded is not None and succeeded >= scheduled
+            expect(job, is_current, message, path="status.lastSuccessfulTime", value=last_success, broken=True)
+
+
+def _makes_backups(job: CronJob) -> bool:
+    spec = job.spec.job_template.spec.template.spec
+    words = [job.name]
+    for container in [*(spec.containers or ()), *(spec.init_containers or ())]:
+        words += [container.image, *container.command_words]
+    return not job.spec.suspend and _BACKUP_TOOL.search(" ".join(words)) is not None
+
+
 def _backed_up_namespaces(snapshot: Snapshot) -> set[str]:
     """Return the namespaces that a backup CronJob or a Velero Schedule covers. `*` stands for all."""
-    namespaces: set[str] = set()
-    for job in snapshot.list_objects(CronJob):
-        spec = job.spec.job_template.spec.template.spec
-        words = [job.name]
-        for container in [*(spec.containers or ()), *(spec.init_containers or ())]:
-            words += [container.image, *container.command_words]
-        if not job.spec.suspend and _BACKUP_TOOL.search(" ".join(words)):
-            namespaces.add(job.namespace)
+    namespaces = {job.namespace for job in snapshot.list_objects(CronJob) if _makes_backups(job)}
     snapshot.require_cluster()  # backups may be made from another namespace
     for schedule in snapshot.list_objects(VeleroSchedule):
         if schedule.spec.get("paused") is not True:

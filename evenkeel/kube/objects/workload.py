@@ -186,6 +186,8 @@ class CronJobSpec(Model):
 class CronStatus(Model):
     """The status of a CronJob."""
 
+    active: list[dict[str, Any]] | None = None  # references to the Jobs that are running
+    last_schedule_time: str | None = None
     last_successful_time: str | None = None
 
 

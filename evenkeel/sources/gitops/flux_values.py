@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text
-from evenkeel.sources import unresolved
+from evenkeel.sources import encrypted_values, unresolved
 from evenkeel.sources.gitops.flux_data import is_count_or_switch, read_data
 from evenkeel.sources.gitops.installer import Context
 from evenkeel.sources.model import Document, Manifest
@@ -83,11 +83,11 @@ def _add_layer(values: Values, reference: Manifest, content: str | None) -> bool
 
 
 def _add_single_value(values: Values, reference: Manifest, value: str | None) -> bool:
-    """Add the value for a `targetPath`, and return whether it is known or does not matter."""
+    """Add the value for a `targetPath`, and return whether it is known, or left for the rendered chart to judge."""
     target = text(reference, "targetPath")
     path = tuple(re.split(r"(?<!\\)\.", re.sub(r"\[\d+\]", "", target)))
     if value is None:
-        values.set_string_values.append(f"{target}=${{unknown}}")
+        values.set_string_values.append(encrypted_values.assign_unknown(target))
         return unresolved.is_descriptive(path)
     if text(reference, "kind") == "Secret":
         value = _conceal(value, path)

@@ -169,6 +169,22 @@ objects:
 cases:
   passes-patroni: {}
 
+  passes-last-backup-succeeded:
+    taken: 2026-01-02T12:00:00Z
+    change:
+      CronJob shop/save status: {lastScheduleTime: "2026-01-02T03:00:00Z", lastSuccessfulTime: "2026-01-02T03:05:00Z"}
+
+  passes-backup-is-running:
+    taken: 2026-01-02T03:01:00Z
+    change:
+      CronJob shop/save status: {lastScheduleTime: "2026-01-02T03:00:00Z", active: [{name: save-1}]}
+
+  fails-last-backup-failed:
+    taken: 2026-01-02T12:00:00Z
+    change:
+      CronJob shop/save status: {lastScheduleTime: "2026-01-02T03:00:00Z", lastSuccessfulTime: "2026-01-01T03:05:00Z"}
+    finds: CronJob shop/save status.lastSuccessfulTime failed
+
   passes-patroni-in-an-image-of-our-own:
     change:
       StatefulSet shop/postgres spec.template.spec.containers: [{name: db, image: "shop/postgresql-patroni:3"}]
