@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-_MARKERS = ("pyvenv.cfg", "conda-meta", "CACHEDIR.TAG")
+_MARKERS = ("pyvenv.cfg", "conda-meta/history", "CACHEDIR.TAG")
 _MARKERS_BY_NAME = {
     "node_modules": ("../package.json", ".package-lock.json"),
     "site-packages": ("*.dist-info",),

@@ -28,6 +28,9 @@ from evenkeel.cli import main as program
 from evenkeel.impact import columns
 from evenkeel.impact.matrix import estimate_matrix
 from evenkeel.result.matrix import Matrix, Row, Scenario
+from evenkeel.snapshot.views.workloads import all_workloads
+from evenkeel.sources.environments import read_environments
+from evenkeel.sources.repository import RenderOptions
 from tests.controls.arguments import evaluate_alone
 from tests.impact.clusters import Manifest, snapshot
 
@@ -278,6 +281,17 @@ def test_no_word_that_the_engine_knows_excuses_a_failure(shape: str) -> None:
 @given(words=st.lists(WORDS, min_size=1, max_size=10, unique=True))
 def test_no_sample_of_words_excuses_an_outage(shape: str, words: list[str]) -> None:
     assert excused(SHAPES[shape], words) == []
+
+
+def test_no_name_of_a_directory_hides_a_workload(tmp_path: Path) -> None:
+    expected = {
+        f"{word}-{depth}": directory for word in vocabulary() for depth, directory in enumerate([word, f"prod/{word}"])
+    }
+    for name, directory in expected.items():
+        write(tmp_path / directory / f"{name}.yaml", SHAPES["one pod without a Service"].objects(Names(name))[:1])
+    environments = read_environments([tmp_path], RenderOptions())
+    found = {workload.name for each in environments for workload in all_workloads(each.snapshot)}
+    assert [directory for name, directory in expected.items() if name not in found] == []
 
 
 def test_the_unbroken_service_passes() -> None:
