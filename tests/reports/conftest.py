@@ -53,6 +53,8 @@ def _with_malicious_text(run: Run) -> Run:
         "effect",
         "basis",
         "strength",
+        "code",
+        "reason_code",
     } | times
 
     def poison(part: object, key: str = "") -> object:
