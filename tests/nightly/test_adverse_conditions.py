@@ -217,9 +217,9 @@ def skew(pid: int, seconds: int) -> None:
     begin, end = (int(part, 16) for part in place.split()[0].split("-"))
     with Path(f"/proc/{pid}/mem").open("r+b", buffering=0) as memory:
         memory.seek(begin)
-        offset, _ = vdso.find_clock_gettime(memory.read(end - begin))
-        memory.seek(begin + offset)
-        memory.write(vdso.skewed_clock_gettime(seconds))
+        for patch in vdso.patches(memory.read(end - begin), seconds):
+            memory.seek(begin + patch.offset)
+            memory.write(patch.code)
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or platform.machine() != "x86_64", reason="another clock needs root and x86-64")

@@ -49,12 +49,12 @@ write() {
 
 
 @dataclass(frozen=True)
-class _ClockFunction:
+class _Mapping:
+    """The vDSO of one process."""
+
     pid: int
-    begin: int
-    end: int
-    address: int  # of the function
-    body: bytes
+    address: int
+    image: bytes
 
 
 def skew(machine: Machine, program: str, seconds: int) -> None:
@@ -63,26 +63,17 @@ def skew(machine: Machine, program: str, seconds: int) -> None:
     Raises:
         ClusterError: A process's vDSO cannot be read or changed.
     """
-    original, *functions = _read_clock_functions(machine, program)
-    replacement = vdso.skewed_clock_gettime(seconds)
-    if len(original.body) < len(replacement):
-        raise ClusterError(
-            f"can't skew a clock on node {machine.name}: the function clock_gettime in the kernel's "
-            f"clock code (vDSO) is too short to patch ({len(original.body)} bytes); skip this fault"
-        )
-    for function in functions:
-        already_patched = vdso.read_offset(function.body) is not None
-        if seconds == 0:
-            replacement = original.body[: len(replacement)]
-        if function.body[: len(replacement)] == replacement:
-            continue
-        # Two patched versions differ only in the offset, so it does not matter where a thread is executing.
-        begin, end = (0, 0) if already_patched and seconds else (function.begin, function.end)
-        octal = "".join(f"\\{byte:03o}" for byte in replacement)
-        machine.check_output(
-            f"{_WRITE_CODE_SCRIPT}pid={function.pid} begin={begin} end={end} "
-            f"address={function.address} code='{octal}'\nwrite"
-        )
+    original, *mappings = _read_mappings(machine, program)
+    patches = vdso.patches(original.image, seconds)
+    for mapping in mappings:
+        for offset, code, unsafe in patches:
+            if mapping.image[offset : offset + len(code)] == code:
+                continue
+            octal = "".join(f"\\{byte:03o}" for byte in code)
+            machine.check_output(
+                f"{_WRITE_CODE_SCRIPT}pid={mapping.pid} begin={mapping.address + unsafe.start} "
+                f"end={mapping.address + unsafe.stop} address={mapping.address + offset} code='{octal}'\nwrite"
+            )
 
 
 def read_offsets(machine: Machine, program: str) -> dict[int, int]:
@@ -91,25 +82,16 @@ def read_offsets(machine: Machine, program: str) -> dict[int, int]:
     Raises:
         ClusterError: A process's vDSO cannot be read.
     """
-    return {
-        function.pid: vdso.read_offset(function.body) or 0 for function in _read_clock_functions(machine, program)[1:]
-    }
+    return {mapping.pid: vdso.read_offset(mapping.image) for mapping in _read_mappings(machine, program)[1:]}
 
 
-def _read_clock_functions(machine: Machine, program: str) -> list[_ClockFunction]:
-    """Return the kernel's original `clock_gettime`, followed by the copy in each process of the program."""
+def _read_mappings(machine: Machine, program: str) -> list[_Mapping]:
+    """Return the kernel's original vDSO, followed by the copy in each process of the program."""
     output = machine.check_output(f"{FIND_PROCESSES_SCRIPT}set -- $$ $(find_processes {program})\n{_READ_VDSO_SCRIPT}")
-    functions = []
-    for pid, begin, data in (line.split() for line in output.splitlines()):
-        image = b64decode(data)
-        offset, size = vdso.find_clock_gettime(image)
-        start = int(begin)
-        functions.append(
-            _ClockFunction(int(pid), start, start + len(image), start + offset, image[offset : offset + size])
-        )
-    if not functions:
+    mappings = [_Mapping(int(pid), int(begin), b64decode(data)) for pid, begin, data in map(str.split, output.splitlines())]
+    if not mappings:
         raise ClusterError(
             f"can't skew a clock on node {machine.name}: "
             "the vDSO (kernel clock code) of its processes is unreadable; skip this fault"
         )
-    return functions
+    return mappings
