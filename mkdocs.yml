@@ -37,6 +37,7 @@ nav:
       - Audit:
           - how-to/audit-a-cluster.md
           - how-to/audit-a-repository.md
+          - how-to/policy.md
           - how-to/fix.md
           - how-to/one-namespace.md
           - how-to/dependencies.md
@@ -67,6 +68,7 @@ nav:
       - reference/controls.md
       - reference/faults.md
       - reference/fault-support.md
+      - reference/policy-keys.md
       - reference/profiles.md
       - reference/access.md
       - reference/reports.md

@@ -74,6 +74,7 @@ def main() -> int:
     parser.add_argument("--cluster", default="kubeconfig", help="as for `evenkeel chaos run`")
     parser.add_argument("--context", default="")
     parser.add_argument("--profile", default="")
+    parser.add_argument("--policy", default="")
     parser.add_argument("--app", default="reference/web", metavar="NAMESPACE/DEPLOYMENT")
     parser.add_argument("--app-url", default="", help="where it is probed; default: through the API server")
     parser.add_argument(
@@ -90,6 +91,7 @@ def main() -> int:
         context=arguments.context,
         context_named_by_user=bool(arguments.context),
         profile=arguments.profile,
+        policy=arguments.policy,
         allow_disruption=True,
         accept_outage=True,
         run_directory=str(arguments.runs),

@@ -39,10 +39,10 @@ def main() -> int:
         stack.enter_context(power_commands.served(lab, folder))
         nodes = {"shell": "ssh", "ssh": command, "power": msgspec.to_builtins(power_commands.examples()["virsh"])}
         disruption = {"beyond": [fault.id for fault in catalogue.all_faults().values() if fault.disruption.total_loss]}
-        profile = folder / "machines.yaml"
-        profile.write_text(yaml.safe_dump({"extends": "lab", "nodes": nodes, "disruption": disruption}))
+        policy = folder / "machines.yaml"
+        policy.write_text(yaml.safe_dump({"extends": "lab", "nodes": nodes, "disruption": disruption}))
         os.environ |= {"KUBECONFIG": str(lab.kubeconfig), "PATH": f"{folder}{os.pathsep}{os.environ['PATH']}"}
-        sys.argv += ["--cluster", "kubeconfig", "--context", context, "--profile", str(profile)]
+        sys.argv += ["--cluster", "kubeconfig", "--context", context, "--policy", str(policy)]
         sys.argv += ["--app-url", lab.external_urls().app or ""]
         return faults.main()
 

@@ -34,6 +34,7 @@ from evenkeel.lab.layout import Topology
 from evenkeel.report import comparison_text, runs
 from evenkeel.report.comparison import compare
 from evenkeel.result.model import Cluster, Profile, Run, State, Tool, timestamp
+from evenkeel.result.verdict import decide
 
 TIMINGS = ("default", "fast")
 FAULTS = (
@@ -143,7 +144,7 @@ def measure(timings: str, chosen: Sequence[tuple[str, str]], directory: Path) ->
             runner.clean_up(settings)
     run.state = State.FINISHED
     run.finished = timestamp()
-    run.summarize()
+    run.summary = decide(run)
     log(f"{timings}: {runs.write_run(run, directory)}")
     return run
 

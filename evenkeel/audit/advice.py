@@ -6,6 +6,8 @@ causes an outage in a scenario that must be survived, or if its control does not
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
 from evenkeel.result.matrix import MATRIX_CONTROL, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
@@ -25,9 +27,11 @@ They count where the impact is unknown. The others would be advice whatever it i
 class FindingClassifier:
     """Assigns severities to findings from the failure matrix. Without a matrix, each has its control's severity."""
 
-    def __init__(self, matrix: Matrix | None = None, *, confined: bool = False) -> None:
+    def __init__(
+        self, matrix: Matrix | None = None, *, confined: bool = False, best_effort: Collection[str] = ()
+    ) -> None:
         """Set `confined` if only one namespace was read: unknown zones and capacity then say nothing about a
-        workload.
+        workload. `best_effort` are the tiers whose services need not survive anything.
         """
         rows = matrix.rows if matrix is not None else []
         self.has_matrix = bool(rows) or (matrix is not None and matrix.has_no_workload)
@@ -39,6 +43,8 @@ class FindingClassifier:
                     if self.severity_by_cause.get(key) != HIGH:
                         self.severity_by_cause[key] = severity
         self.unknown_impact = {name for row in rows if _impact_is_unknown(row, confined) for name in row.workloads}
+        with_objective = {name for row in rows if row.tier not in best_effort for name in row.workloads}
+        self.without_objective = {name for row in rows for name in row.workloads} - with_objective
         self.has_single_node = (SINGLE_NODE_CONTROL, ANY_OBJECT) in self.severity_by_cause
         self.explained: set[tuple[str, str]] = set()  # the controls and objects that already have a finding that counts
         self.reported_by: dict[tuple[str, str, str], str] = {}  # the first control, by object, field and value
@@ -68,9 +74,9 @@ class FindingClassifier:
         return self._is_irrelevant(control, finding) or (control.advice and self.has_matrix and not may_be_cause)
 
     def _is_irrelevant(self, control: Control, finding: Finding) -> bool:
-        """Return whether the finding is about a workload without pods, or only follows from a single node."""
+        """Return whether the finding is about a workload without pods or objective, or follows from a single node."""
         has_no_pods = isinstance(finding.subject, Workload) and finding.subject.scaled_to_zero
-        if has_no_pods and (control.for_services or control.advice):
+        if (has_no_pods or finding.object in self.without_objective) and (control.for_services or control.advice):
             return True
         return control.needs_nodes and self.has_single_node
 

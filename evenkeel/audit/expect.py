@@ -10,6 +10,7 @@ from typing import Any, NoReturn, Protocol
 from evenkeel.confidentiality import redact
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
+from evenkeel.result.model import Waiver
 from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot import field_lines
 from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
@@ -52,7 +53,7 @@ class Finding:
     broken: bool = False  # something does not work now, or a way to recover is disabled, so it is never advice
     minor: bool = False  # it is often deliberate and does no harm by itself, so it is advice
     missing: MissingObject | None = None  # set if it says that an object does not exist
-    waiver: dict[str, str] | None = None  # the waiver that covers it, as in run.json
+    waiver: Waiver | None = None  # what accepts it, as in run.json
     severity: str = ""  # from the failure matrix, if there is one; `ADVICE` for advice
 
     @property
@@ -154,6 +155,11 @@ class Expect:
         names = frozenset(by_model(kind).name for kind in kinds)
         self.findings[-1].missing = MissingObject(names, frozenset(() if is_unplaced else namespaces))
         return False
+
+    def accepted(self, subject: Subject | str, message: str, waiver: Waiver) -> None:
+        """Record a finding that `waiver` accepts."""
+        self(subject, False, message)
+        self.findings[-1].waiver = waiver
 
     def at_least(
         self, subject: Subject | str, count: int, minimum: int, unit: str, *, path: str, value: Any = None

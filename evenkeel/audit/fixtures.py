@@ -17,6 +17,7 @@ from evenkeel.audit.access.serverless import Serverless
 from evenkeel.audit.application.autoscaling import Autoscalers
 from evenkeel.audit.control import control
 from evenkeel.audit.expect import Expect
+from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.system.etcd import Etcd
 from evenkeel.audit.violations import MatrixAudit
 from evenkeel.profile import Profile
@@ -80,4 +81,4 @@ def fixture_values(snapshot: Snapshot, profile: Profile, **overrides: Any) -> di
     """Return the fixture values by name, for running controls without pytest (`verdict.evaluate_control`)."""
     profile = profile if snapshot.live else profile.for_manifests()
     views = {name: view_class(snapshot, profile) for name, view_class in VIEW_FIXTURES.items()}
-    return {"snapshot": snapshot, "profile": profile, **views, **overrides}
+    return {"snapshot": snapshot, "profile": profile, "policy_scope": PolicyScope({"": snapshot}), **views, **overrides}

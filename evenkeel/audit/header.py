@@ -24,17 +24,17 @@ def run_header(opened: Input) -> Header:
         cluster["gates"] = environment.always_gates or opened.profile.environments.gates(environment.name)
         if opened.options.environment or not cluster["gates"]:
             cluster |= {"environment": environment.name, "declared_as": environment.declared_as}
-    return Header(cluster, profile_header(opened.profile), [str(problem) for problem in opened.problems()])
+    return Header(cluster, profile_header(opened.profile), [str(problem) for problem in opened.new_problems()])
 
 
 def profile_header(profile: Profile) -> dict[str, Any]:
     """Return the name and the values of `profile` for run.json, without secrets."""
     values = msgspec.to_builtins(profile)
-    for metadata_key in ("name", "extends", "description"):
+    for metadata_key in ("name", "extends", "description", "source", "waivers", "baseline"):
         del values[metadata_key]
     values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
     values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
     values["traffic"]["host"] = redact.address(profile.traffic.host)
     probes = {service: [probe.redacted() for probe in definitions] for service, definitions in profile.probes.items()}
     values["probes"] = msgspec.to_builtins(probes)
-    return {"name": profile.name, "values": values}
+    return {"name": profile.name, "policy": profile.source.file, "values": values}

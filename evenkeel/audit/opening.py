@@ -1,7 +1,8 @@
-"""Opens what a command evaluates: a cluster, a saved snapshot, a dump or manifests, with its profile and waivers."""
+"""Opens what a command evaluates: a cluster, a saved snapshot, a dump or manifests, with its policy."""
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -13,13 +14,16 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from evenkeel import clusters
+from evenkeel import profile as profiles
 from evenkeel.audit import waivers as waiving
+from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters import detection
 from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.inputs import work_tree
 from evenkeel.inputs.limits import LimitError
 from evenkeel.kube.decode import Problem
-from evenkeel.profile import Profile, ProfileError, measurements
+from evenkeel.profile import Profile, ProfileError, baseline, measurements, policy_file
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources import selection
 from evenkeel.sources.model import Environment, SourceError
@@ -55,7 +59,7 @@ class InputOptions:
     render: RenderOptions | None = None
     rendered: Environment | None = None  # if it is given, `manifests` only name the input and are not read
     profile: str = ""
-    waivers: str = ""
+    policy: str = ""
     dependencies: str = ""
     prometheus_url: str = ""
 
@@ -143,11 +147,7 @@ class Input:
         if snapshot is None:
             return []
         if self.environment is not None:
-            # Like a cluster, a dump may hold objects that can't be decoded. They only make some verdicts unknown.
-            problems = [problem for problem in snapshot.problems if not (self.live and problem.kind)]
-            invalid = [gap for gap in snapshot.gaps if gap.invalid]
-            problems += [Problem(file=gap.file, line=gap.line, message=gap.reason) for gap in invalid]
-            return [msgspec.structs.replace(problem, file=relative_path(problem.file)) for problem in problems]
+            return manifest_problems(snapshot)
         if len(snapshot) or not snapshot.unreadable:
             return []
         ((reason, _),) = Counter(snapshot.unreadable.values()).most_common(1)
@@ -156,6 +156,51 @@ class Input:
         if is_list_forbidden(reason):
             reason += ". With rights in one namespace only, name it with --namespace"
         return [Problem(message=f"nothing of the cluster could be read: {reason}")]
+
+    def new_problems(self) -> list[Problem]:
+        """Return the `problems` that the baseline does not accept. They make the input invalid."""
+        if self.environment is None or not self.profile.baseline:
+            return self.problems()
+        baseline_path = Path(self.profile.baseline)
+        counts = unreadable_files(self.environment, baseline_path)
+        accepted = {file for file, count in counts.items() if self.waivers.debt.covers_file(file, count)}
+        return [each for each in self.problems() if _from_baseline(each.file, baseline_path) not in accepted]
+
+    def policy_scope(self) -> PolicyScope:
+        """Return what the selectors of the policy are compared with. It raises like `snapshot`."""
+        environment = self.environment
+        snapshots = environment.siblings if environment is not None and environment.siblings else {"": self.snapshot()}
+        is_incomplete = any(each.gaps or each.problems for each in snapshots.values())
+        return PolicyScope(
+            snapshots,
+            is_partial=is_incomplete or bool(self.namespace) or self._is_below_policy(),
+            under_review=environment is not None and environment.base is not None,
+        )
+
+    def _is_below_policy(self) -> bool:
+        """Return whether the policy was found above the audited paths, where it may also describe their neighbours."""
+        if self.options.policy or not self.options.manifests:
+            return False
+        directory = work_tree.locate(Path(self.profile.source.file).parent)
+        return not any(directory.is_relative_to(work_tree.locate(Path(path))) for path in self.options.manifests)
+
+
+def manifest_problems(snapshot: Snapshot) -> list[Problem]:
+    """Return the manifests of a repository or a dump that could not be read, with file and line."""
+    # Like a cluster, a dump may hold objects that can't be decoded. They only make some verdicts unknown.
+    problems = [problem for problem in snapshot.problems if not (snapshot.live and problem.kind)]
+    problems += [Problem(file=gap.file, line=gap.line, message=gap.reason) for gap in snapshot.gaps if gap.invalid]
+    return [msgspec.structs.replace(problem, file=relative_path(problem.file)) for problem in problems]
+
+
+def unreadable_files(environment: Environment, baseline_path: Path) -> Counter[str]:
+    """Return the number of `manifest_problems` by the path of their file, relative to the baseline's directory."""
+    problems = manifest_problems(environment.snapshot)
+    return Counter(_from_baseline(problem.file, baseline_path) for problem in problems)
+
+
+def _from_baseline(file: str, baseline_path: Path) -> str:
+    return file and Path(os.path.relpath(file, baseline_path.parent)).as_posix()
 
 
 def open_input(
@@ -170,33 +215,50 @@ def open_input(
         InputError: An option or a file is invalid, or the cluster is unreachable.
     """
     _check_single_source(options)
-    opened = Input(options, *read_policy(options, {}))  # reports a mistake in a file before anything slow is read
+    opened = Input(options, read_policy(options, {}))  # reports a mistake in a file before anything slow is read
     if options.has_manifests:
         opened.environment = options.rendered or _read_environment(options, choose)
         _use_snapshot(opened, opened.environment.snapshot)
-        if (base := opened.environment.base) is not None:
-            opened.waivers.approved_annotations = waiving.annotations_by_object(base)
     elif options.snapshot:
         _use_snapshot(opened, _load_snapshot(Path(options.snapshot)))
     elif options.provider != NO_CLUSTER:
         _use_connection(opened, connect(options, opened.profile))
+    opened.waivers = _read_waivers(opened)
     return opened
 
 
-def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> tuple[Profile, Waivers]:
-    """Return the profile and the waivers for a cluster with these `facts`, which are empty for manifests.
+def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> Profile:
+    """Return the policy over the profile for a cluster with these `facts`, which are empty for manifests.
 
     Raises:
         InputError: A file is missing or invalid.
     """
-    provider = clusters.provider(clusters.BY_KUBECONFIG if options.provider == NO_CLUSTER else options.provider)
-    with _as_input_error(ProfileError, waiving.WaiverError):
-        profile = detection.select_profile(options.profile, facts)
-        profile = measurements.apply(profile, options.dependencies, options.profile, map(Path, options.manifests))
-        file = options.waivers or provider.waivers
-        waivers = waiving.read_waivers(Path(file)) if file else Waivers()
-    waivers.annotations = profile.annotation_waivers
-    return profile.with_prometheus_url(options.prometheus_url), waivers
+    paths = [Path(path) for path in options.manifests if path != "-"]
+    with _as_input_error(ProfileError):
+        if options.provider == NO_CLUSTER:
+            policy = policy_file.find(options.policy, paths)
+        else:
+            policy = policy_file.find_for_cluster(options.policy)
+        profile = detection.select_profile(options.profile, facts, policy)
+        profile = measurements.apply(profile, options.dependencies, policy, paths)
+    return profile.with_prometheus_url(options.prometheus_url)
+
+
+def _read_waivers(opened: Input) -> Waivers:
+    """Return the waivers of the policy and of the cluster's provider, with the baseline of the environment."""
+    profile, environment, provider = opened.profile, opened.environment, opened.options.provider
+    uses_baseline = profile.baseline and not (environment is not None and environment.ignores_baseline)
+    provider_file = None if provider == NO_CLUSTER else clusters.provider(provider).waivers
+    with _as_input_error(ProfileError):
+        of_provider = profiles.load(policy=provider_file).waivers if provider_file else ()
+        recorded = baseline.read(Path(profile.baseline)) if uses_baseline else baseline.EMPTY
+    base = environment.base if environment is not None else None
+    return Waivers(
+        [*profile.waivers, *of_provider],
+        baseline.Debt(recorded, environment.name if environment is not None else "", waiving.today()),
+        annotations=profile.annotation_waivers,
+        approved_annotations=None if base is None else waiving.annotations_by_object(base),
+    )
 
 
 def connect(options: InputOptions, profile: Profile | None = None) -> Connection:
@@ -249,9 +311,9 @@ def _use_snapshot(opened: Input, snapshot: Snapshot) -> None:
     """Use a snapshot from files, with the profile that suits it. A dump counts as a saved snapshot."""
     if snapshot.live:
         opened.loaded_snapshot = _restrict_to_namespace(snapshot, opened.options)
-        opened.profile, opened.waivers = read_policy(opened.options, opened.loaded_snapshot.cluster)
+        opened.profile = read_policy(opened.options, opened.loaded_snapshot.cluster)
     elif opened.options.namespace:
-        raise InputError("--namespace needs a cluster or a snapshot; for manifests, set the profile's `scope`")
+        raise InputError("--namespace needs a cluster or a snapshot; for manifests, set `scope` in the policy")
     else:
         opened.loaded_snapshot = snapshot
         opened.profile = opened.profile.for_manifests()
@@ -269,7 +331,7 @@ def _restrict_to_namespace(snapshot: Snapshot, options: InputOptions) -> Snapsho
 def _use_connection(opened: Input, connection: Connection) -> None:
     """Use a running cluster, with the profile that suits it."""
     opened.connection = connection
-    opened.profile, opened.waivers = read_policy(opened.options, connection.facts)
+    opened.profile = read_policy(opened.options, connection.facts)
     if not opened.profile.prometheus.url:
         opened.profile = opened.profile.with_prometheus_url(connection.cluster.external_urls().prometheus)
 

@@ -43,13 +43,15 @@ OPTIONS = {
     "fetch": Option("Download the charts that the repository refers to; default: no network access.", default=False),
     "root": Option("Directory outside which no file is read; default: the root of the Git repository.", "DIR"),
     "snapshot": Option("A file written by `evenkeel snapshot save`.", "FILE"),
-    "profile": Option(
-        "Thresholds and recovery objectives: kubeadm, managed, edge, kind, lab, or a file; default: detected.",
-        "NAME|FILE",
+    "policy": Option(
+        "Tiers, waivers and thresholds; default: evenkeel.yaml in the audited or working directory, or above it.",
+        "FILE",
     ),
-    "waivers": Option("File that lists accepted findings.", "FILE"),
+    "profile": Option(
+        "Defaults for a kind of cluster: kubeadm, managed, edge, kind or lab; default: detected.", "NAME"
+    ),
     "dependencies": Option(
-        "File of measured dependencies; default: evenkeel-dependencies.yaml beside the profile, in the audited "
+        "File of measured dependencies; default: evenkeel-dependencies.yaml beside the policy, in the audited "
         "directory, or in the working directory.",
         "FILE",
     ),

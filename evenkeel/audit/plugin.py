@@ -20,6 +20,7 @@ from evenkeel.audit import catalogue, options, selection, suites, verdict
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control, get_control
 from evenkeel.audit.expect import Expect
 from evenkeel.audit.fixtures import VIEW_FIXTURES
+from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.session import AuditSession
 from evenkeel.audit.waivers import Waivers
 from evenkeel.clusters.cluster import Cluster
@@ -194,8 +195,9 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
 
 
 def _record(item: pytest.Item, outcome: verdict.Outcome) -> None:
-    item.user_properties.append((CONTROL_PROPERTY, outcome.as_dict()))
-    get_session(item.config).record(outcome)
+    session = get_session(item.config)
+    item.user_properties.append((CONTROL_PROPERTY, outcome.as_dict(session.input.profile.owner_label)))
+    session.record(outcome)
 
 
 def _raise_pytest_outcome(outcome: verdict.Outcome, *, strict: bool) -> None:
@@ -246,15 +248,10 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         _record(item, verdict.compute_outcome(control, None, setup_error))
 
 
-def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Replace pytest's exit code with the audit's."""
-    session.exitstatus = get_session(session.config).exit_status(int(session.exitstatus))
-
-
 @pytest.hookimpl(trylast=True)  # errors belong at the end of the output
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Print an error line for each input that could not be read."""
-    for problem in get_session(config).input.problems():
+    for problem in get_session(config).input.new_problems():
         terminalreporter.write_line(printable(f"ERROR: {problem}"), red=True)
 
 
@@ -277,6 +274,12 @@ def profile(pytestconfig: pytest.Config) -> Profile:
 def waivers(pytestconfig: pytest.Config) -> Waivers:
     """The waivers of this run."""
     return get_session(pytestconfig).input.waivers
+
+
+@pytest.fixture(scope="session")
+def policy_scope(pytestconfig: pytest.Config) -> PolicyScope:
+    """What the selectors of the policy are compared with."""
+    return get_session(pytestconfig).input.policy_scope()
 
 
 @pytest.fixture(scope="session")

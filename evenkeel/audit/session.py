@@ -13,8 +13,6 @@ from evenkeel.audit.header import run_header
 from evenkeel.audit.opening import NO_CLUSTER, NO_INPUT_MESSAGE, Input, InputError, InputOptions, open_input
 from evenkeel.audit.verdict import Outcome
 from evenkeel.report.stash import HEADER_KEY
-from evenkeel.result.coverage import Coverage
-from evenkeel.result.matrix import MATRIX_CONTROL
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment
 from evenkeel.wording import did_you_mean, one_line
@@ -33,8 +31,6 @@ class AuditSession:
         self.config = config
         self.input = Input(InputOptions(cluster=NO_CLUSTER))  # until the options are read
         self.outcomes: list[Outcome] = []
-        self.coverage: Coverage | None = None  # of the environment, once the failure matrix has been estimated
-        self.has_evaluated_service = False  # until then
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
 
     def option(self, name: str) -> Any:
@@ -75,7 +71,7 @@ class AuditSession:
             render=self._render_options() if self.option("manifests") and rendered is None else None,
             rendered=rendered,
             profile=self.option("profile"),
-            waivers=self.option("waivers"),
+            policy=self.option("policy"),
             dependencies=self.option("dependencies"),
             prometheus_url=self.option("prometheus_url"),
         )
@@ -118,14 +114,11 @@ class AuditSession:
         Raises:
             pytest.UsageError: A waiver names an unknown control.
         """
-        waivers = self.input.waivers
-        missing = waivers.control_ids() - collected
-        if missing:
-            all_controls = catalogue.all_controls()
-            for control in sorted(missing - set(all_controls)):
+        for waiver in self.input.waivers.waivers:
+            if waiver.control not in collected and waiver.control not in (known := catalogue.all_controls()):
                 raise pytest.UsageError(
-                    f"waivers {waivers.file}: unknown control {control!r}{did_you_mean(control, all_controls)}; "
-                    "`evenkeel catalogue` lists them"
+                    f"{waiver.file}:{waiver.line}: unknown control {waiver.control!r}"
+                    f"{did_you_mean(waiver.control, known)}; `evenkeel catalogue` lists them"
                 )
 
     def check_source(self) -> None:
@@ -142,23 +135,3 @@ class AuditSession:
         self.outcomes.append(outcome)
         if outcome.verdict in ("pass", "fail", "waived", "advice"):
             self.input.waivers.evaluated_controls.add(outcome.control.id)
-
-    def exit_status(self, status: int) -> int:
-        """Return pytest's exit code `status`, but 4 if input could not be read, 1 for a gap in a strict run, and 5 if
-        no service was evaluated or no control applied.
-        """
-        if status not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
-            return status
-        if self.input.problems():
-            return int(pytest.ExitCode.USAGE_ERROR)
-        has_gaps = self.coverage is not None and (self.coverage.gaps or self.coverage.unknown_workloads)
-        if has_gaps and self.option("strict_verdicts"):
-            return int(pytest.ExitCode.TESTS_FAILED)
-        # In a cluster, selected controls may be about something else than services, such as etcd.
-        is_about_services = self.coverage is not None or any(o.control.id == MATRIX_CONTROL for o in self.outcomes)
-        if status == pytest.ExitCode.OK and is_about_services and not self.has_evaluated_service:
-            return int(pytest.ExitCode.NO_TESTS_COLLECTED)
-        applicable = [o for o in self.outcomes if o.verdict != "not-applicable"]
-        if self.outcomes and not applicable and status == pytest.ExitCode.OK:
-            return int(pytest.ExitCode.NO_TESTS_COLLECTED)
-        return status

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+import msgspec
 import pytest
 
 from evenkeel.audit.advice import ADVICE, FindingClassifier
@@ -50,21 +51,21 @@ class Outcome:
         severities = {finding.severity for finding in self.open_findings}
         return next((severity for severity in SEVERITIES if severity in severities), self.control.severity)
 
-    def as_dict(self) -> dict[str, Any]:
-        """Return the entry of `controls[]` in run.json (schema evenkeel.run/v1)."""
+    def as_dict(self, owner_label: str = "") -> dict[str, Any]:
+        """Return the entry of `controls[]` in run.json (schema evenkeel.run/v1). `owner_label` is the policy's."""
         return {
             **self.control.as_dict(),
             "severity": self.severity,
             "verdict": self.verdict,
             "reason": self.reason,
             "reason_code": self.reason_code.value,
-            "findings": [_finding_as_dict(finding) for finding in self.findings],
+            "findings": [_finding_as_dict(finding, owner_label) for finding in self.findings],
             "checked": self.checked_counts,
             "duration_s": round(self.duration_s, 6),
         }
 
 
-def _finding_as_dict(finding: Finding) -> dict[str, Any]:
+def _finding_as_dict(finding: Finding, owner_label: str) -> dict[str, Any]:
     entry: dict[str, Any] = {
         "object": finding.object,
         "path": finding.path,
@@ -73,10 +74,10 @@ def _finding_as_dict(finding: Finding) -> dict[str, Any]:
     }
     if finding.file:
         entry |= {"file": relative_path(finding.file), "line": finding.line}
-    if owner_name := owner(finding.subject):
+    if owner_name := owner(finding.subject, owner_label):
         entry["owner"] = owner_name
     if finding.waiver is not None:
-        entry["waiver"] = finding.waiver
+        entry["waiver"] = msgspec.to_builtins(finding.waiver)
     if finding.severity == ADVICE:
         entry["advice"] = True
     return entry
@@ -130,9 +131,8 @@ def compute_outcome(
             return aborted
 
     for finding in findings:
-        waiver = waivers.find(control.id, finding)
-        finding.waiver = waiver.as_dict() if waiver is not None else None
         finding.severity = classifier.severity(control, finding) if classifier is not None else ""
+        finding.waiver = finding.waiver or waivers.accept(control.id, finding, counts=finding.severity != ADVICE)
     outcome = Outcome(control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts)
     unread = snapshot.decode_problems() if snapshot is not None else []
     if outcome.open_findings:
@@ -147,7 +147,7 @@ def compute_outcome(
         outcome.verdict = "advice"
     elif findings:
         outcome.verdict = "waived"
-        outcome.reason = "; ".join(dict.fromkeys(item.waiver["justification"] for item in findings if item.waiver))
+        outcome.reason = "; ".join(dict.fromkeys(item.waiver.justification for item in findings if item.waiver))
     elif expect is not None and not outcome.checked_counts:
         outcome.verdict = "not-applicable"
         outcome.reason = outcome.reason or NOT_APPLICABLE_REASON

@@ -14,6 +14,7 @@ from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
 from evenkeel.kube.objects.base import Object
+from evenkeel.profile.baseline import Entry
 from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import MATRIX_CONTROL, Cause, Cell, Matrix, Row
 from evenkeel.result.model import Experiment, Verdict
@@ -27,12 +28,14 @@ _DNS_DOWN_CONTROLS = ["SYS-25"]
 class Violation:
     """A root cause, with the cells that it takes over their limit. A service that is down now has the cell None.
 
-    `fault_verdict` is the verdict of the experiment, if the cells are measured.
+    `fault_verdict` is the verdict of the experiment, if the cells are measured. `debt` is set if the baseline
+    accepts the cells; those of the same cause that it does not accept are another violation.
     """
 
     cause: Cause
     cells: list[tuple[Row, Cell | None]] = field(default_factory=list)
     fault_verdict: Verdict | None = None
+    debt: Entry | None = None
 
     @property
     def objects(self) -> list[str]:
@@ -58,13 +61,14 @@ class MatrixAudit:
         A cell's first cause is its root cause; the others merely prolong the outage. An inherited cell has the causes
         of the service that fails, so the two are grouped.
         """
-        by_cause: dict[tuple[str, str, Verdict | None], Violation] = {}
+        by_cause: dict[tuple[str, str, Verdict | None, bool], Violation] = {}
         for row in self.matrix.rows:
             for cell, cause in _root_causes(row):
                 measured = cell.measured if cell is not None else None
                 verdict = self.experiments[measured.experiment].verdict if measured is not None else None
-                key = cause.object, cause.what, verdict
-                by_cause.setdefault(key, Violation(cause, fault_verdict=verdict)).cells.append((row, cell))
+                debt = self.waivers.debt.for_cell(row.name, cell)
+                key = cause.object, cause.what, verdict, debt is None
+                by_cause.setdefault(key, Violation(cause, fault_verdict=verdict, debt=debt)).cells.append((row, cell))
         return list(by_cause.values())
 
     def subject(self, reference: str) -> Object | str:
@@ -75,7 +79,12 @@ class MatrixAudit:
         """Return `fail` if another control or a fault fails for this cause, `waived` if that is waived, else None."""
         if violation.fault_verdict in (Verdict.FAIL, Verdict.WAIVED):
             return violation.fault_verdict
-        findings = list(self._findings_about(violation))
+        # A finding in the baseline accepts no more than the cells that were recorded with it.
+        findings = [
+            each
+            for each in self._findings_about(violation)
+            if violation.debt or not (each.waiver and each.waiver.baseline)
+        ]
         if findings:
             return Verdict.WAIVED if all(finding.waiver for finding in findings) else Verdict.FAIL
         # The waiver of a control that was not selected still applies.
@@ -83,7 +92,11 @@ class MatrixAudit:
         return Verdict.WAIVED if waived else None
 
     def starvation(self, violation: Violation) -> str:
-        """Return how the machine was starved, if only experiments without a verdict for that reason show this cause."""
+        """Return how the machine was starved of CPU, if that may be all there is to the violation.
+
+        That is so if every cell is over its limit only by the measurement of an experiment that starvation left
+        without a verdict. Otherwise the result is empty.
+        """
         reason = ""
         for _, cell in violation.cells:
             if cell is None or cell.measured is None or cell.estimate.exceeds_limit:
@@ -95,7 +108,7 @@ class MatrixAudit:
         return reason
 
     def with_waivers(self) -> Matrix:
-        """Return the matrix with `waived` set on the cells and rows whose cause a waiver covers."""
+        """Return the matrix with `waived` set on the cells and rows that a waiver or the baseline accepts."""
         waived = {
             (row.name, cell.scenario if cell is not None else None)
             for violation in self.violations
@@ -116,7 +129,9 @@ class MatrixAudit:
 
     def _is_waived(self, violation: Violation) -> bool:
         verdict = self.other_verdict(violation)
-        return verdict is Verdict.WAIVED if verdict is not None else self._has_waiver(MATRIX_CONTROL, violation)
+        if verdict is not None:
+            return verdict is Verdict.WAIVED
+        return self._has_waiver(MATRIX_CONTROL, violation) or violation.debt is not None
 
     def _has_waiver(self, control: str, violation: Violation) -> bool:
         references = [violation.cause.object] if control == MATRIX_CONTROL else violation.objects
@@ -151,6 +166,11 @@ class MatrixAudit:
         kinds = {reference.partition(" ")[0] for violation in self.violations for reference in violation.objects}
         groups = (*self.snapshot.objects.values(), self.snapshot.other_objects)
         return {resource.reference: resource for group in groups for resource in group if resource.kind in kinds}
+
+
+def accept_rows(snapshot: Snapshot, waivers: Waivers, rows: list[Row]) -> list[Row]:
+    """Return rows that were estimated outside an audit, with `waived` set as it would be in one."""
+    return MatrixAudit(Matrix(rows=rows), snapshot, waivers).with_waivers().rows
 
 
 def _root_causes(row: Row) -> Iterator[tuple[Cell | None, Cause]]:

@@ -23,7 +23,7 @@ from evenkeel.clusters import detection, discovery
 from evenkeel.clusters.cluster import Cluster
 from evenkeel.clusters.namespace import select_namespace
 from evenkeel.kube.client import connect
-from evenkeel.profile import Profile, measurements
+from evenkeel.profile import Profile, measurements, policy_file
 from evenkeel.snapshot import live
 from evenkeel.snapshot.snapshot import Snapshot
 
@@ -39,7 +39,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     context: str = ""  # EVENKEEL_CONTEXT
     namespace: str = ""  # EVENKEEL_NAMESPACE: as requested; `Cluster.confined_to` has the one in force
     context_named_by_user: bool = False  # naming the context explicitly permits disrupting it
-    profile: str = ""  # EVENKEEL_PROFILE: name or file; empty: detected from the cluster
+    profile: str = ""  # EVENKEEL_PROFILE: the built-in one; empty: detected from the cluster
+    policy: str = ""  # EVENKEEL_POLICY: a file; empty: evenkeel.yaml, where it is found
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
     accept_outage: bool = False  # EVENKEEL_ACCEPT_OUTAGE: a fault may hit the last Ready pod of a service
     stop_after_outage: float = 0.0  # EVENKEEL_STOP_AFTER_OUTAGE: seconds; 0 sets no limit
@@ -100,13 +101,15 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             ClusterError: The cluster can't be reached to detect its distribution.
             ProfileError: The requested profile is invalid.
         """
-        profile = _load_profile(self.profile, self.cluster, self.kubeconfig, self.context)
+        profile = _load_profile(
+            self.profile, policy_file.find_for_cluster(self.policy), self.cluster, self.kubeconfig, self.context
+        )
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
 
     @property
     def dependencies_path(self) -> Path:
         """The file with the measured dependencies, which need not exist yet."""
-        return measurements.locate(self.dependencies_file, self.profile)
+        return measurements.locate(self.dependencies_file, policy_file.find(self.policy))
 
     def read_snapshot(self) -> Snapshot:
         """Read the cluster's objects as they are now, without evidence such as etcd's status.
@@ -127,8 +130,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         cluster = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
         cluster.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
-        if self.profile:  # no built-in profile has `nodes`, so this needs no detection and works while the API is down
-            cluster.configure_node_access(profiles.load(self.profile).nodes)
+        if self.policy:  # only a named policy has `nodes`, so this needs no detection and works while the API is down
+            cluster.configure_node_access(profiles.load(policy=Path(self.policy)).nodes)
         return cluster
 
     def samples_directory(self) -> Path:
@@ -146,12 +149,12 @@ def _select_namespace(requested: str, provider: str, kubeconfig: str, context: s
 
 
 @cache
-def _load_profile(requested: str, provider: str, kubeconfig: str, context: str) -> Profile:
+def _load_profile(requested: str, policy: Path | None, provider: str, kubeconfig: str, context: str) -> Profile:
     """Cached, so that all experiments of a process have the same limits."""
-    if requested in profiles.built_in_names() or provider != clusters.BY_KUBECONFIG:
-        return detection.select_profile(requested, {"provider": provider})
+    if requested or provider != clusters.BY_KUBECONFIG:
+        return detection.select_profile(requested, {"provider": provider}, policy)
     cluster = clusters.open_cluster(provider, kubeconfig, context)
-    return detection.select_profile(requested, discovery.read_facts(cluster, connect(cluster)))
+    return detection.select_profile(requested, discovery.read_facts(cluster, connect(cluster)), policy)
 
 
 def option_names() -> set[str]:

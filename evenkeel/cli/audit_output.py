@@ -11,10 +11,11 @@ import typer
 
 from evenkeel.cli import environment_audits
 from evenkeel.cli.annotations import github, gitlab
-from evenkeel.cli.output import EXIT_NOTHING_EVALUATED, print_json, print_stderr
+from evenkeel.cli.output import print_json, print_stderr
 from evenkeel.cli.suite_runner import AuditResult
 from evenkeel.report import repository_run
 from evenkeel.result.model import Run, encode
+from evenkeel.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.sources.model import Environment
 from evenkeel.sources.proposals import propose_report_only
 from evenkeel.wording import join_truncated, one_line
@@ -52,8 +53,9 @@ def print_results(results: Sequence[AuditResult], output: str, *, advice: bool =
 
 
 def print_init_hint(environments: Sequence[Environment], results: Sequence[AuditResult]) -> None:
-    """Name the failing environments that `evenkeel init` would leave out, unless the user has chosen which gate."""
-    if any(each.always_gates for each in environments) or not all(result.matters for result in results):
+    """Name the failing environments that `evenkeel init` would leave out, unless the user has decided already."""
+    has_policy = any(result.run is not None and result.run.profile.policy for result in results)
+    if has_policy or any(each.always_gates for each in environments):
         return
     failing = {result.run.cluster.environment for result in results if result.run and result.exit_code}
     if names := [proposal.name for proposal in propose_report_only(environments) if proposal.name in failing]:

@@ -11,21 +11,11 @@ from pathlib import Path
 import msgspec
 import typer
 
-from evenkeel.audit.waivers import WaiverError
 from evenkeel.cli import environment_audits
 from evenkeel.cli.annotations import Annotation, code_quality_report, workflow_commands
 from evenkeel.cli.audit_output import MAX_WIDTH
 from evenkeel.cli.environments import EnvironmentReader
-from evenkeel.cli.output import (
-    EXIT_BAD_INPUT,
-    EXIT_FAILED,
-    EXIT_INTERNAL_ERROR,
-    EXIT_INTERRUPTED,
-    EXIT_NOTHING_EVALUATED,
-    exit_on_error,
-    print_json,
-    print_stderr,
-)
+from evenkeel.cli.output import exit_on_error, print_json, print_stderr
 from evenkeel.inputs.limits import LimitError
 from evenkeel.profile import ProfileError
 from evenkeel.regressions import comparison, settings
@@ -38,6 +28,13 @@ from evenkeel.report import base_text, runs
 from evenkeel.result.base_comparison import BaseComparison, EnvironmentComparison
 from evenkeel.result.cell_comparison import Direction
 from evenkeel.result.model import Verdict
+from evenkeel.result.verdict import (
+    EXIT_BAD_INPUT,
+    EXIT_FAILED,
+    EXIT_INTERNAL_ERROR,
+    EXIT_INTERRUPTED,
+    EXIT_NOTHING_EVALUATED,
+)
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.sources.root import check_links
@@ -55,7 +52,7 @@ def run(
     output: str,
 ) -> int:
     """Print the comparison, and return the exit code. `run_dir` gets it too, beside the audit of the work tree."""
-    with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError, WaiverError):
+    with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         result = compare([Path(path) for path in paths], base, reader, arguments, run_dir, suites)
         if run_dir:
             runs.write_atomically(run_dir / "changes.json", msgspec.json.format(msgspec.json.encode(result)))
@@ -74,12 +71,11 @@ def compare(
     run_dir: Path | None = None,
     suites: Sequence[Path] = (),
 ) -> BaseComparison:
-    """Audit the paths as they are and as they were. Both audits use the base's profile, waivers and suites.
+    """Audit the paths as they are and as they were. Both audits use the base's policy, baseline and suites.
 
     Raises:
         SourceError: The paths are not in one checkout.
-        ProfileError: The change makes the profile invalid.
-        WaiverError: It makes the waivers invalid.
+        ProfileError: The change makes the policy invalid.
         SelectionError: `--environment` matches nothing.
         OSError: A path can't be read, or the merge base is not available.
         LimitError: The input exceeds a limit.

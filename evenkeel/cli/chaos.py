@@ -21,16 +21,8 @@ from evenkeel.cli.disruption import (
     record_dependencies,
     with_settings,
 )
-from evenkeel.cli.output import (
-    EXIT_FAILED,
-    EXIT_NOTHING_EVALUATED,
-    exit_on_error,
-    exit_with_error,
-    print_json,
-    print_result,
-    print_stderr,
-    wrap_to_terminal,
-)
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_result, print_stderr, wrap_to_terminal
+from evenkeel.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.chaos.result import Result

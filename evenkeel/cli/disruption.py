@@ -10,14 +10,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.output import (
-    EXIT_FAILED,
-    EXIT_INTERRUPTED,
-    EXIT_NOTHING_EVALUATED,
-    exit_on_error,
-    print_stderr,
-    wrap_to_terminal,
-)
+from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
+from evenkeel.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
@@ -32,6 +26,7 @@ DISRUPTION_OPTIONS: options.OptionGroup = {
     "context": options.option(
         str, "", "Kubeconfig context. Only an explicitly named cluster is changed.", metavar="NAME"
     ),
+    "policy": (options.Policy, ""),
     "profile": (options.Profile, ""),
     "run_dir": (options.SamplesDir, None),
     "allow_disruption": (options.AllowDisruption, False),

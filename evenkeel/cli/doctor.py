@@ -18,10 +18,10 @@ def doctor(
     kubeconfig: options.Kubeconfig = None,
     context: options.Context = "",
     namespace: options.Namespace = "",
-    profile: Annotated[
-        str,
-        typer.Option(metavar="NAME|FILE", help="Profile whose `nodes` configures node access and power control."),
+    policy: Annotated[
+        str, options.suite_option("policy", help="Policy whose `nodes` configures node access and power control.")
     ] = "",
+    profile: options.Profile = "",
     markdown: Annotated[
         bool,
         typer.Option("--markdown", help="Print fault support by cluster type, as in docs/reference/fault-support.md."),
@@ -41,7 +41,9 @@ def doctor(
     from evenkeel.chaos import doctor
     from evenkeel.clusters.cluster import ClusterError
 
-    source = InputOptions(cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, profile=profile)
+    source = InputOptions(
+        cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, profile=profile, policy=policy
+    )
     with exit_on_error(InputError, ClusterError, ValueError):
         opened = open_input(source)
         assert opened.connection is not None, "options without files select a cluster"

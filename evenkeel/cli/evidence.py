@@ -10,7 +10,8 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error
+from evenkeel.cli.output import exit_on_error, exit_with_error
+from evenkeel.result.verdict import EXIT_FAILED
 from evenkeel.wording import printable
 
 app = typer.Typer(name="evidence", no_args_is_help=True, help="Create and verify signed bundles of runs for auditors.")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -10,16 +11,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from evenkeel.cli import environments, options
-from evenkeel.cli.output import (
-    EXIT_BAD_INPUT,
-    EXIT_INTERRUPTED,
-    EXIT_NOTHING_EVALUATED,
-    DelayedProgress,
-    exit_on_error,
-    exit_with_error,
-    print_stderr,
-    wrap_to_terminal,
-)
+from evenkeel.cli.output import DelayedProgress, exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
+from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.result.model import Run
@@ -29,7 +22,7 @@ app = typer.Typer()
 
 
 @app.command()
-@options.with_options(options.suite_options("profile", "waivers", "dependencies"), "evaluation_args")
+@options.with_options(options.suite_options("policy", "profile", "dependencies"), "evaluation_args")
 @options.with_options(environments.OPTIONS, "reader", environments.EnvironmentReader)
 def fix(
     paths: Annotated[list[Path], typer.Argument(metavar="PATH...", help="A repository, chart, overlay or manifest.")],
@@ -74,7 +67,9 @@ def run_audit(environment: Environment, arguments: Sequence[str] = (), suites: S
     from evenkeel.cli import suite_runner
     from evenkeel.result.model import State
 
-    result = suite_runner.audit_environment(environment, arguments, custom_suites=suites)
+    result = suite_runner.audit_environment(
+        replace(environment, ignores_baseline=True), arguments, custom_suites=suites
+    )
     if result.run is None:
         raise typer.Exit(result.exit_code or EXIT_BAD_INPUT)
     if result.run.state is not State.FINISHED:

@@ -8,16 +8,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.output import (
-    EXIT_BAD_INPUT,
-    EXIT_FAILED,
-    EXIT_INTERRUPTED,
-    EXIT_NOTHING_EVALUATED,
-    exit_on_error,
-    exit_with_error,
-    print_result,
-    print_stderr,
-)
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr
+from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.cli.fleet_audits import ClusterResult, Member
@@ -48,7 +40,7 @@ def fleet(
     ] = None,
     runs: options.RunsDir = None,
     profile: options.Profile = "",
-    waivers: options.Waivers = None,
+    policy: options.Policy = "",
     controls: options.Controls = "",
     strict: options.Strict = False,
     output: options.Output = "text",
@@ -76,7 +68,7 @@ def fleet(
             )
     else:
         members = _select_shard(_members(contexts or [], kubeconfig, kubeconfigs), part)
-        audit_args = options.to_arguments(profile=profile, waivers=waivers, controls=controls, strict=strict)
+        audit_args = options.to_arguments(profile=profile, policy=policy, controls=controls, strict=strict)
         results = fleet_audits.audit_all(members, audit_args, base, at_once or fleet_audits.default_parallelism())
         missing = len(members) - len(results)
     print_result(results, fleet_text.render(results), json=output == "json")

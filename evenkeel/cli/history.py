@@ -9,7 +9,8 @@ from typing import Annotated
 import typer
 
 from evenkeel.cli.options import one_of
-from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_stderr
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
+from evenkeel.result.verdict import EXIT_FAILED
 from evenkeel.wording import join_truncated
 
 app = typer.Typer()

@@ -10,11 +10,11 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli.output import EXIT_BAD_INPUT, EXIT_INTERRUPTED
 from evenkeel.installation.version import own_version
+from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED
 
 COMMAND_MODULES = (
-    *("run", "prove", "doctor", "history", "fleet", "metrics", "audit", "fix", "simulate", "rehearse"),
+    *("run", "prove", "doctor", "history", "fleet", "metrics", "audit", "init", "fix", "simulate", "rehearse"),
     *("chaos", "load", "report", "evidence", "data"),
 )
 """The modules of this package that provide the command, or group of commands, of the same name."""

@@ -94,7 +94,7 @@ Kubeconfig = Annotated[Path | None, suite_option("kubeconfig")]
 Context = Annotated[str, suite_option("context")]
 Namespace = Annotated[str, suite_option("namespace", "--namespace", "-n")]
 Profile = Annotated[str, suite_option("profile")]
-Waivers = Annotated[Path | None, suite_option("waivers")]
+Policy = Annotated[str, suite_option("policy")]
 Controls = Annotated[str, suite_option("controls")]
 Strict = Annotated[bool, suite_option("strict_verdicts", "--strict")]
 AllowDisruption = Annotated[bool, suite_option("allow_disruption")]
@@ -121,7 +121,7 @@ def option(kind: Any, default: object, help: str, *names: str, **overrides: Any)
 APP = suite_options("app")
 LOCUST = suite_options(*LOCUST_OPTIONS, show_default=False)
 EVALUATION_OPTIONS: OptionGroup = {
-    **suite_options("profile", "waivers", "dependencies", "controls"),
+    **suite_options("policy", "profile", "dependencies", "controls"),
     "strict_verdicts": (Strict, False),
     **suite_options("since", "approved_by"),
 }

@@ -12,14 +12,15 @@ from typing import NoReturn
 import msgspec
 import typer
 
+from evenkeel.result.verdict import (
+    EXIT_BAD_INPUT,
+    EXIT_FAILED,
+    EXIT_INTERNAL_ERROR,
+    EXIT_INTERRUPTED,
+    EXIT_NOTHING_EVALUATED,
+)
 from evenkeel.wording import printable, without_ci_commands
 
-# The exit codes are the same as pytest's.
-EXIT_FAILED = 1
-EXIT_INTERRUPTED = 2
-EXIT_INTERNAL_ERROR = 3
-EXIT_BAD_INPUT = 4
-EXIT_NOTHING_EVALUATED = 5
 _WORST_FIRST = (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR, EXIT_BAD_INPUT, EXIT_FAILED, EXIT_NOTHING_EVALUATED)
 
 PROGRESS_INTERVAL_S = 3.0

@@ -12,14 +12,7 @@ from evenkeel.chaos import interrupt
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.runner import UsageError
 from evenkeel.cli import prove_text
-from evenkeel.cli.output import (
-    EXIT_FAILED,
-    EXIT_INTERRUPTED,
-    EXIT_NOTHING_EVALUATED,
-    exit_on_error,
-    print_stderr,
-    wrap_to_terminal,
-)
+from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.planning.model import PlannedFault
 from evenkeel.profile import ProfileError, measurements
@@ -30,6 +23,7 @@ from evenkeel.report.matrix import format_estimate
 from evenkeel.report.writer import RunWriter
 from evenkeel.result import model
 from evenkeel.result.plan import Omission, PlanResult, Untested
+from evenkeel.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 WRITE_HINT = "; the report could not be written"
 

@@ -16,10 +16,11 @@ from evenkeel.audit import suites
 from evenkeel.audit.plugin import CONTROL_PROPERTY
 from evenkeel.chaos import interrupt
 from evenkeel.cli import options, suite_runner
-from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_stderr
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
 from evenkeel.clusters.cluster import ClusterError
 from evenkeel.clusters.provider import ProviderUnavailableError
 from evenkeel.result.reasons import ReasonCode
+from evenkeel.result.verdict import EXIT_FAILED
 from evenkeel.wording import one_line
 
 MAX_REASON_LENGTH = 300  # characters; the report has the full reason

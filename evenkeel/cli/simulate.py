@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from evenkeel.cli import options
-from evenkeel.cli.output import EXIT_FAILED, exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
+from evenkeel.result.verdict import EXIT_FAILED
 from evenkeel.snapshot import gc_pause
 
 if TYPE_CHECKING:
@@ -46,6 +48,7 @@ def simulate(
     snapshot: Annotated[Path | None, options.suite_option("snapshot")] = None,
     manifests: Annotated[list[str] | None, options.suite_option("manifests", help="A cluster dump.")] = None,
     environment: Annotated[str, options.suite_option("environment", help="The dump, if there are several.")] = "",
+    policy: options.Policy = "",
     profile: options.Profile = "",
     dependencies: Annotated[str, options.suite_option("dependencies")] = "",
     strict: options.Strict = False,
@@ -59,6 +62,7 @@ def simulate(
     Exit codes: 0 nothing failed, 1 the drain is blocked or an outage exceeds its limit, 4 invalid input.
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
+    from evenkeel.audit.violations import accept_rows
     from evenkeel.cli import simulate_text
     from evenkeel.cli.environments import EnvironmentReader
     from evenkeel.impact.prediction.predict import predict
@@ -76,6 +80,7 @@ def simulate(
         manifests=manifests or (),
         environment=[environment] if environment else (),
         render=EnvironmentReader().render_options() if manifests else None,
+        policy=policy,
         profile=profile,
         dependencies=dependencies,
     )
@@ -85,7 +90,7 @@ def simulate(
         state = opened.snapshot(evidence=False)
         _show_progress(f"simulating on {len(state):,} objects")
         try:
-            prediction = predict(state, opened.profile, request)
+            prediction = predict(state, opened.profile, request, partial(accept_rows, state, opened.waivers))
         except Unreadable as error:
             exit_with_error(f"nothing can be simulated: {error}; `evenkeel snapshot role` prints the permissions")
     if output == "json":

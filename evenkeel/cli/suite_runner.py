@@ -17,10 +17,10 @@ from evenkeel.audit import suites
 from evenkeel.audit.session import ENVIRONMENT_KEY
 from evenkeel.chaos import interrupt
 from evenkeel.cli.custom_suites import CustomSuitesCheck
-from evenkeel.cli.output import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.installation import content
 from evenkeel.report import recorder
 from evenkeel.result.model import Run
+from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.sources.model import Environment
 
 UNUSED_PLUGINS = (

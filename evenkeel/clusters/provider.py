@@ -45,7 +45,7 @@ class Provider:
     """Return the existing cluster of a kubeconfig and a context (None for the defaults), or raise `ClusterError`."""
     kubeconfig: bool = True  # False if the provider finds its cluster without --kubeconfig and --context
     profile: str = "kubeadm"  # the default profile for its clusters
-    waivers: Path | None = None  # a file of waivers for the controls that its clusters cannot pass
+    waivers: Path | None = None  # a policy with waivers for the controls that its clusters cannot pass
     provision: Callable[[str, bool, ProgressCallback], AbstractContextManager[str]] | None = None
     """Create a cluster for `evenkeel run` unless one exists, and afterwards delete what was created.
 

@@ -12,7 +12,8 @@ from evenkeel.confidentiality import redact
 from evenkeel.impact.columns import SCENARIOS
 from evenkeel.impact.estimate import NO_IMPACT, Estimate, worst_estimate
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import LEADER_FAULTS, Cell, Effect, Scenario, TargetImpact
+from evenkeel.result.cause_codes import CauseCode
+from evenkeel.result.matrix import LEADER_FAULTS, Cause, Cell, Effect, Scenario, TargetImpact
 from evenkeel.result.reasons import Reason, ReasonCode
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.snapshot.unread import could_hold
@@ -29,11 +30,15 @@ _KINDS_OF_EVICTIONS = frozenset({"PodDisruptionBudget", "Deployment", "StatefulS
 
 
 class CellBuilder:
-    """Builds the cells for one snapshot and profile. All rows share the `ok` cells."""
+    """Builds the cells of the services in one tier. All their rows share the `ok` cells."""
 
-    def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
+    def __init__(self, snapshot: Snapshot, profile: Profile, tier: str, owners: Mapping[str, str]) -> None:
+        """`owners` has the team that owns a workload, by the workload's reference."""
         self._snapshot = snapshot
         self._profile = profile
+        self._tier = profile.tier(tier)
+        self._owners = owners
+        self._default_limit_s = cache(self._find_default_limit_s)
         self._ok_cell = cache(self._new_ok_cell)
         self._unread = cache(self._find_unread)
 
@@ -57,12 +62,13 @@ class CellBuilder:
         worse than the service itself, the service's own causes are listed after it.
         """
         ok_cell = self._ok_cell(scenario, objective)
-        worst = worst_estimate(estimates, ok_cell.allowed_s) if estimates else NO_IMPACT
+        worst = self._worst(estimates, ok_cell, objective) if estimates else NO_IMPACT
         if worst.effect is Effect.OK:
             problem = self._unread(scenario, namespace)
             return self.unknown(scenario, objective, Reason(ReasonCode.UNREADABLE, problem)) if problem else ok_cell
         own = worst_estimate(estimate for estimate in estimates if not estimate.chain) if worst.chain else NO_IMPACT
         impact = _target_impact(worst)
+        causes = [*worst.causes, *(cause for cause in own.causes if cause not in worst.causes)]
         is_accepted = self._only_default_elections(estimates, ok_cell, objective)
         return replace(
             ok_cell,
@@ -72,7 +78,7 @@ class CellBuilder:
             share=impact.share,
             worst_case_target=worst.target,
             allowed_s=None if is_accepted else self._limit_s(worst, ok_cell, objective),
-            causes=[*worst.causes, *(cause for cause in own.causes if cause not in worst.causes)],
+            causes=[self._with_owner(cause) for cause in causes],
             reason=worst.reason.text if worst.reason else "",
             reason_code=worst.reason.code if worst.reason else ReasonCode.NONE,
             chain=list(worst.chain),
@@ -80,10 +86,21 @@ class CellBuilder:
             by_target={name: _target_impact(each) for name, each in by_target.items()} if by_target else None,
         )
 
+    def _worst(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> Estimate:
+        """Return the same worst case in every tier, unless only another one exceeds this tier's limit."""
+        default_s, limit_s = self._default_limit_s(ok_cell.scenario, objective), ok_cell.allowed_s
+        worst = worst_estimate(estimates, default_s)
+        if limit_s is None or limit_s == default_s or worst.duration_s > limit_s:
+            return worst
+        return max(worst, worst_estimate(estimates, limit_s), key=lambda estimate: estimate.duration_s > limit_s)
+
+    def _with_owner(self, cause: Cause) -> Cause:
+        return replace(cause, owner=self._owners[cause.object]) if cause.object in self._owners else cause
+
     def _only_default_elections(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> bool:
-        """Return whether manifests exceed a default limit only by elections that take their product's default time."""
+        """Return whether a default limit is exceeded only by elections that take their product's default time."""
         elections = [each for each in estimates if each.system]
-        if self._snapshot.live or not elections:
+        if self._tier.max_outage is not None or not elections:
             return False
         objectives = [(_fault(ok_cell.scenario), objective)]
         objectives += [(fault, each.system) for fault in LEADER_FAULTS.values() for each in elections]
@@ -99,31 +116,31 @@ class CellBuilder:
     def _limit_s(self, estimate: Estimate, ok_cell: Cell, objective: str) -> float | None:
         """Return the limit for the estimate, or None if it has none."""
         limit_s = ok_cell.allowed_s
-        if limit_s is None or isinf(estimate.duration_s):
+        if limit_s is None or isinf(estimate.duration_s) or self._tier.max_outage is not None:
             return limit_s
         if estimate.effect is Effect.PART and not self._snapshot.live:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
         if estimate.chain and estimate.system:  # a failover that the profile accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
-        unavoidable = bool(estimate.causes) and not estimate.causes[0].remedy
         is_default = bool(self._profile.budget_by_default(_fault(ok_cell.scenario), objective))
-        return None if unavoidable and is_default and estimate.duration_s > limit_s else limit_s
+        return None if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s else limit_s
 
     def _new_ok_cell(self, scenario: Scenario, objective: str) -> Cell:
         fault = _fault(scenario)
-        allowed_s = self._recovery_objective_s(scenario, fault, objective)
+        declared_s = self._tier.max_outage_s
+        limit_s = self._default_limit_s(scenario, objective) if declared_s is None else declared_s
+        allowed_s = limit_s if self._tier.must_survive(scenario) else None
         # No fault reclaims spot nodes. The scenario only shares the objective of a zone failure.
         return Cell(
             scenario=scenario, fault="" if scenario is Scenario.SPOT else fault, effect=Effect.OK, allowed_s=allowed_s
         )
 
-    def _recovery_objective_s(self, scenario: Scenario, fault: str, objective: str) -> float | None:
-        """Return the profile's recovery objective in seconds, or None if the scenario need not be survived.
+    def _find_default_limit_s(self, scenario: Scenario, objective: str) -> float:
+        """Return the recovery objective, in seconds, of the fault that tests the scenario.
 
         Systems that elect a leader have their own objectives. That of a node failure also applies to many nodes.
         """
-        if not self._profile.must_survive(scenario):
-            return None
+        fault = _fault(scenario)
         if objective in ELECTIONS:
             leader_fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
             fault, objective = (leader_fault, objective) if leader_fault else (fault, "app")
@@ -144,6 +161,14 @@ class CellBuilder:
             if gap.kinds and could_hold(gap, ["PodDisruptionBudget"], [namespace]):
                 return f"{gap.name}: {gap.reason}"
         return ""
+
+
+def _is_beyond_manifests(estimate: Estimate) -> bool:
+    """Return whether no workload can avoid the impact: it has no remedy, or Kubernetes has yet to notice a failure."""
+    if not estimate.causes:
+        return False
+    cause = estimate.causes[0]
+    return not cause.remedy or (estimate.effect is Effect.PART and cause.code is CauseCode.SLOW_NODE_FAILURE_DETECTION)
 
 
 def _fault(scenario: Scenario) -> str:

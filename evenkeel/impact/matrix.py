@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 
 from evenkeel.dependencies.detections import Gap, gap_sentences
 from evenkeel.impact import adjustments, control_plane, dns, open_connections
@@ -17,7 +17,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolume
 from evenkeel.kube.ownership import owner
 from evenkeel.profile import Profile
-from evenkeel.result.matrix import Cell, Matrix, Row, Scenario
+from evenkeel.result.matrix import STANDARD_TIER, Cell, Matrix, Row, Scenario
 from evenkeel.result.model import NEEDS_CLUSTER
 from evenkeel.result.reasons import ReasonCode
 from evenkeel.simulation import cloud
@@ -135,7 +135,9 @@ class RowBuilder:
         self._profile = profile
         self._graph = graph
         self._columns = columns
-        self._cells = CellBuilder(model.snapshot, profile)
+        teams = ((each.reference, self._owner(each.workload or each.resource)) for each in model.cluster.owners)
+        owners = {reference: team for reference, team in teams if team}
+        self._cells = cache(lambda tier: CellBuilder(model.snapshot, profile, tier, owners))
 
     def rows(self, backends: Iterable[Backend], *, api: Estimator, controllers: Estimator) -> list[Row]:
         """Return the rows of the backends, and for a cluster also those of the API, the controllers and DNS."""
@@ -150,20 +152,26 @@ class RowBuilder:
     def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
         objective = backend.election.product.name if backend.election is not None else "app"
         is_idle = adjustments.is_idle(backend)
-        cells = self._simulated_cells(backend, objective) if backend.serving or is_idle else []
+        services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
+        tier = self._profile.tier_of(services, workloads)
+        cells = self._simulated_cells(backend, objective, tier) if backend.serving or is_idle else []
         cells = adjustments.adjust(cells, backend, self._snapshot)
         return Row(
             name=self._graph.name(backend.key),
             backend_summary="scaled from zero" if is_idle else self._summary(backend),
             workloads=[workload.reference for workload in backend.workloads],
             shares_workload=_shares_workload(backend),
-            owner=next(filter(None, map(owner, (*backend.services, *backend.workloads))), ""),
+            tier=tier,
+            owner=next(filter(None, map(self._owner, (*backend.services, *backend.workloads))), ""),
             probed_as="app" if backend.services else "",
             down_reason="" if backend.serving or is_idle else NO_READY_POD,
             entry_point=any(service.reference in self._model.dependencies.entry_points for service in backend.services),
             depends_on=self._graph.dependencies(backend.key),
             cells=dns.mark_dns_dependent(cells, (pod.info.spec for pod in backend.pods), dns_out),
         )
+
+    def _owner(self, subject: object) -> str:
+        return owner(subject, self._profile.owner_label)
 
     def _summary(self, backend: Backend) -> str:
         if any(map(is_placeholder, backend.workloads)):
@@ -182,12 +190,12 @@ class RowBuilder:
         voters = sum(arbiter.effective_replicas for arbiter, data_store in arbiters if data_store in backend.workloads)
         return count + (f", {voters} more without data" if voters else "")
 
-    def _simulated_cells(self, backend: Backend, objective: str) -> list[Cell]:
+    def _simulated_cells(self, backend: Backend, objective: str, tier: str = STANDARD_TIER) -> list[Cell]:
         namespace = _subject(backend).namespace
         cells = []
         for scenario, column in self._columns.items():
             if column.unknown:
-                cells.append(self._cells.unknown(scenario, objective, column.unknown))
+                cells.append(self._cells(tier).unknown(scenario, objective, column.unknown))
                 continue
             if scenario is Scenario.SPOT and not self._snapshot.live and backend.key not in column.candidates:
                 continue  # manifests don't show whether these pods end up on spot nodes too
@@ -195,7 +203,7 @@ class RowBuilder:
                 continue
             by_target = column.by_target and column.by_target.get(backend.key)
             cells.append(
-                self._cells.worst_of(
+                self._cells(tier).worst_of(
                     scenario, objective, namespace, column.candidates.get(backend.key, ()), by_target or None
                 )
             )
@@ -231,11 +239,11 @@ class RowBuilder:
         cells = []
         for scenario in Scenario:
             try:
-                cells.append(self._cells.worst_of(scenario, objective, NAMESPACE, [estimate(scenario)]))
+                cells.append(self._cells(STANDARD_TIER).worst_of(scenario, objective, NAMESPACE, [estimate(scenario)]))
             except NotApplicable:
                 continue
             except Unreadable as error:
-                cells.append(self._cells.unknown(scenario, objective, error.reason))
+                cells.append(self._cells(STANDARD_TIER).unknown(scenario, objective, error.reason))
         return cells
 
 

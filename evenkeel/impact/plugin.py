@@ -107,15 +107,13 @@ def _estimate_once(config: pytest.Config) -> None:
         failure_matrix = Matrix(reason=str(error))
     except Exception as error:
         failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
-    audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace))
-    audit.has_evaluated_service = failure_matrix.has_evaluated_service
+    best_effort = {name for name in audit.input.profile.tiers if not audit.input.profile.tier(name).has_objective}
+    audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace), best_effort=best_effort)
     if audit.input.environment is not None:
         problems = audit.input.problems()
-        audit.coverage = coverage.measure_coverage(
-            audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems
-        )
-        config.stash[COVERAGE_KEY] = audit.coverage
-        failure_matrix = coverage.with_gap_rows(failure_matrix, audit.coverage.gaps)
+        measured = coverage.measure_coverage(audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems)
+        config.stash[COVERAGE_KEY] = measured
+        failure_matrix = coverage.with_gap_rows(failure_matrix, measured.gaps)
     config.stash[ESTIMATES] = failure_matrix
     # This is what run.json has if the run is killed.
     config.stash[MATRIX_KEY] = msgspec.structs.replace(failure_matrix, evaluated=False)

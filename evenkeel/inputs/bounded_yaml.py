@@ -7,7 +7,7 @@ Length and depth are checked before parsing, because tens of thousands of levels
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -186,6 +186,22 @@ def load(text: str) -> Any:
         return loader.construct_document(nodes[0])
     finally:
         loader.dispose()
+
+
+def key_lines(text: str) -> dict[str, int]:
+    """Return the line, from 1, of each key and list item of a document that `load` accepts: `waivers.0.owner`."""
+    return {key: line for node in yaml.compose_all(text, Loader=_Loader) for key, line in _key_lines(node, "")}
+
+
+def _key_lines(node: Any, prefix: str) -> Iterator[tuple[str, int]]:
+    children = []
+    if isinstance(node, yaml.MappingNode):
+        children = [(key.value, key, value) for key, value in node.value]
+    elif isinstance(node, yaml.SequenceNode):
+        children = [(index, item, item) for index, item in enumerate(node.value)]
+    for name, start, child in children:
+        yield f"{prefix}{name}", start.start_mark.line + 1
+        yield from _key_lines(child, f"{prefix}{name}.")
 
 
 def _check_keys(node: Any) -> None:

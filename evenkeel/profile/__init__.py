@@ -1,9 +1,10 @@
-"""Profiles: the thresholds, recovery objectives and scope that apply to one kind of cluster."""
+"""What is acceptable: the user's policy in `evenkeel.yaml`, over the built-in profile for one kind of cluster."""
 
 from __future__ import annotations
 
-from evenkeel.profile.fields import Application, Disruption, ErrorRatio, Nodes, Power, Profile, Scope, matches_any_glob
-from evenkeel.profile.reading import DEFAULT_PROFILE, ProfileError, built_in_names, from_dict, load
+from evenkeel.profile.fields import Application, Disruption, ErrorRatio, Nodes, Power, Profile, Scope
+from evenkeel.profile.reading import DEFAULT_PROFILE, built_in_names, from_dict, load
+from evenkeel.profile.section import ProfileError, matches_any_glob
 
 __all__ = [
     "DEFAULT_PROFILE",

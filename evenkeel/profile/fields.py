@@ -1,12 +1,11 @@
-"""The schema of a profile: its sections and fields, with their defaults."""
+"""The schema of a policy and of the built-in profiles: sections and fields, with their defaults."""
 
 from __future__ import annotations
 
 import datetime
 import os
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from fnmatch import fnmatchcase
+from collections.abc import Callable, Mapping, Sequence
 from functools import cache, cached_property
 from pathlib import Path
 from typing import Annotated, Literal, Self, get_args
@@ -16,8 +15,11 @@ from msgspec.structs import replace
 
 from evenkeel.confidentiality import redact
 from evenkeel.profile import stock
+from evenkeel.profile.section import Section, matches_any_glob
+from evenkeel.profile.tiers import Tier, resolve, tier_of
+from evenkeel.profile.waivers import Waiver
 from evenkeel.result.dependency_outcomes import Recovery, Response
-from evenkeel.result.matrix import Scenario, Strength
+from evenkeel.result.matrix import STANDARD_TIER, Scenario, Strength
 
 MAX_LOCUST_USERS = 500
 
@@ -33,8 +35,19 @@ DeclaredStrength = Literal["hard", "soft", "none"]
 InClusterProbeKind = Literal["service", "headless", "node-port", "dns"]
 
 
-class Section(Struct, frozen=True, forbid_unknown_fields=True):
-    """A group of related profile settings. Omitted keys have their defaults, and unknown keys are errors."""
+class Source(Struct, frozen=True):
+    """The file that settings were read from, and the line of each key, such as `tiers.critical.match.0`."""
+
+    file: str = ""
+    lines: Mapping[str, int] = {}
+
+    def line(self, key: str) -> int:
+        """Return the line of `key`, or of its nearest parent that the file has; 0 if there is none."""
+        return self.lines.get(key) or (self.line(key.rpartition(".")[0]) if key else 0)
+
+    def place(self, key: str) -> str:
+        """Return FILE:LINE for `key`."""
+        return f"{self.file}:{self.line(key) or 1}"
 
 
 class Scope(Section, frozen=True, dict=True):
@@ -99,7 +112,7 @@ class Traffic(Section, frozen=True):
     """The user's own locustfile, which runs during every fault and load scenario."""
 
     locustfile: str = ""
-    """Its path, relative to the profile."""
+    """Its path, relative to the policy."""
     host: str = ""
     """The default is the `host` of each user class, or else that of `--app-url`."""
     users: Annotated[int, Meta(ge=1, le=MAX_LOCUST_USERS)] = 20
@@ -512,11 +525,27 @@ class MeasuredDependency(Section, frozen=True):
 
 
 class Profile(Section, frozen=True):
-    """The thresholds, recovery objectives and scope for one kind of cluster. Times are in seconds."""
+    """The keys of `evenkeel.yaml`, over those of a built-in profile for one kind of cluster. Times are in seconds."""
 
-    name: str
+    DERIVED = ("measured_dependencies", "source")
+
+    tiers: Mapping[str, Tier] = {}
+    """The objectives of services, by the name of their tier. A service that no tier matches is `standard`."""
+    environments: Environments = Environments()
+    owner_label: str = ""
+    """The label or annotation that names an object's owner. The default is `owner` or `team`, with any prefix."""
+    probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
+    """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
+    waivers: tuple[Waiver, ...] = ()
+    annotation_waivers: bool = False
+    """Whether evenkeel.dev/waive annotations on objects count."""
+    baseline: str = ""
+    """The file of findings that are accepted as debt, relative to the policy. `evenkeel init` writes it."""
+
     extends: str | None = None
     """The built-in profile that supplies omitted values. The default is the one detected for the cluster."""
+    name: str = ""
+    """The name in reports. The default is that of the built-in profile."""
     description: str = ""
 
     control_plane: Literal["visible", "hidden"] = "visible"
@@ -542,11 +571,6 @@ class Profile(Section, frozen=True):
     `recovery_budget_s`. `evenkeel.profile.stock` has the limits and their sources.
     """
 
-    survive: Sequence[Scenario] | None = None
-    """The failure scenarios that the cluster must survive within its recovery objectives. The default is all of them,
-    except the zone failure for manifests, which do not show whether there are zones.
-    """
-
     test_every_days: Annotated[int, Meta(gt=0, le=3_650)] | None = None
     """The number of days until the next test is due. The report shows the date."""
 
@@ -570,7 +594,6 @@ class Profile(Section, frozen=True):
     serverless: Serverless = Serverless()
     lifecycle: Lifecycle = Lifecycle()
     scope: Scope = Scope()
-    environments: Environments = Environments()
     disruption: Disruption = Disruption()
     stop: Stop = Stop()
     traffic: Traffic = Traffic()
@@ -579,8 +602,6 @@ class Profile(Section, frozen=True):
     """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""
     inside_by_fault: Mapping[str, tuple[InClusterProbeKind, ...]] = {}
     """The kinds that are probed in addition during one fault, by its id: {F-19: [dns]}."""
-    probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
-    """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
     dependencies: Mapping[ObjectName, Mapping[ObjectName, DeclaredStrength]] = {}
     """What each Service or workload needs: {shop/web: {shop/db: hard}}. It overrides annotations and inference."""
     measured_dependencies: tuple[MeasuredDependency, ...] = ()
@@ -589,8 +610,7 @@ class Profile(Section, frozen=True):
     prometheus: PrometheusServer = PrometheusServer()
     grafana: MonitoringServer = MonitoringServer()
     corroboration: Corroboration = Corroboration()
-    annotation_waivers: bool = False
-    """Whether evenkeel.dev/waive annotations on objects count."""
+    source: Source = Source()
 
     def inside_during(self, fault: str) -> tuple[InClusterProbeKind, ...]:
         """Return the kinds of target that are probed inside the cluster during the fault with this id."""
@@ -621,9 +641,13 @@ class Profile(Section, frozen=True):
     def _stock_limit_s(self, fault: str, step: str) -> float:
         return stock.RECOVERY_LIMITS_S.get(fault, {}).get(step, 0.0) if self.stock_timings else 0.0
 
-    def must_survive(self, scenario: Scenario) -> bool:
-        """Return whether the cluster must survive `scenario`."""
-        return self.survive is None or scenario in self.survive
+    def tier(self, name: str = STANDARD_TIER) -> Tier:
+        """Return the tier with this name, with its defaults filled in."""
+        return resolve(self.tiers, name)
+
+    def tier_of(self, services: Sequence[str], workloads: Sequence[str]) -> str:
+        """Return the name of the tier of a service, from the NAMESPACE/NAME of its Services and workloads."""
+        return tier_of(self.tiers, services, workloads, self.recovery_budget_s)
 
     def with_prometheus_url(self, url: str | None) -> Profile:
         """Return the profile with another URL for Prometheus, or unchanged if `url` is empty."""
@@ -633,13 +657,9 @@ class Profile(Section, frozen=True):
         """Return the profile with the defaults for manifests: no namespace is excluded, and no zone must be
         survived.
         """
-        scope = self.scope
-        survive = self.survive
-        if scope.exclude is None:
-            scope = replace(scope, exclude=())
-        if survive is None:
-            survive = [scenario for scenario in Scenario if scenario is not Scenario.ZONE]
-        return replace(self, scope=scope, survive=survive)
+        scope = replace(self.scope, exclude=self.scope.exclude or ())
+        without_zone = Tier(survive=tuple(scenario.label for scenario in Scenario if scenario is not Scenario.ZONE))
+        return replace(self, scope=scope, tiers={**self.tiers, STANDARD_TIER: self.tier().with_defaults(without_zone)})
 
     def for_namespace(self, namespace: str) -> Profile:
         """Return the profile with exactly this namespace in scope, or unchanged if `namespace` is empty."""
@@ -655,8 +675,3 @@ class Profile(Section, frozen=True):
         return matches_any_glob(context, allowed.contexts) and (
             not namespace or matches_any_glob(namespace, allowed.namespaces)
         )
-
-
-def matches_any_glob(name: str, globs: Iterable[str]) -> bool:
-    """Return whether `name` matches one of the case-sensitive glob patterns."""
-    return any(fnmatchcase(name, glob) for glob in globs)

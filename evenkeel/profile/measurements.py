@@ -16,8 +16,8 @@ import yaml
 
 from evenkeel.inputs import bounded_file, bounded_yaml, work_tree
 from evenkeel.inputs.limits import MIB
-from evenkeel.profile.fields import MeasuredDependency, Profile, Section
-from evenkeel.profile.reading import ProfileError, built_in_names
+from evenkeel.profile.fields import MeasuredDependency, Profile
+from evenkeel.profile.section import ProfileError, Section
 from evenkeel.result.dependency_outcomes import DependencyOutcome
 from evenkeel.wording import printable
 
@@ -32,37 +32,37 @@ class _Document(Section, frozen=True):
     dependencies: tuple[MeasuredDependency, ...] = ()
 
 
-def candidates(option: str = "", profile: str = "", roots: Iterable[Path] = ()) -> list[Path]:
+def candidates(option: str = "", policy: Path | None = None, roots: Iterable[Path] = ()) -> list[Path]:
     """Return where the file is looked for, in order.
 
-    That is only `option` if it is given. Otherwise it is beside the file `profile`, in those of the audited `roots`
+    That is only `option` if it is given. Otherwise it is beside the file `policy`, in those of the audited `roots`
     that are directories, and in the working directory.
     """
     if option:
         return [Path(option)]
-    beside_profile = [Path(profile).parent] if profile and profile not in built_in_names() else []
-    directories = [*beside_profile, *(root for root in roots if root.is_dir()), Path()]
+    beside_policy = [policy.parent] if policy else []
+    directories = [*beside_policy, *(root for root in roots if root.is_dir()), Path()]
     return list(dict.fromkeys(directory / FILE_NAME for directory in directories))
 
 
-def locate(option: str = "", profile: str = "", roots: Iterable[Path] = ()) -> Path:
+def locate(option: str = "", policy: Path | None = None, roots: Iterable[Path] = ()) -> Path:
     """Return the first of the `candidates` that exists, or else the first, where a new file belongs."""
-    paths = candidates(option, profile, roots)
+    paths = candidates(option, policy, roots)
     return next((path for path in paths if os.path.lexists(path)), paths[0])
 
 
-def apply(profile: Profile, option: str, profile_name: str, roots: Iterable[Path] = ()) -> Profile:
+def apply(profile: Profile, option: str, policy: Path | None, roots: Iterable[Path] = ()) -> Profile:
     """Return the profile with the measurements in the file that `locate` finds, for a command that only reads them.
 
     Raises:
         ProfileError: The file is invalid, or `option` names one that does not exist.
     """
-    return _with_entries(profile, load(option, profile_name, roots))
+    return _with_entries(profile, load(option, policy, roots))
 
 
-def load(option: str, profile_name: str, roots: Iterable[Path] = ()) -> tuple[MeasuredDependency, ...]:
+def load(option: str, policy: Path | None, roots: Iterable[Path] = ()) -> tuple[MeasuredDependency, ...]:
     """Return the entries of the file that `locate` finds. Raises `ProfileError` like `apply`."""
-    path = locate(option, profile_name, roots)
+    path = locate(option, policy, roots)
     if option and not path.exists():
         raise ProfileError(f"--dependencies {path}: no such file; check the path")
     return read(path)

@@ -1,8 +1,9 @@
-"""Loads a built-in profile, or a user's profile that extends one. All validation errors are reported together."""
+"""Loads a built-in profile, with the user's policy on top of it. All errors of a file are reported together."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -12,15 +13,14 @@ from msgspec.structs import replace
 
 from evenkeel.inputs import bounded_yaml
 from evenkeel.installation import content
-from evenkeel.profile.fields import Probe, Profile, Section
-from evenkeel.wording import did_you_mean
+from evenkeel.profile.fields import Profile, Source
+from evenkeel.profile.key_errors import find_errors
+from evenkeel.profile.section import ProfileError, Section
+from evenkeel.wording import did_you_mean, join_truncated, one_line
 
 BUILT_IN_DIR = content.folder("fixtures") / "profiles"
 DEFAULT_PROFILE = "kubeadm"
-
-
-class ProfileError(ValueError):
-    """The profile is missing or invalid. The one-line message names the file and the problems."""
+MAX_ERRORS = 10
 
 
 def built_in_names() -> list[str]:
@@ -28,33 +28,34 @@ def built_in_names() -> list[str]:
     return sorted(path.stem for path in BUILT_IN_DIR.glob("*.yaml"))
 
 
-def load(name: str, base: str = DEFAULT_PROFILE) -> Profile:
-    """Return a built-in profile by its name, or a user's by its path. A user's without `extends` extends `base`.
+def load(name: str = "", policy: Path | None = None, *, detected: str = DEFAULT_PROFILE) -> Profile:
+    """Return a built-in profile with the keys of the file `policy` in place of its own.
+
+    The built-in profile is `name`, else the one that the policy `extends`, else `detected`.
 
     Raises:
-        ProfileError: There is no such profile, or it is invalid.
+        ProfileError: There is no such profile, or the policy is unreadable or invalid.
     """
-    path = BUILT_IN_DIR / f"{name}.yaml"
-    if name not in built_in_names():
-        path = Path(name)
-        if not path.is_file():
-            raise ProfileError(
-                f"profile {name!r}: neither a built-in one{did_you_mean(name, built_in_names())} nor a file; "
-                f"give a file's path, or one of {', '.join(built_in_names())}"
-            )
-    values = {"name": path.stem, **_resolve_values(path, None if name in built_in_names() else base)}
+    if name and name not in built_in_names():
+        raise ProfileError(
+            f"unknown profile {name!r}{did_you_mean(name, built_in_names())}; a file is named with --policy"
+        )
+    if policy is None:
+        return from_dict(_built_in_values(name or detected))
+    own, source = read_file(policy, Profile)
+    if own.get("extends") not in (None, *built_in_names()):
+        suggestion = did_you_mean(own["extends"], built_in_names())
+        raise ProfileError(f"{source.place('extends')}: extends unknown profile {own['extends']!r}{suggestion}")
+    name = name or own.get("extends") or detected
     try:
-        profile = from_dict(values)
+        profile = from_dict(_merge(_built_in_values(name), own | {"extends": name}))
     except msgspec.ValidationError as error:
-        raise ProfileError(f"profile {path}: {'; '.join(_validation_errors(Profile, values)) or error}") from error
-    if not profile.traffic.locustfile:
-        return profile
-    locustfile = str(path.parent / profile.traffic.locustfile)
-    return replace(profile, traffic=replace(profile.traffic, locustfile=locustfile))
+        raise ProfileError(f"{policy}: {error}") from error
+    return _with_source(profile, policy, source)
 
 
 def from_dict(values: Mapping[str, Any]) -> Profile:
-    """Return the profile for plain data in the format of a profile file, without resolving `extends`.
+    """Return the profile for plain data in the format of a policy, without resolving `extends`.
 
     Raises:
         msgspec.ValidationError: A key is unknown, or a value is invalid.
@@ -62,29 +63,51 @@ def from_dict(values: Mapping[str, Any]) -> Profile:
     return msgspec.convert(values, Profile, strict=False)
 
 
-def _resolve_values(path: Path, base: str | None = None) -> dict[str, Any]:
-    """Return the file's values merged over those of the profile that it extends."""
-    raw = _read_file(path)
-    parent = raw.get("extends", base)
-    if parent is None:
-        return raw
-    if parent not in built_in_names():
-        raise ProfileError(
-            f"profile {path}: extends unknown profile {parent!r}{did_you_mean(str(parent), built_in_names())}"
-        )
-    return _merge(_resolve_values(BUILT_IN_DIR / f"{parent}.yaml"), raw | {"extends": parent})
+def read_file(path: Path, schema: type[Section]) -> tuple[dict[str, Any], Source]:
+    """Return the values of a YAML file, which are valid for `schema`, and their lines. An empty file has none.
 
-
-def _read_file(path: Path) -> dict[str, Any]:
+    Raises:
+        ProfileError: The file is unreadable or invalid.
+    """
     try:
-        raw = bounded_yaml.load_file(path)
+        text = bounded_yaml.read_file(path)
+        values = bounded_yaml.load(text)
     except OSError as error:
-        raise ProfileError(f"profile {path}: {error.strerror or error}; check the path of the file") from error
+        raise ProfileError(f"{path}: {error.strerror or error}; check the path of the file") from error
     except yaml.YAMLError as error:
-        raise ProfileError(f"profile {bounded_yaml.format_error(path, error)}") from error
-    if not isinstance(raw, dict):
-        raise ProfileError(f"profile {path}: expected keys and values, such as `min_replicas: 2`")
-    return raw
+        raise ProfileError(bounded_yaml.format_error(path, error)) from error
+    except ValueError as error:
+        raise ProfileError(f"{path}: a date or a number is invalid: {one_line(str(error))}") from error
+    if not isinstance(values, dict | None):
+        raise ProfileError(f"{path}: expected keys and values, such as `owner_label: team`")
+    source = Source(file=str(path), lines=bounded_yaml.key_lines(text))
+    if errors := [f"{source.place(key)}: {message}" for key, message in find_errors(schema, values or {})]:
+        raise ProfileError(one_line(join_truncated(errors, MAX_ERRORS, "; ")))
+    return values or {}, source
+
+
+def _with_source(profile: Profile, policy: Path, source: Source) -> Profile:
+    """Return the profile with the lines of its waivers, and with its paths relative to the working directory."""
+    baseline = Path(profile.baseline)
+    if baseline.is_absolute() or ".." in baseline.parts:
+        raise ProfileError(f"{source.place('baseline')}: the baseline must be in or below the policy's directory")
+    waivers = tuple(
+        replace(waiver, file=source.file, line=source.line(f"waivers.{index}"), number=index + 1)
+        for index, waiver in enumerate(profile.waivers)
+    )
+    locustfile = profile.traffic.locustfile and str(policy.parent / profile.traffic.locustfile)
+    return replace(
+        profile,
+        source=source,
+        waivers=waivers,
+        baseline=profile.baseline and str(policy.parent / baseline),
+        traffic=replace(profile.traffic, locustfile=locustfile),
+    )
+
+
+@cache
+def _built_in_values(name: str) -> dict[str, Any]:
+    return {"name": name, **bounded_yaml.load_file(BUILT_IN_DIR / f"{name}.yaml")}
 
 
 def _merge(base: dict[str, Any], overrides: dict[str, Any]) -> dict[str, Any]:
@@ -94,41 +117,3 @@ def _merge(base: dict[str, Any], overrides: dict[str, Any]) -> dict[str, Any]:
         old = merged.get(key)
         merged[key] = _merge(old, value) if isinstance(old, dict) and isinstance(value, dict) else value
     return merged
-
-
-def _validation_errors(section: type[Section], raw: Mapping[Any, Any], prefix: str = "") -> Iterator[str]:
-    """Yield a message for every invalid key or value, where msgspec would stop at the first."""
-    fields = {field.name: field.type for field in msgspec.structs.fields(section)}
-    for key, value in raw.items():
-        name = f"{prefix}{key}"
-        field_type = fields.get(key)
-        if field_type is None:
-            yield f"unknown key {name!r}{did_you_mean(str(key), fields)}"
-            continue
-        try:
-            msgspec.convert(value, field_type, strict=False)
-        except msgspec.ValidationError as error:
-            if name == "probes":
-                yield from list(_probe_errors(value)) or ["probes: expected a list for each NAMESPACE/SERVICE"]
-                continue
-            is_section = isinstance(value, dict) and isinstance(field_type, type) and issubclass(field_type, Section)
-            nested_errors = list(_validation_errors(field_type, value, f"{name}.")) if is_section else []
-            may_be_secret = name.partition(".")[0] in ("prometheus", "grafana", "traffic")
-            yield from nested_errors or [
-                f"{name}: {_format_error(error)}" + ("" if may_be_secret else f", got {value!r}")
-            ]
-
-
-def _probe_errors(raw: object) -> Iterator[str]:
-    """Name each invalid probe without repeating its values, which may be secrets."""
-    for service, probes in raw.items() if isinstance(raw, dict) else ():
-        for number, probe in enumerate(probes if isinstance(probes, list) else (), 1):
-            try:
-                msgspec.convert(probe, Probe, strict=False)
-            except msgspec.ValidationError as error:
-                yield f"probe {number} of {service}: {_format_error(error)}"
-
-
-def _format_error(error: msgspec.ValidationError) -> str:
-    message, _, path = str(error).replace("`", "").partition(" - at $")
-    return message[0].lower() + message[1:].partition(", got ")[0] + (f" at {path}" if path else "")

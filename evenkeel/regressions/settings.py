@@ -1,4 +1,4 @@
-"""The profile, waivers, measured dependencies and custom controls by which a change is judged: those of the base.
+"""The policy, baseline, measured dependencies and custom controls by which a change is judged: those of the base.
 
 A change could otherwise excuse itself, or have its own controls executed. Files outside the checkout are the caller's.
 """
@@ -13,9 +13,9 @@ from pathlib import Path
 from msgspec import structs
 
 from evenkeel import profile as profiles
-from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object, read_waivers
+from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object
 from evenkeel.inputs import work_tree
-from evenkeel.profile import measurements
+from evenkeel.profile import baseline, measurements, policy_file
 from evenkeel.regressions.base_tree import BaseTree
 from evenkeel.regressions.pairing import Audited, objects_by_reference
 from evenkeel.result.base_comparison import Difference, SourceLine
@@ -23,8 +23,6 @@ from evenkeel.result.cell_comparison import Direction
 from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment
 from evenkeel.wording import relative_path
-
-_OPTIONS = ("--profile", "--waivers", "--dependencies")
 
 
 @dataclass(frozen=True)
@@ -41,10 +39,13 @@ class Settings:
         Raises:
             OSError: A file of the base is a link that leaves it.
         """
-        files = {name: _approved(tree, [file]) for name, file in self._named_files().items()}
-        files["--dependencies"] = _approved(tree, self._dependency_files()) or _without_measurements(tree)
+        files = {
+            "--policy": _approved(tree, self._policy_files()) or _empty_file(tree, policy_file.FILE_NAME, ""),
+            "--dependencies": _approved(tree, self._dependency_files())
+            or _empty_file(tree, measurements.FILE_NAME, "version: 1\n"),
+        }
         arguments = [argument for argument in self.arguments if argument.partition("=")[0] not in files]
-        arguments += [f"{name}={file}" for name, file in files.items() if file]
+        arguments += [f"{name}={file}" for name, file in files.items()]
         suites = [folder for each in self.suites if (folder := _approved(tree, [each]))]
         return replace(self, arguments=arguments, suites=suites)
 
@@ -52,25 +53,21 @@ class Settings:
         """Check the files as the change leaves them. Once merged, an invalid one would fail every later audit.
 
         Raises:
-            ProfileError: The profile or the file of measured dependencies is invalid.
-            WaiverError: The waivers are invalid.
+            ProfileError: The policy, its baseline or the file of measured dependencies is invalid.
             OSError: The custom controls are reached through a link that leaves the checkout.
         """
-        files = self._named_files()
-        # Only a file that the base has can have been deleted. Any other that is missing is misspelled.
-        present = {name for name, file in files.items() if os.path.lexists(file) or not _approved(tree, [file])}
-        if "--profile" in present:
-            profiles.load(str(files["--profile"]))
-        if "--waivers" in present:
-            read_waivers(files["--waivers"])
-        if "--dependencies" in present or "--dependencies" not in files:
-            measurements.load(self._option("--dependencies"), self._option("--profile"), self.paths)
+        policy = self._policy()
+        if policy is not None and not _was_deleted(tree, policy) and (name := profiles.load(policy=policy).baseline):
+            baseline.read(Path(name))
+        dependencies = self._option("--dependencies")
+        if not (dependencies and _was_deleted(tree, Path(dependencies))):
+            measurements.load(dependencies, policy, self.paths)
         for folder in self.suites:
             work_tree.resolve(folder)
 
     def changes(self, tree: BaseTree) -> Iterator[Difference]:
         """Yield a note for each of the files that the change edits."""
-        named = [*self._named_files().values(), *self._dependency_files(), *self.suites]
+        named = [*self._policy_files(), *self._baseline_files(), *self._dependency_files(), *self.suites]
         places = {place for path in named for place in (work_tree.locate(path), Path(os.path.realpath(path)))}
         for file in tree.changed_files:
             if any(map(file.is_relative_to, places)):
@@ -80,15 +77,20 @@ class Settings:
     def _option(self, name: str) -> str:
         return next((each.partition("=")[2] for each in self.arguments if each.startswith(f"{name}=")), "")
 
-    def _named_files(self) -> dict[str, Path]:
-        values = {name: self._option(name) for name in _OPTIONS}
-        if values["--profile"] in profiles.built_in_names():
-            del values["--profile"]
-        return {name: Path(value) for name, value in values.items() if value}
+    def _policy(self) -> Path | None:
+        return policy_file.find(self._option("--policy"), self.paths)
+
+    def _policy_files(self) -> list[Path]:
+        return [Path(named)] if (named := self._option("--policy")) else policy_file.candidates(self.paths)
+
+    def _baseline_files(self) -> list[Path]:
+        policy = self._policy()
+        name = profiles.load(policy=policy).baseline if policy is not None and policy.exists() else ""
+        return [Path(name)] if name else []
 
     def _dependency_files(self) -> list[Path]:
         directories = [path for path in self.paths if not path.is_file()]
-        return measurements.candidates(self._option("--dependencies"), self._option("--profile"), directories)
+        return measurements.candidates(self._option("--dependencies"), self._policy(), directories)
 
 
 def under_review(environment: Environment, base: Audited | None) -> Environment:
@@ -132,8 +134,13 @@ def _approved(tree: BaseTree, candidates: Sequence[Path]) -> Path | None:
     return existing
 
 
-def _without_measurements(tree: BaseTree) -> Path:
-    """Return an empty file of measured dependencies, so that none is looked for in the checkout."""
-    file = tree.scratch / measurements.FILE_NAME
-    file.write_text("version: 1\n")
+def _was_deleted(tree: BaseTree, file: Path) -> bool:
+    """Return whether the change deletes a file. One that the base does not have either is misspelled."""
+    return not os.path.lexists(file) and _approved(tree, [file]) is not None
+
+
+def _empty_file(tree: BaseTree, name: str, text: str) -> Path:
+    """Return a file without settings, so that none of this name is looked for in the checkout."""
+    file = tree.scratch / name
+    file.write_text(text)
     return file

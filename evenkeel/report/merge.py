@@ -10,6 +10,7 @@ from evenkeel.report.wording import VERDICTS
 from evenkeel.result.matrix import Matrix
 from evenkeel.result.measurement import with_measurements
 from evenkeel.result.model import Control, Experiment, Run, State
+from evenkeel.result.verdict import decide
 
 
 class JoinError(Exception):
@@ -53,7 +54,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         diff_from_earlier=None,
         problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),
     )
-    run.summarize(_worst_exit_code([part.summary.exit_code for part in parts]))
+    run.summary = decide(run, _worst_exit_code([part.summary.exit_code for part in parts]))
     return run
 
 

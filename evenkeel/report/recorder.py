@@ -35,6 +35,7 @@ from evenkeel.result.model import (
     Verdict,
 )
 from evenkeel.result.reasons import ReasonCode
+from evenkeel.result.verdict import decide
 from evenkeel.wording import relative_path
 
 CONTROL_PROPERTY = "evenkeel.control"
@@ -235,9 +236,9 @@ class Recorder:
         state = State.INTERRUPTED if has_unevaluated or aborted else State.FINISHED
         if aborted and not has_unevaluated:
             self.controls[_UNFINISHED.id] = _UNFINISHED
-        if state is State.INTERRUPTED and session.exitstatus == pytest.ExitCode.OK:
-            session.exitstatus = pytest.ExitCode.INTERRUPTED
         self.assemble()
+        self.run.state = state
+        session.exitstatus = decide(self.run, int(session.exitstatus)).exit_code or pytest.ExitCode.OK
         try:
             self.writer.finish(state, int(session.exitstatus))
         except OSError as error:
@@ -276,7 +277,7 @@ class Recorder:
         self.run.matrix = self.config.stash.get(MATRIX_KEY, None)
         self.run.coverage = self.config.stash.get(COVERAGE_KEY, None)
         self.writer.set_header(self.config.stash.get(HEADER_KEY, Header()))
-        self.run.summarize()
+        self.run.summary = decide(self.run)
 
     def _convert_result(self, result: Any, kind: type[T]) -> T:
         """Convert a test's result to `kind`. An invalid one keeps its name and gets the verdict `unknown`."""

@@ -111,6 +111,8 @@ class _Summary:
             self._print_controls(console, limits)
         if not self.several and worst.diff_from_earlier is not None:
             console.print("", wording.describe_diff(worst.diff_from_earlier), sep="\n")
+        if debt := wording.describe_debt(self.runs):
+            console.print("", debt, sep="\n", style=text.STYLES[Verdict.WAIVED])
         one_environment = "--environment NAME shows one of these, and " if len(self.all_runs) > 1 else ""
         console.print("", f"This is a summary: {one_environment}--all shows everything.", sep="\n", style="dim")
         console.print(verdict_line(self.all_runs))

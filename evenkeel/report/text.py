@@ -90,6 +90,10 @@ def render(
     if not brief:
         _print_controls(console, run, advice=advice, max_findings=sys.maxsize if show_all else MAX_FINDINGS)
         _print_faults(console, run)
+    if debt := wording.describe_debt([run]):
+        console.print("", debt, sep="\n", style=STYLES[Verdict.WAIVED])
+        if show_all:
+            console.print(_findings_table(wording.debt_findings(run.controls), sys.maxsize))
     if run.cluster.namespace:
         console.print("", _namespace_scope_note(run), sep="\n")
     verdict = run.summary.verdict
@@ -126,6 +130,7 @@ def header(run: Run, *, with_environment: bool = True) -> Text:
         wording.count(len(cluster.nodes), "node") if cluster.nodes else "",
         f"namespace {cluster.namespace}" if cluster.namespace else "",
         f"profile {run.profile.name}" if run.profile.name else "",
+        f"policy {run.profile.policy}" if run.profile.policy else "",
         f"timings {run.timings}" if run.timings else "",
     ]
     description = one_line(", ".join(fact for fact in facts if fact))

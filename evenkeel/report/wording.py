@@ -138,7 +138,28 @@ def describe_waiver(finding: Finding) -> str:
     if (w := finding.waiver) is None:
         return ""
     until = f" until {w.expires}" if w.expires and not w.expires.startswith("9999") else ""
+    if w.baseline:
+        return f"debt{until}" + (f", owned by {w.owner}" if w.owner else "")
     return f"waived{until} by {w.owner}: {w.justification}" + (f" ({w.ticket})" if w.ticket else "")
+
+
+def debt_findings(controls: Iterable[Control]) -> list[tuple[Control, list[Finding]]]:
+    """Return the controls that have findings in the baseline, each with those findings."""
+    pairs = ((each, [f for f in each.findings if f.waiver is not None and f.waiver.baseline]) for each in controls)
+    return [(control, findings) for control, findings in pairs if findings]
+
+
+def describe_debt(runs: Iterable[Run]) -> str:
+    """Describe the findings that the baseline accepts in one sentence; empty if there are none."""
+    debts = [f.waiver for run in runs for _, findings in debt_findings(run.controls) for f in findings if f.waiver]
+    if not debts:
+        return ""
+    owners = Counter(debt.owner for debt in debts if debt.owner)
+    by_owner = join_truncated([f"{printable(name)} {number:,}" for name, number in owners.most_common()])
+    first = min(debt.expires for debt in debts)
+    return (
+        f"Debt in the baseline: {count(len(debts), 'finding')}{f' ({by_owner})' if owners else ''}, due from {first}."
+    )
 
 
 def describe_finding(finding: Finding) -> str:

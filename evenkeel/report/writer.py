@@ -15,6 +15,7 @@ from evenkeel.confidentiality import private_files
 from evenkeel.installation.version import own_version
 from evenkeel.report import changes, runs
 from evenkeel.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
+from evenkeel.result.verdict import decide
 
 
 @dataclass(frozen=True)
@@ -74,7 +75,7 @@ class RunWriter:
 
     def save(self, exit_code: int | None = None, *, durable: bool = False) -> None:
         """Summarize the run and write run.json, with `durable` also to the disk itself. Raises `OSError`."""
-        self.run.summarize(exit_code)
+        self.run.summary = decide(self.run, exit_code)
         if self.directory is not None:
             runs.write_run(self.run, self.directory, durable=durable)
 

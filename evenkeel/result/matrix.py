@@ -17,6 +17,8 @@ MATRIX_CONTROL = "APP-36"
 """The id of the control through which the failure matrix counts for the verdict of a run."""
 SINGLE_NODE_CONTROL = "SYS-19"
 """The id of the control that reports a cluster whose pods all run on one node."""
+STANDARD_TIER = "standard"
+"""The tier of every service that no other tier of the policy matches."""
 
 
 class ScenarioTraits(NamedTuple):
@@ -241,7 +243,7 @@ class Cause(Struct, kw_only=True, frozen=True):
     shares_workload: Annotated[
         bool, Meta(description="true: other rows have other pods of its workload, so only its own Service measures it")
     ] = False
-    owner: Annotated[str, Meta(description="the owner, from the annotation or label `owner` or `team`")] = ""
+    owner: Annotated[str, Meta(description="the owner, from the labels or annotations of the workload")] = ""
     patch: Annotated[Patch | None, Meta(description="null: no change to a single object fixes it")] = None
 
 
@@ -302,7 +304,9 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
         ),
     ] = None
     measured: Annotated[Measured | None, Meta(description="set if a measurement has replaced the estimate")] = None
-    waived: Annotated[bool, Meta(description="true: it exceeds its limit, but a waiver covers its cause")] = False
+    waived: Annotated[bool, Meta(description="true: it exceeds its limit, but a waiver or the baseline accepts it")] = (
+        False
+    )
 
     @property
     def estimate(self) -> Cell:
@@ -361,11 +365,12 @@ class Row(Struct, kw_only=True, frozen=True, omit_defaults=True):
     shares_workload: Annotated[
         bool, Meta(description="true: other rows have other pods of its workload, so only its own Service measures it")
     ] = False
+    tier: Annotated[str, Meta(description="its tier in the policy, which sets the limits of its cells")] = STANDARD_TIER
     owner: Annotated[str, Meta(description="the owner, from the labels or annotations of its workloads")] = ""
     down_reason: Annotated[str, Meta(description="why it is down now; if set, there are no cells")] = field(
         default="", name="down"
     )
-    waived: Annotated[bool, Meta(description="true: it is down now, but a waiver covers that")] = False
+    waived: Annotated[bool, Meta(description="true: it is down now, but a waiver or the baseline accepts that")] = False
     shared: Annotated[bool, Meta(description="true: all other services depend on it, like the API and DNS")] = False
     gap: Annotated[bool, Meta(description="true: no service, but input that was not rendered or read")] = False
     entry_point: Annotated[

@@ -35,8 +35,6 @@ SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
 NEEDS_CLUSTER = "needs access beyond one namespace"
 """The words for `ReasonCode.NEEDS_CLUSTER`."""
-EXIT_NOTHING_EVALUATED = 5
-"""The exit code of a run that evaluated no service, or to which no control applied."""
 TESTS_LAYER = "tests"
 """The layer of a control that stands for a failed pytest test. Its id is the name of the test."""
 
@@ -117,6 +115,7 @@ class Profile(Struct, kw_only=True, frozen=True):
     """The thresholds by which the run was evaluated."""
 
     name: str = ""
+    policy: Annotated[str, Meta(description="the user's file; empty: the default", examples=["evenkeel.yaml"])] = ""
     values: Annotated[dict[str, Any], Meta(description="the thresholds and scope, as nested objects")] = {}
 
 
@@ -127,6 +126,7 @@ class Waiver(Struct, kw_only=True, frozen=True):
     owner: str = ""
     expires: Annotated[str, Meta(description="the last day on which it is valid, ISO 8601")] = ""
     ticket: str = ""
+    baseline: Annotated[bool, Meta(description="true: it is an entry of the baseline, and so debt")] = False
 
 
 class Finding(Struct, kw_only=True, frozen=True, omit_defaults=True):
@@ -533,47 +533,6 @@ class Run(Struct, kw_only=True):
         Meta(description="what could not be read at all, such as a broken manifest; then nothing is a `pass`"),
     ] = []
     summary: Summary = Summary()
-
-    def summarize(self, exit_code: int | None = None) -> None:
-        """Recompute `summary` and `environments`. Call this after changing the controls or experiments."""
-        controls = VerdictCounts.from_verdicts(c.verdict for c in self.controls)
-        experiments = VerdictCounts.from_verdicts(e.verdict for e in self.experiments)
-        covered = (self.coverage is None or self.coverage.complete) and (self.plan is None or self.plan.complete)
-        complete = self.state is State.FINISHED and not self.problems and covered
-        verdict = _overall_verdict(controls, experiments, complete=complete)
-        self.summary = Summary(
-            controls=controls,
-            experiments=experiments,
-            verdict=Verdict.NOT_APPLICABLE
-            if verdict is Verdict.PASS and exit_code == EXIT_NOTHING_EVALUATED
-            else verdict,
-            exit_code=exit_code,
-        )
-        self.environments = [] if self.coverage is None else [self._as_environment(self.coverage)]
-
-    def _as_environment(self, coverage: Coverage) -> EnvironmentResult:
-        return EnvironmentResult(
-            name=self.cluster.environment,
-            gates=self.cluster.gates,
-            cluster=self.cluster,
-            verdicts={each.id: each.verdict for each in self.controls if each.verdict is not Verdict.NOT_APPLICABLE},
-            coverage=coverage,
-            problems=self.problems,
-            summary=self.summary,
-        )
-
-
-def _overall_verdict(controls: VerdictCounts, experiments: VerdictCounts, *, complete: bool) -> Verdict:
-    """Return the worst verdict. A run passes only if it finished, read all input and evaluated something."""
-    if controls.fail or experiments.fail:
-        return Verdict.FAIL
-    if not complete or controls.unknown or experiments.unknown:
-        return Verdict.UNKNOWN
-    if controls.passed or experiments.passed or controls.advice:
-        return Verdict.PASS
-    if controls.waived or experiments.waived:
-        return Verdict.WAIVED
-    return Verdict.NOT_APPLICABLE
 
 
 def add_seconds(started: str, seconds: float) -> str:

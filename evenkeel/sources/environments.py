@@ -57,7 +57,7 @@ def read_environments(paths: Sequence[str | Path], options: RenderOptions) -> li
     archive = next(filter(archives.is_archive, files), None)
     if archive is None:
         try:
-            return _read(files, stdin_text, options)
+            return _with_siblings(_read(files, stdin_text, options))
         except RecursionError:  # before Python 3.12, `os.walk` is recursive
             raise OSError("the input is nested too deeply to be read; audit a part of it") from None
     if len(paths) > 1:
@@ -65,7 +65,12 @@ def read_environments(paths: Sequence[str | Path], options: RenderOptions) -> li
     with archives.unpacked(archive) as directory:
         root = _top_directory(directory)
         environments = _read([root], None, dataclasses.replace(options, root=root))
-    return [_named_after_archive(environment, directory, archive) for environment in environments]
+    return _with_siblings([_named_after_archive(environment, directory, archive) for environment in environments])
+
+
+def _with_siblings(environments: Sequence[Environment]) -> list[Environment]:
+    siblings = {environment.name: environment.snapshot for environment in environments}
+    return [dataclasses.replace(environment, siblings=siblings) for environment in environments]
 
 
 def _top_directory(directory: Path) -> Path:

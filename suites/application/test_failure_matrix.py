@@ -6,6 +6,7 @@ from collections import defaultdict
 
 from evenkeel.audit.fixtures import Expect, MatrixAudit, control
 from evenkeel.audit.violations import Violation
+from evenkeel.audit.waivers import as_acceptance
 from evenkeel.report.matrix import describe_cell
 from evenkeel.report.wording import count
 from evenkeel.result.matrix import Cause, Effect, Matrix
@@ -21,8 +22,8 @@ MAX_UNKNOWN_REASONS = 5
     severity="high",
     reason="A service can be out for too long although each object looks right, for example because of where its "
     "pods and volumes are, or because of a service that it needs.",
-    remedy="Remove the cause that the finding names. If you accept the outage, raise its limit in the profile "
-    "(`budgets`), leave the scenario out of `survive`, or waive the finding.",
+    remedy="Remove the cause that the finding names. If you accept the outage, give the service a tier in "
+    "evenkeel.yaml that allows it, or waive the finding.",
     source="Evenkeel: docs/explanation/failure-matrix.md",
     last=True,
 )
@@ -47,9 +48,13 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
         verdict = matrix_audit.other_verdict(violation)
         if verdict is None and (starvation := matrix_audit.starvation(violation)):
             expect.uncertain(violation.cause.object, f"{starvation}; {_describe(violation)}")
-        elif verdict is None and _change(violation.cause) not in reported:
-            reported.add(_change(violation.cause))
-            expect(matrix_audit.subject(violation.cause.object), False, _describe(violation))
+        elif verdict is None and (change := (_change(violation.cause), violation.debt is None)) not in reported:
+            reported.add(change)
+            subject = matrix_audit.subject(violation.cause.object)
+            if violation.debt is None:
+                expect(subject, False, _describe(violation))
+            else:
+                expect.accepted(subject, _describe(violation), as_acceptance(violation.debt))
         elif verdict is Verdict.WAIVED:
             expect.note("some estimated outages are not reported here, because a waiver already accepts their cause")
     _report_unknown_cells(matrix, expect)

@@ -59,9 +59,9 @@ def test_a_node_with_the_only_pod_of_another_workload_is_not_drained(api: FakeAp
 def test_the_dry_run_lists_the_blast_radius_whether_or_not_it_is_accepted(
     settings: Settings, tmp_path: Path, accepted: str, refused: bool
 ) -> None:
-    profile = tmp_path / "profile.yaml"
-    profile.write_text(f"extends: lab\ndisruption: {{accept_outage: ['{accepted}']}}\n")
-    plan = runner.plan("node-drain", replace(settings, profile=str(profile)))
+    policy = tmp_path / "policy.yaml"
+    policy.write_text(f"extends: lab\ndisruption: {{accept_outage: ['{accepted}']}}\n")
+    plan = runner.plan("node-drain", replace(settings, policy=str(policy)))
     assert "would hit the last Ready pod of:\n    StatefulSet reference/db" in plan_text(plan)
     assert bool(plan.refusals) == refused
 

@@ -74,11 +74,11 @@ class FakeCloud:
         """Run an experiment. As soon as `when` holds, the victim's Node is deleted and a `replacement` may join."""
         power = msgspec.structs.replace(self.power, switch_off=self.power.switch_off.replace("stopped", "terminated"))
         nodes = {"shell": "none", "power": msgspec.to_builtins(power), "replacement_timeout_s": 4}
-        profile = self.folder / "cloud.yaml"
-        profile.write_text(json.dumps({"extends": "lab", "nodes": nodes}))
+        policy = self.folder / "cloud.yaml"
+        policy.write_text(json.dumps({"extends": "lab", "nodes": nodes}))
         with ThreadPoolExecutor() as pool:
             pool.submit(self._replace, when, replacement)
-            return runner.run(experiment, msgspec.structs.replace(self.settings, profile=str(profile)))
+            return runner.run(experiment, msgspec.structs.replace(self.settings, policy=str(policy)))
 
     def _replace(self, when: Callable[[], object], replacement: str) -> None:
         assert any(when() for _ in attempts(30, 0.01))

@@ -50,10 +50,10 @@ def test_a_partial_outage_meets_the_stop_condition() -> None:
 
 
 def test_a_partial_outage_over_the_limit_fails_the_experiment(api: FakeApi, settings: Settings, tmp_path: Path) -> None:
-    profile = tmp_path / "profile.yaml"
-    profile.write_text("extends: lab\nbudgets: {F-01: {app: 2}}\n")
+    policy = tmp_path / "policy.yaml"
+    policy.write_text("extends: lab\nbudgets: {F-01: {app: 2}}\n")
     api.app_outage_s = 4.0
     api.app_fails = lambda: time.monotonic() % 0.6 < 0.4
-    result = runner.run("pod-kill", replace(settings, profile=str(profile)))
+    result = runner.run("pod-kill", replace(settings, policy=str(policy)))
     assert [target.verdict for target in result.targets if target.name == "app"] == ["fail"], result.reason
     assert all(phase.since_injection_s > 3 for phase in result.phases if phase.subject == "app")

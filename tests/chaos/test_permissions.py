@@ -142,9 +142,9 @@ def test_victim_in_a_namespace_that_the_profile_does_not_allow_is_refused(
 ) -> None:
     for number in (1, 2, 3):
         api.objects[f"{SYSTEM_PODS}/proxy-{number}"] = kube_proxy(number)
-    profile = tmp_path / "shy.yaml"
-    profile.write_text("extends: lab\ndisruption: {namespaces: [shop]}\n")
-    result = runner.run("kube-proxy-kill", msgspec.structs.replace(settings, profile=str(profile)))
+    policy = tmp_path / "shy.yaml"
+    policy.write_text("extends: lab\ndisruption: {namespaces: [shop]}\n")
+    result = runner.run("kube-proxy-kill", msgspec.structs.replace(settings, policy=str(policy)))
     assert result.verdict == "unknown"
     assert "disruption is not permitted in namespace kube-system" in result.reason
     assert not [c for c in api.changed if c.startswith("DELETE /api/v1/namespaces/kube-system")]

@@ -58,11 +58,11 @@ def test_a_long_outage_ends_a_drain_that_would_block_for_minutes(api: FakeApi, s
 def test_an_outage_that_the_rollback_ended_does_not_pass_a_longer_limit(
     api: FakeApi, settings: Settings, tmp_path: Path
 ) -> None:
-    profile = tmp_path / "tolerant.yaml"
-    profile.write_text("extends: lab\nbudgets: {F-08: {app: 600}}\n")
+    policy = tmp_path / "tolerant.yaml"
+    policy.write_text("extends: lab\nbudgets: {F-08: {app: 600}}\n")
     api.app_outage_s = math.inf
     fail_while_cordoned(api)
-    result = runner.run("node-drain", replace(settings, profile=str(profile)))
+    result = runner.run("node-drain", replace(settings, policy=str(policy)))
     assert result.verdict == "unknown", result.reason
     assert "app: out for at least" in result.reason
     assert "answers-again" not in [phase.event for phase in result.phases]

@@ -17,9 +17,9 @@ from typing import Any, TypeVar
 import msgspec
 import yaml
 
-from evenkeel.audit.waivers import Waiver
 from evenkeel.kube import decode
 from evenkeel.kube.kubernetes_yaml import Loader
+from evenkeel.profile.waivers import Waiver
 
 FOLDER = Path(__file__).parent / "cases"
 VERDICTS = {"passes": "pass", "fails": "fail", "skips": "not-applicable", "unknown": "unknown"}

@@ -14,8 +14,9 @@ from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.expect import Expect
 from evenkeel.audit.verdict import Outcome, compute_outcome, evaluate_control
 from evenkeel.audit.violations import MatrixAudit
-from evenkeel.audit.waivers import Selector, Waiver, Waivers
+from evenkeel.audit.waivers import Waivers
 from evenkeel.cli import suite_runner
+from evenkeel.profile.waivers import Selector, Waiver
 from evenkeel.report import junit, matrix, points
 from evenkeel.report.exchange import sarif
 from evenkeel.result.matrix import MATRIX_CONTROL, Cause, Cell, Effect, Matrix, Row, Scenario
@@ -185,7 +186,7 @@ waivers:
 def test_headline_exit_code_and_reports_agree(
     tmp_path: Path, controls: str, waived: bool, exit_code: int, headline: str
 ) -> None:
-    files = {"manifests": SINGLE_REPLICA, "profile": "extends: kubeadm\nsurvive: [node]"}
+    files = {"manifests": SINGLE_REPLICA, "policy": "tiers: {standard: {survive: [node]}}"}
     files |= {"waivers": WAIVER} if waived else {}
     for name, content in files.items():
         (tmp_path / f"{name}.yaml").write_text(content)

@@ -28,8 +28,8 @@ def test_objective_falls_back_from_target_to_fault_to_profile() -> None:
 def test_custom_profile_extends_a_built_in_one_section_by_section(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("extends: lab\nmin_replicas: 3\nbudgets: {F-10: {api-write: 2}}\nscope: {exclude: [infra-*]}\n")
-    custom = profiles.load(str(file))
-    assert (custom.name, custom.min_replicas) == ("mine", 3)
+    custom = profiles.load(policy=file)
+    assert (custom.name, custom.min_replicas) == ("lab", 3)
     assert custom.budget("F-10", "api-write") == 2
     assert custom.budget("F-10", "api-read") == 1
     assert not custom.in_scope("infra-dns")
@@ -61,9 +61,9 @@ def test_error_is_one_line_that_names_the_key(tmp_path: Path, text: str, expecte
     file = tmp_path / "mine.yaml"
     file.write_text(text)
     with pytest.raises(profiles.ProfileError) as error:
-        profiles.load(str(file))
+        profiles.load(policy=file)
     assert expected in str(error.value)
-    assert str(file) in str(error.value)
+    assert str(error.value).startswith(str(file))
     assert "\n" not in str(error.value)
 
 
@@ -84,7 +84,7 @@ def test_all_errors_of_a_profile_are_reported_together(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("min_replicas: -1\nrecovery_budgets: 4\netcd: {max_fsync: 3}\n")
     with pytest.raises(profiles.ProfileError) as refused:
-        profiles.load(str(file))
+        profiles.load(policy=file)
     message = str(refused.value)
     assert all(name in message for name in ("min_replicas", "recovery_budget_s", "max_fsync_p99_s")), message
     assert "\n" not in message

@@ -11,10 +11,11 @@ import pytest
 from evenkeel.audit.control import Control, control, get_control
 from evenkeel.audit.expect import Expect
 from evenkeel.audit.verdict import Outcome, evaluate_control
-from evenkeel.audit.waivers import Selector, Waiver, Waivers
+from evenkeel.audit.waivers import Waivers
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Metadata
 from evenkeel.kube.objects.workload import Deployment
+from evenkeel.profile.waivers import Selector, Waiver
 from evenkeel.snapshot.snapshot import Snapshot
 
 WEB = Deployment(kind="Deployment", metadata=Metadata(name="web", namespace="shop"))

@@ -1,4 +1,4 @@
-"""The waivers file: its format, and the findings for expired or unused entries."""
+"""The waivers of a policy: their format, and the findings for expired or unused entries."""
 
 from __future__ import annotations
 
@@ -7,10 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
+from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import evaluate_control
-from evenkeel.audit.waivers import WaiverError, Waivers, read_waivers
+from evenkeel.audit.waivers import Waivers
 from evenkeel.snapshot.snapshot import Snapshot
 
 GOOD = """waivers:
@@ -25,14 +27,19 @@ WEB = Finding("Deployment shop/web-2", "", None, "no budget")
 
 
 def write_waivers(tmp_path: Path, text: str) -> Path:
-    file = tmp_path / "waivers.yaml"
+    file = tmp_path / "evenkeel.yaml"
     file.write_text(text)
     return file
 
 
+def read_waivers(file: Path, today: date = date.min) -> Waivers:
+    return Waivers(profiles.load(policy=file).waivers, today=today)
+
+
 def verdict_of(waivers: Waivers) -> tuple[str, list[str]]:
     control = catalogue.all_controls()["LCM-25"]
-    outcome = evaluate_control(control, Snapshot({}, source="manifests"), {"waivers": waivers})
+    snapshot = Snapshot({}, source="manifests")
+    outcome = evaluate_control(control, snapshot, fixture_values(snapshot, profiles.load(), waivers=waivers))
     return outcome.verdict, [finding.message for finding in outcome.open_findings]
 
 
@@ -49,17 +56,20 @@ def test_all_fields_of_a_waiver_are_read(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        (("owner: shop team", "owner:"), "owner is missing"),
-        (("justification", "justifcation"), "unknown key 'justifcation' (did you mean justification?)"),
-        (("2027-03-31", "soon"), "expires must be a date"),
-        (("namespace: shop", "namspace: shop"), "unknown key 'namspace' (did you mean namespace"),
-        (("waivers:", "waiver:"), "expected one key, 'waivers'"),
+        (("owner: shop team", "owner:"), ":5: waivers.0.owner: expected str"),
+        (("justification", "justifcation"), ":4: unknown key 'waivers.0.justifcation' (did you mean justification?)"),
+        (("2027-03-31", "soon"), ":6: waivers.0.expires: expected a date"),
+        (
+            ("namespace: shop", "namspace: shop"),
+            ":3: unknown key 'waivers.0.selector.namspace' (did you mean namespace",
+        ),
+        (("waivers:", "waiver:"), ":1: unknown key 'waiver' (did you mean waivers"),
         (("- control", "- - control"), "broken YAML"),
     ],
 )
-def test_error_is_one_line_that_names_file_and_entry(tmp_path: Path, change: tuple[str, str], message: str) -> None:
+def test_error_is_one_line_that_names_file_and_line(tmp_path: Path, change: tuple[str, str], message: str) -> None:
     file = write_waivers(tmp_path, GOOD.replace(*change))
-    with pytest.raises(WaiverError) as error:
+    with pytest.raises(profiles.ProfileError) as error:
         read_waivers(file)
     assert message in str(error.value)
     assert str(file) in str(error.value)

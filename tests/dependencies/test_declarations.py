@@ -59,4 +59,4 @@ def test_a_profile_with_an_unknown_strength_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "profile.yaml"
     file.write_text("name: mine\ndependencies: {shop/web: {shop/db: strong}}")
     with pytest.raises(profile.ProfileError, match="strong"):
-        profile.load(str(file))
+        profile.load(policy=file)

@@ -144,6 +144,6 @@ def test_the_file_is_found_beside_the_profile_then_in_the_audited_and_the_workin
     for directory in map(Path, (".", "deploy", "settings")):
         directory.mkdir(exist_ok=True)
         (directory / measurements.FILE_NAME).touch()
-        assert measurements.locate("", "settings/profile.yaml", [Path("deploy")]).parent == directory
+        assert measurements.locate("", Path("settings/evenkeel.yaml"), [Path("deploy")]).parent == directory
     with pytest.raises(ProfileError, match="no such file"):
         measurements.apply(profile.load("kubeadm"), "absent.yaml", "")

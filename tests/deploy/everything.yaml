@@ -1,8 +1,11 @@
 # Values that switch on all that the chart has.
 image: {digest: "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855", pullSecrets: [{name: registry}]}
-customProfile: {extends: managed}
-waivers:
-  - {control: APP-12, selector: {kind: Deployment}, justification: being replaced, owner: shop team, expires: "2099-03-31"}
+baseline: "version: 1"
+policy:
+  extends: managed
+  baseline: evenkeel-baseline.yaml
+  waivers:
+    - {control: APP-12, selector: {kind: Deployment}, justification: being replaced, owner: shop team, expires: "2099-03-31"}
 audit: {evidence: true, arguments: [--strict]}
 fleet: {secret: clusters, machines: 4}
 chaos: {enabled: true, app: shop/cart, appUrl: "http://cart.shop/healthz", appExpect: '"status":"up"'}

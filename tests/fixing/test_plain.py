@@ -54,7 +54,7 @@ def test_a_waived_cause_is_left_alone(tmp_path: Path) -> None:
     expiry = datetime.now(UTC).date() + timedelta(days=7)
     waiver = f"- {{control: APP-01, selector: {{name: web}}, justification: a demo, owner: me, expires: {expiry}}}\n"
     write(tmp_path, {"in/web.yaml": application(), "waivers.yaml": "waivers:\n" + waiver})
-    audit = partial(command.run_audit, arguments=[f"--waivers={tmp_path}/waivers.yaml"])
+    audit = partial(command.run_audit, arguments=[f"--policy={tmp_path}/waivers.yaml"])
     assert not fix(tmp_path, "in", audit).changes
 
 

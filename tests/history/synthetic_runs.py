@@ -25,6 +25,7 @@ from evenkeel.result.model import (
     Waiver,
     timestamp,
 )
+from evenkeel.result.verdict import decide
 
 FIRST_START = datetime(2026, 3, 1, 2, tzinfo=UTC)
 
@@ -58,7 +59,7 @@ def nightly_run(
             scenario=Scenario.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5
         )
         run.matrix = Matrix(rows=[Row(name="shop/cart", owner="team-cart", cells=[cell])])
-    run.summarize(exit_code=0)
+    run.summary = decide(run, 0)
     return run
 
 

@@ -38,7 +38,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
 
 
 @pytest.fixture
-def slow_host_profile(tmp_path: Path) -> Path:
+def slow_host_policy(tmp_path: Path) -> Path:
     """The lab's profile with 30 s for every recovery, for tests that need a verdict but are not about speed.
 
     An experiment keeps the lab at 80 to 90 % of two cores. On a slower host, a pod is replaced in 7 s instead of 2 s.

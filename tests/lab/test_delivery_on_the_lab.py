@@ -113,9 +113,9 @@ def drift_problems(access: SystemAccess) -> list[str]:
 
 
 def verdicts(access: SystemAccess, folder: Path) -> dict[str, str]:
-    profile = folder.with_suffix(".yaml")
-    profile.write_text("extends: lab\nlifecycle: {required: [gitops]}")  # otherwise a manual sync is only advice
-    options = ["--cluster=lab", f"--profile={profile}", f"--controls={','.join(ARGO_CD_CONTROLS)}"]
+    policy = folder.with_suffix(".yaml")
+    policy.write_text("extends: lab\nlifecycle: {required: [gitops]}")  # otherwise a manual sync is only advice
+    options = ["--cluster=lab", f"--policy={policy}", f"--controls={','.join(ARGO_CD_CONTROLS)}"]
     options.append(f"--run-dir={folder}")
     subprocess.run([sys.executable, "-m", "evenkeel", "audit", *options], check=False, capture_output=True)
     run = json.loads((folder / "run.json").read_bytes())

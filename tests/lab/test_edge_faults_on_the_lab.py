@@ -58,7 +58,7 @@ def curl(lab: Lab, service: str) -> str:
 def run_beside_curl(lab: Lab, experiment: str, edges: tuple[str, ...]) -> tuple[Result, dict[str, str]]:
     """Return the result of the experiment, and what curl got from each caller and dependency during the fault."""
     settings = runner.settings_for(
-        lab, profile=str(store.PROFILE), edges=edges, allow_disruption=True, accept_outage=True, app_rate=REFERENCE_RATE
+        lab, policy=str(store.POLICY), edges=edges, allow_disruption=True, accept_outage=True, app_rate=REFERENCE_RATE
     )
     services = [name for edge in edges for name in edge.removeprefix("store/").split("=")]
 
@@ -110,7 +110,7 @@ def test_a_delay_slows_the_caller_down_and_says_nothing_about_hard_or_soft(lab: 
 def test_a_run_that_is_killed_during_the_fault_leaves_no_rule_behind(lab: Lab, tmp_path: Path) -> None:
     deploy.add(lab, store_fixed.SYSTEM, lambda _: None)
     command = [sys.executable, "-m", "evenkeel", "chaos", "run", "dependency-block", "--edge=store/checkout=payments"]
-    command += [f"--profile={store.PROFILE}", "--allow-disruption", "--accept-outage"]
+    command += [f"--policy={store.POLICY}", "--allow-disruption", "--accept-outage"]
     with subprocess.Popen(command, env={**os.environ, "EVENKEEL_STATE": str(tmp_path)}) as process:
         try:
             wait("both pods have a filter", lambda: filtered_pods(lab) == 2, 90)

@@ -81,9 +81,9 @@ def deploy_and_measure(lab: Lab, manifest: Path, namespace: str, run_dir: Path) 
     service = f"{namespace}/web"
     context = ExperimentContext(lab, Rest.for_cluster(lab), parse(service))
     wait("the cluster is steady", lambda: not context.health_problems(), 90)
-    profile = run_dir.with_suffix(".yaml")
-    profile.write_text("{extends: lab, inside: [service]}")  # the lab's load balancers lead only to its own application
-    options = ["--allow-disruption", "--accept-outage", "--cluster=lab", f"--profile={profile}", f"--run-dir={run_dir}"]
+    policy = run_dir.with_suffix(".yaml")
+    policy.write_text("{extends: lab, inside: [service]}")  # the lab's load balancers lead only to its own application
+    options = ["--allow-disruption", "--accept-outage", "--cluster=lab", f"--policy={policy}", f"--run-dir={run_dir}"]
     result = CliRunner().invoke(prove.app, [service, f"--scenario={','.join(SCENARIOS)}", *options])
     assert (run_dir / "run.json").is_file(), result.output  # the exit code is 1 for an outage over its limit
     run = model.decode((run_dir / "run.json").read_bytes())

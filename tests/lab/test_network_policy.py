@@ -37,9 +37,9 @@ def ingress_rules(lab: Lab, *rules: object) -> Iterator[None]:
 
 
 def kill_a_pod(lab: Lab, folder: Path) -> Result:
-    profile = folder / "inside.yaml"
-    profile.write_text("extends: lab\ninside: [service, dns]\n")
-    settings = runner.settings_for(lab, allow_disruption=True, profile=str(profile), run_directory=str(folder))
+    policy = folder / "inside.yaml"
+    policy.write_text("extends: lab\ninside: [service, dns]\n")
+    settings = runner.settings_for(lab, allow_disruption=True, policy=str(policy), run_directory=str(folder))
     try:
         return runner.run("pod-kill", settings)
     finally:

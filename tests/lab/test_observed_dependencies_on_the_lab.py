@@ -45,7 +45,7 @@ def test_every_call_of_the_store_is_observed_and_no_other(lab: Lab, tmp_path: Pa
     settings = runner.settings_for(
         lab,
         allow_disruption=True,
-        profile=str(store.PROFILE),
+        policy=str(store.POLICY),
         app=",".join(f"store/{name}" for name in CALLS),
         run_directory=str(tmp_path),
     )
@@ -64,7 +64,7 @@ def test_a_dependency_that_only_the_locustfile_uses_is_found_and_is_not_soft(lab
     (tmp_path / "locustfile.py").write_text(LOCUSTFILE)
     exposed = {"spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": NODE_PORT}]}}
     command = [sys.executable, "-m", "evenkeel", "prove", "-nstore", "--scenario=dependency", "--cluster=lab"]
-    command += ["--profile=profile.yaml", "--run-dir=run", "--allow-disruption", "--accept-outage"]
+    command += ["--policy=profile.yaml", "--run-dir=run", "--allow-disruption", "--accept-outage"]
     with installed_system(lab, "store") as access:
         kubectl(lab, "patch", "service/checkout", "-nstore", "--patch", json.dumps(exposed))
         command += [

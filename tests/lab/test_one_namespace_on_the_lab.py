@@ -37,7 +37,7 @@ def command(lab: Lab, tmp_path: Path) -> Iterator[list[str]]:
     (tmp_path / "config").write_text(yaml.safe_dump(config))
     options = [f"--kubeconfig={tmp_path}/config", f"--context={config['current-context']}", "--allow-disruption"]
     (tmp_path / "team.yaml").write_text("probes: {reference/web: [{path: /healthz}]}")
-    options.append(f"--profile={tmp_path}/team.yaml")
+    options.append(f"--policy={tmp_path}/team.yaml")
     yield ["env", f"EVENKEEL_STATE={tmp_path}/state", sys.executable, "-m", "evenkeel", "chaos", "run", *options]
     kubectl(lab, HERE, "delete", "serviceaccount,rolebinding", "team")
     wait("the cluster is steady", lambda: not context.health_problems(), 90)

@@ -20,7 +20,7 @@ from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
-PROFILE = """
+POLICY = """
 extends: lab
 inside: [service]
 recovery_budget_s: 120
@@ -44,9 +44,9 @@ def installed(lab: Lab, name: str) -> Iterator[None]:
 
 def disrupt(folder: Path, *arguments: str) -> str:
     """Run a command that must succeed, and return its output. Its files are in `folder`/run."""
-    profile = folder / "profile.yaml"
-    profile.write_text(PROFILE)
-    options = ("--cluster=lab", f"--profile={profile}", f"--run-dir={folder / 'run'}", "--allow-disruption")
+    policy = folder / "policy.yaml"
+    policy.write_text(POLICY)
+    options = ("--cluster=lab", f"--policy={policy}", f"--run-dir={folder / 'run'}", "--allow-disruption")
     command = [sys.executable, "-m", "evenkeel", *arguments, *options]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
     assert result.returncode == 0, result.stdout + result.stderr

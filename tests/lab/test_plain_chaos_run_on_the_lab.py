@@ -18,12 +18,12 @@ pytestmark = pytest.mark.lab
 
 
 def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(
-    lab: Lab, slow_host_profile: Path, tmp_path: Path
+    lab: Lab, slow_host_policy: Path, tmp_path: Path
 ) -> None:
     killing.steady(lab)
     variables = {
         "EVENKEEL_CLUSTER": "lab",
-        "EVENKEEL_PROFILE": str(slow_host_profile),
+        "EVENKEEL_POLICY": str(slow_host_policy),
         "EVENKEEL_ALLOW_DISRUPTION": "yes",
         "EVENKEEL_STATE": str(tmp_path / "state"),
         "KUBECONFIG": str(tmp_path / "missing"),  # the probes must use the lab's kubeconfig, not this one

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.lab.lab import Lab
-from evenkeel.lab.systems.store import PROFILE
+from evenkeel.lab.systems.store import POLICY
 from evenkeel.profile import measurements
 from evenkeel.result import model
 from evenkeel.result.plan import WeaknessKind
@@ -50,8 +50,8 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_a_quarter_of_the_
     assert added.returncode == 0, added.stderr
     monkeypatch.setenv("EVENKEEL_RUNS", str(tmp_path / "runs"))
     monkeypatch.setenv("COLUMNS", "80")
-    profile = shutil.copy(PROFILE, tmp_path)  # the measured dependencies are written beside it
-    result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--profile={profile}", *CONSENT)
+    policy = shutil.copy(POLICY, tmp_path)  # the measured dependencies are written beside it
+    result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--policy={policy}", *CONSENT)
     output = result.stdout + result.stderr
     run = model.decode((tmp_path / "runs" / "latest" / "run.json").read_bytes())
     assert run.plan is not None

@@ -38,8 +38,8 @@ def test_measured_pod_failure_matches_the_estimate(lab: Lab, tmp_path: Path, mon
 
 
 def test_probes_for_a_misspelled_service_are_invalid_input(lab: Lab, tmp_path: Path) -> None:
-    profile = tmp_path / "profile.yaml"
-    profile.write_text("extends: lab\nprobes: {reference/wbe: [{path: /}]}")
-    result = CliRunner().invoke(prove.app, ["-n", "reference", "--dry-run", "--cluster=lab", f"--profile={profile}"])
+    policy = tmp_path / "policy.yaml"
+    policy.write_text("extends: lab\nprobes: {reference/wbe: [{path: /}]}")
+    result = CliRunner().invoke(prove.app, ["-n", "reference", "--dry-run", "--cluster=lab", f"--policy={policy}"])
     assert result.exit_code == 4, result.output
     assert result.output.count("reference/wbe") == 1

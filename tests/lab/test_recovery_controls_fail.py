@@ -23,11 +23,11 @@ BEYOND = str(Path(seen.__file__).with_name("beyond.yaml"))
 
 
 def settings(
-    lab: Lab, subject: DeployedApp, tmp_path: Path, profile: str = BEYOND, *, accept_outage: bool = True
+    lab: Lab, subject: DeployedApp, tmp_path: Path, policy: str = BEYOND, *, accept_outage: bool = True
 ) -> Settings:
     return runner.settings_for(
         lab,
-        profile=profile,
+        policy=policy,
         allow_disruption=True,
         accept_outage=accept_outage,
         app=subject.app,
@@ -64,7 +64,7 @@ def test_killing_the_only_replica_causes_an_outage(lab: Lab, single: DeployedApp
 
 
 def test_only_replica_is_not_killed_unless_an_outage_is_allowed(lab: Lab, single: DeployedApp, tmp_path: Path) -> None:
-    outcome = evaluate_recovery("REC-01", settings(lab, single, tmp_path, profile="lab", accept_outage=False))
+    outcome = evaluate_recovery("REC-01", settings(lab, single, tmp_path, policy="", accept_outage=False))
     assert outcome.verdict == "unknown"
     assert "the fault would hit every Ready pod" in outcome.reason
 
@@ -103,6 +103,6 @@ def test_draining_the_node_with_all_replicas_causes_an_outage(lab: Lab, together
 
 def test_drain_is_refused_when_the_pdb_allows_no_disruptions(lab: Lab, tmp_path: Path) -> None:
     with deployed(lab, FragileApp(max_unavailable=0)) as subject:
-        outcome = evaluate_recovery("REC-08", settings(lab, subject, tmp_path, profile="lab"))
+        outcome = evaluate_recovery("REC-08", settings(lab, subject, tmp_path, policy=""))
     assert outcome.verdict == "unknown"
     assert "allows no disruption at the moment" in outcome.reason

@@ -24,8 +24,8 @@ CHANNELS = ("/default", "/keepalive")
 STOP_AFTER_S = 20.0  # a channel without keepalive would fail for minutes
 
 
-def estimate(lab: Lab, profile: Path) -> Matrix:
-    settings = runner.settings_for(lab, profile=str(profile))
+def estimate(lab: Lab, policy: Path) -> Matrix:
+    settings = runner.settings_for(lab, policy=str(policy))
     return estimate_matrix(settings.read_snapshot(), settings.load_profile())
 
 
@@ -34,11 +34,11 @@ def effect(matrix: Matrix, service: str, scenario: Scenario) -> Effect:
     return next(cell.effect for cell in row.cells if cell.scenario is scenario)
 
 
-def run_fault(lab: Lab, profile: Path, fault: str, *workloads: str) -> Result:
+def run_fault(lab: Lab, policy: Path, fault: str, *workloads: str) -> Result:
     """Run a fault on the first of the workloads, and probe all of them."""
     app = ",".join(f"reference/{name}" for name in workloads)
     settings = runner.settings_for(
-        lab, profile=str(profile), app=app, allow_disruption=True, accept_outage=True, stop_after_outage=STOP_AFTER_S
+        lab, policy=str(policy), app=app, allow_disruption=True, accept_outage=True, stop_after_outage=STOP_AFTER_S
     )
     try:
         return runner.run(fault, settings)
@@ -55,8 +55,8 @@ def outage_s(result: Result, request: str = "") -> float:
 
 def test_memcached_keeps_storing_keys_when_a_pod_is_killed(lab: Lab) -> None:
     with installed_system(lab, "memcached"):
-        matrix = estimate(lab, memcached.PROFILE)
-        result = run_fault(lab, memcached.PROFILE, "pod-kill", "memcached")
+        matrix = estimate(lab, memcached.POLICY)
+        result = run_fault(lab, memcached.POLICY, "pod-kill", "memcached")
     assert effect(matrix, "memcached", Scenario.POD) is Effect.OK
     assert result.proof.before != result.proof.after
     assert outage_s(result) < 2
@@ -84,10 +84,10 @@ def connect_all_channels_to_next_victim(lab: Lab, access: SystemAccess) -> None:
 
 def test_grpc_channel_leaves_a_killed_pod_at_once_but_a_silent_node_only_with_keepalive(lab: Lab) -> None:
     with installed_system(lab, "grpc") as access:
-        matrix = estimate(lab, grpc.PROFILE)
-        killed = run_fault(lab, grpc.PROFILE, "pod-kill", "grpc-server", "grpc-client")
+        matrix = estimate(lab, grpc.POLICY)
+        killed = run_fault(lab, grpc.POLICY, "pod-kill", "grpc-server", "grpc-client")
         connect_all_channels_to_next_victim(lab, access)
-        cut_off = run_fault(lab, grpc.PROFILE, "partition", "grpc-server", "grpc-client")
+        cut_off = run_fault(lab, grpc.POLICY, "partition", "grpc-server", "grpc-client")
     assert effect(matrix, "grpc-client", Scenario.POD) is Effect.OK
     assert outage_s(killed) < 3
     assert any("keepalive" in line and "reference/grpc-server" in line for line in matrix.assumed_defaults)
@@ -96,8 +96,8 @@ def test_grpc_channel_leaves_a_killed_pod_at_once_but_a_silent_node_only_with_ke
 
 def test_dubbo_consumer_keeps_serving_when_a_provider_is_killed(lab: Lab) -> None:
     with installed_system(lab, "zookeeper"), installed_system(lab, "dubbo"):
-        matrix = estimate(lab, dubbo.PROFILE)
-        result = run_fault(lab, dubbo.PROFILE, "pod-kill", "dubbo-provider", "dubbo-consumer")
+        matrix = estimate(lab, dubbo.POLICY)
+        result = run_fault(lab, dubbo.POLICY, "pod-kill", "dubbo-provider", "dubbo-consumer")
     assert effect(matrix, "dubbo-consumer", Scenario.POD) is Effect.OK
     assert any("service registry" in line and "dubbo-consumer" in line for line in matrix.assumed_defaults)
     assert result.proof.before != result.proof.after

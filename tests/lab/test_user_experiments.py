@@ -20,13 +20,13 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / "chaos-toolkit"
 
 @pytest.mark.parametrize("name", ["terminate-a-pod", "scale-down", "cordon-a-node"])
 def test_user_experiment_is_measured_verified_and_rolled_back(
-    lab: Lab, slow_host_profile: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
+    lab: Lab, slow_host_policy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
     context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
     wait("the cluster is steady", lambda: not context.health_problems(), 90)
     settings = runner.settings_for(
-        lab, allow_disruption=True, profile=str(slow_host_profile), run_directory=str(tmp_path / "run")
+        lab, allow_disruption=True, policy=str(slow_host_policy), run_directory=str(tmp_path / "run")
     )
     try:
         result = runner.run(str(EXAMPLES / f"{name}.yaml"), settings)

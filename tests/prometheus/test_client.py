@@ -146,5 +146,5 @@ def test_only_a_url_below_the_api_server_gets_the_clusters_connection(url: str, 
 def test_a_profile_error_does_not_reveal_a_secret(section: str, tmp_path: Path) -> None:
     (tmp_path / "profile.yaml").write_text(f"prometheus: {section}")
     with pytest.raises(profile.ProfileError, match="prometheus") as caught:
-        profile.load(str(tmp_path / "profile.yaml"))
+        profile.load(policy=tmp_path / "profile.yaml")
     assert "s3cret" not in str(caught.value)

@@ -188,7 +188,7 @@ def test_the_audit_uses_the_profile_and_reports_no_secret(
     section = {name: getattr(secured, name) for name in ("ca_file", "cert_file", "key_file")}
     section |= {"url": secured.url.replace("//", f"//me:{ENCODED_PASSWORD}@"), "headers": {"X-Key": "canary"}}
     (tmp_path / "profile.yaml").write_text(json.dumps({"prometheus": section}))
-    options = [f"--kubeconfig={proxied[0].kubeconfig}", "--profile=profile.yaml", "--controls=LCM-20", "--run-dir=run"]
+    options = [f"--kubeconfig={proxied[0].kubeconfig}", "--policy=profile.yaml", "--controls=LCM-20", "--run-dir=run"]
     process = subprocess.run([sys.executable, "-m", "evenkeel", "audit", *options], cwd=tmp_path, capture_output=True)
     [control] = json.loads((tmp_path / "run" / "run.json").read_text())["controls"]
     assert control["findings"], control  # it responded, and scrapes nothing

@@ -35,7 +35,7 @@ def main() -> int:
     parser.add_argument("--made", default="evenkeel lab up", help="how the lab was made")
     parser.add_argument("--broken", choices=sorted(SETUPS), help="apply this broken setup, and revert it afterwards")
     parser.add_argument("--says", required=True, action="append", help="what the findings must contain")
-    parser.add_argument("--profile", default="lab")
+    parser.add_argument("--policy", type=Path)
     parser.add_argument("--app", default="reference/web")
     parser.add_argument("--app-url", default="")
     parser.add_argument(
@@ -59,7 +59,7 @@ def record(lab: Lab, arguments: argparse.Namespace) -> int:
     """Exit code 0 when the control failed for the reason given."""
     settings = runner.settings_for(
         lab,
-        profile=arguments.profile,
+        policy=str(arguments.policy or ""),
         allow_disruption=True,
         accept_outage=True,
         app=arguments.app,
@@ -105,7 +105,7 @@ def keep(arguments: argparse.Namespace, run: Run, cluster: str, when: str, befor
         kept.append(small(result))
         return result
 
-    outcome = evaluate_recovery(arguments.control, kept_run, profiles.load(arguments.profile), before)
+    outcome = evaluate_recovery(arguments.control, kept_run, profiles.load("lab", arguments.policy), before)
     findings = reasons(outcome)
     print(f"{arguments.control} {outcome.verdict}: {findings or outcome.reason}", file=sys.stderr)  # noqa: T201
     recording = Recording(

@@ -8,7 +8,7 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
-from evenkeel.cli import base_audit
+from evenkeel.cli import base_audit, init
 from evenkeel.cli.audit import app
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.report import base_text
@@ -272,21 +272,33 @@ def test_a_path_that_becomes_a_link_is_compared_with_what_it_was() -> None:
     assert base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS]).verdict is Verdict.FAIL
 
 
-@pytest.mark.parametrize("file", ["settings.yaml", ".github/settings.yaml"])
+@pytest.mark.parametrize("file", ["evenkeel.yaml", "deploy/evenkeel.yaml", ".github/settings.yaml"])
 @pytest.mark.parametrize("is_new", [False, True])
-@pytest.mark.parametrize(
-    ("option", "strict", "lenient"),
-    [("--waivers", NO_WAIVER, WAIVER), ("--profile", "extends: kubeadm\n", "scope: {exclude: [shop]}\n")],
-)
-def test_a_setting_is_shown_and_takes_effect_once_it_is_merged(
-    option: str, strict: str, lenient: str, file: str, is_new: bool
-) -> None:
-    result = change(
-        PLAIN | ({} if is_new else {file: strict}), {WEB: FRAGILE, file: lenient}, "deploy", f"{option}={file}"
-    )
+@pytest.mark.parametrize("lenient", [WAIVER, "tiers: {best-effort: {match: [shop/*]}}"])
+def test_a_policy_is_shown_and_takes_effect_once_it_is_merged(lenient: str, file: str, is_new: bool) -> None:
+    options = [] if file.endswith("evenkeel.yaml") else [f"--policy={file}"]
+    result = change(PLAIN | ({} if is_new else {file: NO_WAIVER}), {WEB: FRAGILE, file: lenient}, "deploy", *options)
     assert result.verdict is Verdict.FAIL
     assert f"review  {file} was changed" in base_text.render(result)
-    assert change({WEB: application()}, {WEB: FRAGILE}, "deploy", f"{option}={file}").verdict is not Verdict.FAIL
+    assert change({WEB: application()}, {WEB: FRAGILE}, "deploy", *options).verdict is not Verdict.FAIL
+
+
+def test_a_change_cannot_put_itself_into_the_baseline() -> None:
+    commit(PLAIN | {"evenkeel.yaml": "baseline: debt.yaml", "debt.yaml": "version: 1"})
+    Path(WEB).write_text(FRAGILE)
+    Path("debt.yaml").unlink()
+    assert CliRunner().invoke(init.app, ["deploy"]).exit_code == 0
+    result = base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS])
+    assert result.verdict is Verdict.FAIL
+    assert "review  debt.yaml was changed" in base_text.render(result)
+
+
+def test_a_change_cannot_rename_a_service_out_of_its_tier() -> None:
+    before = PLAIN | {"evenkeel.yaml": "tiers: {critical: {match: [shop/web], survive: [pod]}}"}
+    commit(before)
+    Path(WEB).write_text(application().replace("web", "site"))
+    result = base_audit.compare([Path()], "main", EnvironmentReader(), ["--manifests=."])
+    assert [each.control for each in differences(result) if each.fails] == ["LCM-25"]
 
 
 def test_a_waiver_that_the_base_has_since_removed_does_not_apply_to_an_old_branch() -> None:
@@ -294,25 +306,25 @@ def test_a_waiver_that_the_base_has_since_removed_does_not_apply_to_an_old_branc
     git("branch", "old")
     commit({"waivers.yaml": NO_WAIVER})
     git("checkout", "old")
-    assert change({}, {WEB: FRAGILE}, "deploy", "--waivers=waivers.yaml").verdict is Verdict.FAIL
+    assert change({}, {WEB: FRAGILE}, "deploy", "--policy=waivers.yaml").verdict is Verdict.FAIL
 
 
 def test_a_waiver_in_an_annotation_takes_effect_once_it_is_merged() -> None:
     annotation = "annotations: {evenkeel.dev/waive: 'APP-01: mine'}"
     before = PLAIN | {"profile.yaml": "annotation_waivers: true"}
     after: Files = {WEB: with_metadata(FRAGILE, annotation)}
-    result = change(before, after, "deploy", "--profile=profile.yaml")
+    result = change(before, after, "deploy", "--policy=profile.yaml")
     assert result.verdict is Verdict.FAIL
     assert "setting" in {each.kind for each in differences(result)}
     merged = {WEB: with_metadata(application(), annotation)}
-    assert change(merged, after, "deploy", "--profile=profile.yaml").verdict is Verdict.PASS
+    assert change(merged, after, "deploy", "--policy=profile.yaml").verdict is Verdict.PASS
 
 
 @pytest.mark.parametrize("waivers", ["waivers.yaml", "misspelled.yaml"])
 def test_invalid_waivers_are_refused_before_they_are_merged(waivers: str) -> None:
     commit(PLAIN | {"waivers.yaml": NO_WAIVER})
     Path("waivers.yaml").write_text("waivers: [{control: APP-01}]")
-    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", f"--waivers={waivers}"])
+    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", f"--policy={waivers}"])
     assert result.exit_code == 4
     assert waivers in result.stderr
 

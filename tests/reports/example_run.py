@@ -45,6 +45,7 @@ from evenkeel.result.model import (
     Window,
     timestamp,
 )
+from evenkeel.result.verdict import decide
 from tests.reports.example_load import autoscaling_load, isolation_load
 from tests.reports.example_matrix import EXAMPLE
 
@@ -168,7 +169,7 @@ def example(findings: int = 6) -> Run:
         loads=[autoscaling_load(), isolation_load()],
         matrix=EXAMPLE,
     )
-    run.summarize(exit_code=1)
+    run.summary = decide(run, 1)
     return run
 
 

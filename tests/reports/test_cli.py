@@ -11,6 +11,7 @@ from typer.testing import CliRunner
 from evenkeel.cli.report import app
 from evenkeel.report import runs
 from evenkeel.result.model import Run, State
+from evenkeel.result.verdict import decide
 
 RUNNER = CliRunner()
 
@@ -36,7 +37,7 @@ def test_the_latest_run_is_rendered_beside_its_run_json(base: Path) -> None:
 def test_a_killed_run_is_rendered(base: Path, run: Run) -> None:
     run.state = State.RUNNING
     run.finished = None
-    run.summarize()
+    run.summary = decide(run)
     runs.write_run(run, base / "latest")
     assert RUNNER.invoke(app, ["render", str(base)]).exit_code == 0
     assert "was killed" in (base / "latest" / "report.html").read_text()

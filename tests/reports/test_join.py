@@ -13,6 +13,7 @@ from evenkeel.report import runs
 from evenkeel.report.merge import JoinError, join
 from evenkeel.result.matrix import Matrix, Row
 from evenkeel.result.model import Cluster, Control, Experiment, Finding, Run, State, Target, Verdict
+from evenkeel.result.verdict import decide
 
 
 def partial_run(hour: int, *controls: Control, code: int | None = 0, name: str = "shop") -> Run:
@@ -25,7 +26,7 @@ def partial_run(hour: int, *controls: Control, code: int | None = 0, name: str =
         controls=list(controls),
         matrix=Matrix(rows=[Row(name="shop/cart"), Row(name=f"shop/{hour}")]),
     )
-    run.summarize(code)
+    run.summary = decide(run, code)
     return run
 
 

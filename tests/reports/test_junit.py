@@ -8,6 +8,7 @@ import pytest
 
 from evenkeel.report import junit
 from evenkeel.result.model import Run, State
+from evenkeel.result.verdict import decide
 
 
 def parse_report(run: Run) -> ElementTree.Element:
@@ -65,7 +66,7 @@ def test_unknown_and_waived_results_are_skipped_with_their_reason(run: Run) -> N
 def test_an_unfinished_run_is_an_error(run: Run, state: State) -> None:
     passed = [c for c in run.controls if c.verdict.value == "pass"]
     unfinished = Run(id=run.id, started=run.started, state=state, controls=passed)
-    unfinished.summarize()
+    unfinished.summary = decide(unfinished)
     root = parse_report(unfinished)
     assert root.get("errors") == "1"
     assert root.find(".//testcase/error[@type]") is not None

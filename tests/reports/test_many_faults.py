@@ -6,6 +6,7 @@ import re
 
 from evenkeel.report import html
 from evenkeel.result.model import Experiment, Run, Verdict
+from evenkeel.result.verdict import decide
 
 STARTED = "2026-01-01T00:00:00Z"
 
@@ -15,7 +16,7 @@ def page(*verdicts: Verdict) -> str:
         Experiment(name=f"e{n}", fault=f"F-{n:02}", title=f"Fault {n}", verdict=v) for n, v in enumerate(verdicts)
     ]
     run = Run(id="x", started=STARTED, experiments=faults)
-    run.summarize()
+    run.summary = decide(run)
     return html.render(run)
 
 

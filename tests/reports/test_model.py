@@ -22,6 +22,7 @@ from evenkeel.result.model import (
     parse_timestamp,
     timestamp,
 )
+from evenkeel.result.verdict import decide
 
 STARTED = "2026-01-31T09:30:00.000Z"
 
@@ -32,7 +33,7 @@ def make_control(verdict: Verdict) -> Control:
 
 def make_run(*verdicts: Verdict, state: State = State.FINISHED) -> Run:
     run = Run(id="20260131T093000Z-4f1c", started=STARTED, state=state, controls=[make_control(v) for v in verdicts])
-    run.summarize()
+    run.summary = decide(run)
     return run
 
 

@@ -23,7 +23,7 @@ def policy(directory: Path, environments: str) -> list[str]:
     """Write a policy with this `environments` section, and return the options that select it."""
     file = directory / "policy.yaml"
     file.write_text(f"environments: {environments}\n")
-    return [f"--profile={file}"]
+    return [f"--policy={file}"]
 
 
 def audit(directory: Path, files: dict[str, str], *options: str, path: str = ".") -> Result:

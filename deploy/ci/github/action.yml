@@ -11,10 +11,10 @@ inputs:
     description: Files and directories, one per line
     default: .
   base:
-    description: A Git ref, whose profile and waivers apply; only what is new fails. By default the pull request's base
+    description: A Git ref, whose evenkeel.yaml applies; only what is new fails. By default the pull request's base
     default: ${{ github.base_ref && format('refs/remotes/origin/{0}', github.base_ref) || '' }}
   arguments:
-    description: Additional options for `evenkeel audit`, such as --profile=managed --waivers=waivers.yaml
+    description: Additional options for `evenkeel audit`, such as --profile=managed
     default: ""
   evenkeel:
     description: URL or absolute path of the wheel or source archive to install; by default the source of this action

@@ -8,8 +8,8 @@ image:
 
 clusterName: in-cluster
 profile: ""
-customProfile: {}
-waivers: []
+policy: {}
+baseline: ""
 
 audit:
   schedule: "17 2 * * *"

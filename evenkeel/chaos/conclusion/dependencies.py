@@ -16,7 +16,7 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
 from evenkeel.chaos.traffic import outages
 from evenkeel.prober.config import LONG_TIMEOUT
 from evenkeel.prober.sample import Recording, SamplesError
-from evenkeel.profile.fields import matches_any_glob
+from evenkeel.profile import matches_any_glob
 from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.result.matrix import Strength
 

@@ -19,7 +19,8 @@ from evenkeel.chaos.traffic.recording import (
     saturated_fraction,
 )
 from evenkeel.confidentiality import redact
-from evenkeel.profile.fields import Traffic, matches_any_glob
+from evenkeel.profile import matches_any_glob
+from evenkeel.profile.fields import Traffic
 from evenkeel.result.model import EPISODE_GAP_S
 from evenkeel.timing.waiting import attempts
 from evenkeel.wording import join_truncated

@@ -1,4 +1,4 @@
-# Waivers for controls that a kind cluster cannot and need not pass. They apply unless other waivers are given.
+# Waivers for controls that a kind cluster cannot and need not pass.
 waivers:
   - control: SYS-29
     justification: kind's API servers write no audit log unless the cluster's file asks for one.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from evenkeel.kube import ownership
 from evenkeel.result.cause_codes import CauseCode
 from evenkeel.result.matrix import Cause, Patch
 from evenkeel.simulation.model import Owner
@@ -35,7 +34,6 @@ def workload_cause(
         what=problem,
         remedy=remedy,
         controls=list(controls),
-        owner=ownership.owner(owner.workload or owner.resource),
         patch=patch(owner.workload) if owner.workload is not None and owner.operator is None else None,
     )
 

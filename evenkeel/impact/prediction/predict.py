@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from evenkeel.impact import matrix
 from evenkeel.impact.assessment import other_variants
@@ -13,7 +13,7 @@ from evenkeel.impact.prediction.services import importance, predict_rows, servic
 from evenkeel.impact.prediction.targets import Request, RequestError, disruption_of, find_nodes
 from evenkeel.profile import Profile
 from evenkeel.result.base_types import Verdict
-from evenkeel.result.matrix import Effect, Scenario
+from evenkeel.result.matrix import Effect, Row, Scenario
 from evenkeel.result.prediction import Blocker, Prediction, ServiceImpact
 from evenkeel.simulation.build.model import build_model
 from evenkeel.simulation.model import Cluster, pods_on
@@ -28,8 +28,12 @@ NEEDS_REAL_NODES = (
 )
 
 
-def predict(snapshot: Snapshot, profile: Profile, request: Request) -> Prediction:
+def predict(
+    snapshot: Snapshot, profile: Profile, request: Request, accept: Callable[[list[Row]], list[Row]] = list
+) -> Prediction:
     """Return what the requested disruption would do to the cluster of a live or saved snapshot.
+
+    `accept` marks the cells that a waiver or the baseline accepts.
 
     Raises:
         RequestError: The snapshot is of manifests, or the request does not match its nodes.
@@ -49,7 +53,7 @@ def predict(snapshot: Snapshot, profile: Profile, request: Request) -> Predictio
     timeline = simulate(cluster, disruption, exhaustive=True)
     blockers = find_blockers(_variants(timeline, cluster, disruption), pods, cluster) if draining else []
 
-    rows = predict_rows(model, profile, scenario, disruption, names)
+    rows = accept(predict_rows(model, profile, scenario, disruption, names))
     services = sorted(service_impacts(rows, model, profile), key=lambda service: service.name)
     services.sort(key=importance, reverse=True)
 

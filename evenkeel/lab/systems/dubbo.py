@@ -10,7 +10,7 @@ from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
 SOURCE_DIR = content.folder("fixtures") / "applications" / "dubbo"
-PROFILE = SOURCE_DIR / "profile.yaml"
+POLICY = SOURCE_DIR / "policy.yaml"
 PROGRAM = SOURCE_DIR / "Greetings.java"
 
 

@@ -7,7 +7,7 @@ from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
 SOURCE_DIR = content.folder("fixtures") / "applications" / "grpc"
-PROFILE = SOURCE_DIR / "profile.yaml"
+POLICY = SOURCE_DIR / "policy.yaml"
 IMAGE = packages.image(
     "localhost/grpc:1", ["python3", "python3-grpcio"], user=("grpc", 1000), prepare=packages.compile_python
 ).with_programs([SOURCE_DIR / "greeter.py", SOURCE_DIR.parent / "web.py"])

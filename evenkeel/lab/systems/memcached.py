@@ -6,7 +6,7 @@ from evenkeel.installation import content
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
-PROFILE = content.folder("fixtures") / "applications" / "memcached" / "profile.yaml"
+POLICY = content.folder("fixtures") / "applications" / "memcached" / "policy.yaml"
 IMAGE = packages.image("docker.io/library/memcached:1.6", ["memcached"], user=("memcache", 1000))
 
 SYSTEM = Component(name="memcached", title="Memcached ×2", purpose="cache", images=(IMAGE,))

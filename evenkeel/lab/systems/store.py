@@ -10,7 +10,7 @@ from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 
 SOURCE_DIR = content.folder("fixtures") / "applications" / "store"
-PROFILE = SOURCE_DIR / "profile.yaml"
+POLICY = SOURCE_DIR / "policy.yaml"
 PROGRAMS = (SOURCE_DIR / "store.py", SOURCE_DIR.parent / "web.py")
 # In a ConfigMap, the audit could read the addresses that are built into the programs.
 IMAGE = packages.image(

@@ -91,6 +91,6 @@ def app_settings(settings: Settings, application: LocalServer) -> Settings:
 @pytest.fixture
 def lenient_settings(settings: Settings, tmp_path: Path) -> Settings:
     """Return settings with recovery objectives of 20 s, so that a busy machine does not cause a failure."""
-    profile = tmp_path / "patient.yaml"
-    profile.write_text("extends: lab\nbudgets: {F-01: {'*': 20, app: 20, replacement-ready: 20}}\n")
-    return msgspec.structs.replace(settings, profile=str(profile))
+    policy = tmp_path / "patient.yaml"
+    policy.write_text("extends: lab\nbudgets: {F-01: {'*': 20, app: 20, replacement-ready: 20}}\n")
+    return msgspec.structs.replace(settings, policy=str(policy))

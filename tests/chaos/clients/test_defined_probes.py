@@ -58,7 +58,7 @@ def with_probes(settings: Settings, *probes: dict[str, Any], key: str = "referen
     file = Path(settings.run_directory).with_name("profile.yaml")
     defaults = {"extends": "lab", "inside": ["service"], "budgets": {"F-01": {"app": 10}}}
     file.write_text(yaml.safe_dump(defaults | {"probes": {key: list(probes)} if probes else {}} | values))
-    return replace(settings, app_url="", profile=str(file))
+    return replace(settings, app_url="", policy=str(file))
 
 
 def probe_results(result: Result) -> dict[str, tuple[bool, bool]]:

@@ -39,10 +39,10 @@ def settings(settings: Settings, tmp_path: Path) -> Settings:
 
 
 def with_outage_limit(seconds: int, settings: Settings, folder: Path) -> Settings:
-    profile = folder / f"allows-{seconds}.yaml"
+    policy = folder / f"allows-{seconds}.yaml"
     routes = "[service, headless, node-port, dns]"
-    profile.write_text(f"extends: lab\ninside: {routes}\nbudgets: {{F-01: {{app: {seconds}, dns: {seconds}}}}}\n")
-    return msgspec.structs.replace(settings, app_url="", profile=str(profile))
+    policy.write_text(f"extends: lab\ninside: {routes}\nbudgets: {{F-01: {{app: {seconds}, dns: {seconds}}}}}\n")
+    return msgspec.structs.replace(settings, app_url="", policy=str(policy))
 
 
 def target(result: Result, name: str) -> Target:
@@ -97,7 +97,7 @@ def test_available_service_passes_and_no_client_pod_is_left(
 def test_a_run_that_was_killed_leaves_no_pod(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, quick: Path, tmp_path: Path
 ) -> None:
-    run = Run(api, quick, tmp_path, options=["--profile", settings.profile])
+    run = Run(api, quick, tmp_path, options=["--policy", settings.policy])
     try:
         run.wait_for_injection()
         assert api.list_objects(OWN_PODS)
@@ -193,5 +193,5 @@ def test_a_profile_can_start_probe_pods_for_one_fault_only(
     name: str, expected: tuple[str, ...], settings: Settings
 ) -> None:
     experiment, fault = runner.find_experiment(name)
-    run = preparation.open_run(experiment, msgspec.structs.replace(settings, profile="lab"), fault)
+    run = preparation.open_run(experiment, msgspec.structs.replace(settings, policy=""), fault)
     assert run.context.internal_routes == expected

@@ -33,9 +33,9 @@ def test_every_fault_has_an_experiment_of_its_own() -> None:
 def test_fault_without_its_capabilities_is_not_applicable_with_the_reason(
     api: FakeApi, settings: Settings, name: str, tmp_path: Path
 ) -> None:
-    profile = tmp_path / "closed.yaml"
-    profile.write_text("extends: lab\nnodes: {shell: none}\n")
-    result = runner.run(name, msgspec.structs.replace(settings, profile=str(profile)))
+    policy = tmp_path / "closed.yaml"
+    policy.write_text("extends: lab\nnodes: {shell: none}\n")
+    result = runner.run(name, msgspec.structs.replace(settings, policy=str(policy)))
     assert result.verdict == "not-applicable", result.reason
     reasons = ("disables shell access to its nodes", "no power switch is configured for its nodes", "is not known")
     assert any(reason in result.reason for reason in reasons), result.reason

@@ -89,7 +89,7 @@ def test_a_dry_run_checks_the_locustfile_without_sending_traffic(
 def test_the_profile_names_a_locustfile_beside_it_and_options_override_it(tmp_path: Path) -> None:
     path = tmp_path / "profile.yaml"
     path.write_text("traffic: {locustfile: theirs.py, users: 7, spawn_rate: 2, host: 'http://ann:secret-word@shop'}")
-    profile = profiles.load(str(path))
+    profile = profiles.load(policy=path)
     traffic = locustfile.configured(Settings(locust_users=9), profile)
     assert traffic is not None
     assert (traffic.locustfile, traffic.users, traffic.spawn_rate) == (str(tmp_path / "theirs.py"), 9, 2)

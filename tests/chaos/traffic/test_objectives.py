@@ -104,11 +104,11 @@ def test_one_series_without_values_is_not_hidden_by_another() -> None:
 def test_a_missed_objective_fails_the_experiment(
     prometheus: Prometheus, api: FakeApi, settings: Settings, tmp_path: Path
 ) -> None:
-    profile = tmp_path / "profile.yaml"
+    policy = tmp_path / "policy.yaml"
     objective = {"name": "few errors", "query": 'errors{case="fault"}', "max": 5}
-    profile.write_text(json.dumps({"extends": "lab", "objectives": [objective]}))
+    policy.write_text(json.dumps({"extends": "lab", "objectives": [objective]}))
     api.before_request[KILLED] = lambda: ERRORS.labels("fault").set(7)
-    settings = replace(settings, profile=str(profile))
+    settings = replace(settings, policy=str(policy))
     assert "no Prometheus is configured" in runner.plan("pod-kill", settings).refusals[0]
     result = runner.run("pod-kill", replace(settings, prometheus_url=prometheus.address))
     assert result.verdict == "fail"

@@ -66,9 +66,9 @@ def project(tmp_path: Path) -> Path:
 @pytest.fixture
 def start(project: Path, api: FakeApi, shop: Shop, quick: Path, state: Path) -> Iterator[Start]:
     processes: list[subprocess.Popen[str]] = []
-    profile = project / "profile.yaml"
-    profile.write_text("extends: lab\nbudgets: {F-01: {app: 5}}\n")
-    cluster = ["--kubeconfig", str(api.kubeconfig(project)), "--context", "fake", f"--profile={profile}"]
+    policy = project / "policy.yaml"
+    policy.write_text("extends: lab\nbudgets: {F-01: {app: 5}}\n")
+    cluster = ["--kubeconfig", str(api.kubeconfig(project)), "--context", "fake", f"--policy={policy}"]
     traffic = ["--app-url", f"{api.url}/healthz", "--locust-host", shop.url]
 
     def start_pytest(tests: str, *options: str) -> subprocess.Popen[str]:

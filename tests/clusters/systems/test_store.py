@@ -95,4 +95,4 @@ def test_manifests_show_no_dependency_on_tax(name: str) -> None:
 def test_profile_has_a_probe_for_each_service() -> None:
     services = {f"store/{item['metadata']['name']}" for item in find("store").objects() if item["kind"] == "Service"}
     assert len(services) == 8
-    assert profile.load(str(store.PROFILE)).probes.keys() == services
+    assert profile.load(policy=store.POLICY).probes.keys() == services

@@ -86,11 +86,11 @@ def instance(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Itera
 @contextmanager
 def power_cut(instance: Instance, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
     """Start the experiment, and yield its process when the instance has stopped and its Node is deleted."""
-    lab, profile = instance.lab, folder / "aws.yaml"
+    lab, policy = instance.lab, folder / "aws.yaml"
     nodes = {"shell": "none", "power": msgspec.to_builtins(examples()["aws"])}
-    profile.write_text(json.dumps({"extends": "lab", "budgets": BUDGETS, "nodes": nodes}))
+    policy.write_text(json.dumps({"extends": "lab", "budgets": BUDGETS, "nodes": nodes}))
     command = [sys.executable, "-m", "evenkeel", "chaos", "run", "node-power-cut", "--allow-disruption"]
-    command += [f"--kubeconfig={lab.kubeconfig}", f"--context={context(lab)}", f"--profile={profile}"]
+    command += [f"--kubeconfig={lab.kubeconfig}", f"--context={context(lab)}", f"--policy={policy}"]
     command += [f"--app-url={lab.external_urls().app}", f"--run-dir={folder / 'run'}", "--output=json"]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as run:
         try:

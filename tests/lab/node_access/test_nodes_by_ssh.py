@@ -49,7 +49,7 @@ def test_fault_is_verified_survived_and_rolled_back(lab: Lab, profile: Path, tmp
     command += [
         "--app-url",
         lab.external_urls().app or "",
-        "--profile",
+        "--policy",
         str(profile),
         "--allow-disruption",
         "--accept-outage",

@@ -60,14 +60,14 @@ class Auditor:
         self.controls = [c for c in catalogue.all_controls().values() if _is_comparable(c)]
         self._baselines: dict[bool, dict[str, ControlResult]] = {}
         self._client = connect(lab)
-        self._waivers = waivers.read_waivers(PROVIDER.waivers)
+        self._waivers = waivers.Waivers(profiles.load(policy=PROVIDER.waivers).waivers)
 
     @classmethod
     def without_grace_periods(cls, lab: Lab, directory: Path) -> Auditor:
         """Return an auditor with the lab's profile that reports lasting conditions immediately."""
         file = directory / "impatient.yaml"
         file.write_text("extends: lab\napplication: {max_at_ceiling_s: 0.001}\nlifecycle: {stuck_s: 0.001}\n")
-        return cls(lab, profiles.load(str(file)))
+        return cls(lab, profiles.load(policy=file))
 
     def audit(self, *, evidence: bool = False) -> dict[str, ControlResult]:
         """Run one audit. Without `evidence`, only API objects are read, which takes half a second."""

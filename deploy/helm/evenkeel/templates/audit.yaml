@@ -47,8 +47,8 @@ spec:
                 - run
                 - --cluster=kubeconfig
                 {{- end }}
-                - --profile={{ if .Values.customProfile }}/etc/evenkeel/profile.yaml{{ else }}{{ .Values.profile }}{{ end }}
-                - --waivers=/etc/evenkeel/waivers.yaml
+                - --profile={{ .Values.profile }}
+                - --policy=/etc/evenkeel/evenkeel.yaml
                 {{- range .Values.audit.arguments }}
                 - {{ . | quote }}
                 {{- end }}

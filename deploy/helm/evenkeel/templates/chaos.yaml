@@ -53,7 +53,8 @@ spec:
                 - {{ . | quote }}
                 {{- end }}
                 - --allow-disruption
-                - --profile={{ if .Values.customProfile }}/etc/evenkeel/profile.yaml{{ else }}{{ .Values.profile }}{{ end }}
+                - --profile={{ .Values.profile }}
+                - --policy=/etc/evenkeel/evenkeel.yaml
                 - --app={{ required "chaos.app: name the application that may be broken, NAMESPACE/DEPLOYMENT" $app }}
                 {{- with .Values.chaos.appUrl }}
                 - --app-url={{ . }}

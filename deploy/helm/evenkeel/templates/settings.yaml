@@ -19,9 +19,9 @@ data:
     users:
       - name: this
         user: {tokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token}
-  {{- with .Values.customProfile }}
-  profile.yaml: |
-    {{- toYaml . | nindent 4 }}
+  evenkeel.yaml: |
+    {{- toYaml .Values.policy | nindent 4 }}
+  {{- with .Values.baseline }}
+  {{ required "baseline needs policy.baseline, the name of its file" $.Values.policy.baseline }}: |
+    {{- . | nindent 4 }}
   {{- end }}
-  waivers.yaml: |
-    {{- dict "waivers" .Values.waivers | toYaml | nindent 4 }}

@@ -13,11 +13,11 @@ objects:
 cases:
   # No other control runs here, so none has reported the single replica.
   fails-outage-longer-than-allowed:
-    settings: {survive: [pod], recovery_budget_s: 2}
+    settings: {tiers: {standard: {survive: [pod]}}, recovery_budget_s: 2}
     finds: Deployment shop/web runs one pod
 
   passes-outage-within-its-limit:
-    settings: {survive: [pod], recovery_budget_s: 600}
+    settings: {tiers: {standard: {survive: [pod]}}, recovery_budget_s: 600}
 
   skips-without-workloads:
     objects:

@@ -1,0 +1,201 @@
+"""The steps of `evenkeel init`: audit the input, and write or prune the files. Each returns the lines to print."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from functools import cached_property, reduce
+from itertools import zip_longest
+from pathlib import Path
+
+import typer
+
+from evenkeel import profile as profiles
+from evenkeel.audit import first_policy
+from evenkeel.audit.opening import NO_CLUSTER, InputOptions, open_input, unreadable_files
+from evenkeel.audit.waivers import today
+from evenkeel.chaos import interrupt
+from evenkeel.cli import environment_audits, options, suite_runner
+from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.cli.output import exit_with_error, print_stderr
+from evenkeel.inputs import work_tree
+from evenkeel.profile import baseline, baseline_runs, policy_file
+from evenkeel.profile.baseline import Baseline
+from evenkeel.report import runs
+from evenkeel.report.wording import count
+from evenkeel.result.model import TESTS_LAYER, State
+from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
+from evenkeel.sources.model import Environment
+from evenkeel.sources.proposals import propose_report_only
+from evenkeel.wording import relative_path
+
+DEBT_DAYS = 90
+"""How long the entries of a new baseline are valid."""
+
+
+@dataclass
+class Subject:
+    """The repository, snapshot or cluster that the command reads."""
+
+    source: InputOptions
+    reader: EnvironmentReader
+    suites: Sequence[Path]
+
+    @cached_property
+    def environments(self) -> list[Environment]:
+        """The rendered environments; none for a cluster or a snapshot."""
+        return self.reader.read(self.source.manifests) if self.source.manifests else []
+
+    @property
+    def policy_path(self) -> Path:
+        """The policy that applies, or else where a new one belongs: at the root of the repository."""
+        paths = list(map(Path, self.source.manifests))
+        found = policy_file.find(self.source.policy, paths)
+        return found or Path(relative_path(str(policy_file.candidates(paths)[-1])))
+
+    @property
+    def selection(self) -> list[str]:
+        """The options of an audit that select this input, without its paths."""
+        names = ("kubeconfig", "context", "namespace", "snapshot", "profile", "policy")
+        return options.to_arguments(cluster=self.source.cluster, **{name: getattr(self.source, name) for name in names})
+
+    def draft(self) -> first_policy.Draft:
+        """Return the proposals for a new policy."""
+        source = self.source
+        if not self.environments:
+            opened = open_input(replace(source, policy=""))  # the policy does not exist yet
+            return first_policy.draft_policy([opened.snapshot(evidence=False)], opened.profile, (), source.profile)
+        report_only = propose_report_only(self.environments)
+        names = {proposal.name for proposal in report_only}
+        snapshots = [environment.snapshot for environment in self.environments if environment.name not in names]
+        profile = profiles.load(source.profile).for_manifests()
+        return first_policy.draft_policy(snapshots, profile, report_only, source.profile)
+
+    def audit(self, baseline_path: Path) -> list[baseline_runs.Audit]:
+        """Audit the input as `evenkeel audit` does, or end the command if no result can be relied on."""
+        if self.environments:
+            arguments = [*self.selection, *options.to_arguments(manifests=list(self.source.manifests))]
+            named = len(self.environments) > 1
+            results = environment_audits.audit_all(self.environments, arguments, None, self.suites, named=named)
+        else:
+            print_stderr(f"auditing {self.source.file_names or 'the cluster'} …")
+            cluster = [] if self.source.provider == NO_CLUSTER else [f"--cluster={self.source.provider}"]
+            results = [suite_runner.audit([*self.selection, *cluster], None, self.suites)]
+        audits = []
+        for result, environment in zip_longest(results, self.environments[: len(results)]):
+            if result.run is None or result.run.state is not State.FINISHED or (result.errors and not environment):
+                for error in result.errors:
+                    print_stderr(f"ERROR: {error}")
+                raise typer.Exit(result.exit_code or EXIT_BAD_INPUT)
+            name = environment.name if environment else ""
+            unreadable = unreadable_files(environment, baseline_path) if environment else {}
+            audits.append(baseline_runs.Audit(name, result.run, unreadable))
+        if not any(each.run.matrix and each.run.matrix.has_evaluated_service for each in audits):
+            exit_with_error("no service could be evaluated; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
+        return audits
+
+
+def initialize(subject: Subject) -> list[str]:
+    """Write the policy, unless there is one, and the baseline. If the audit does not finish, no file is left.
+
+    Raises:
+        OSError: A file can't be written.
+        ProfileError: The existing policy is invalid.
+    """
+    policy = subject.policy_path
+    has_policy = os.path.lexists(policy)
+    baseline_path = _named_baseline(policy) if has_policy else policy.with_name(baseline.FILE_NAME)
+    if os.path.lexists(baseline_path):
+        exit_with_error(f"{baseline_path} exists already; to record it again, delete it, or use --prune")
+    draft = None if has_policy else subject.draft()
+    with interrupt.graceful_shutdown(), ExitStack() as created:
+        if draft is not None:
+            created.enter_context(_new_file(policy, first_policy.render(draft)))
+        created.enter_context(_new_file(baseline_path, baseline.render(baseline.EMPTY)))
+        audits = [each for each in subject.audit(baseline_path) if each.run.cluster.gates]
+        debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
+        _write(baseline_path, debt)
+    broken_tests = {each.id for audit in audits for each in audit.run.controls if each.layer == TESTS_LAYER}
+    command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
+    return [
+        *(_describe_draft(policy, draft) if draft is not None else [f"Kept {policy}."]),
+        f"Wrote {baseline_path}: {_describe_debt(debt)}.",
+        *(f"WARNING: {name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)),
+        "",
+        f"Next, with the same options: {command}",
+    ]
+
+
+def prune(subject: Subject) -> list[str]:
+    """Remove from the baseline what is fixed.
+
+    Raises:
+        OSError: The baseline can't be written.
+        ProfileError: The policy or the baseline is missing or invalid.
+    """
+    if subject.source.namespace:
+        exit_with_error("--prune would take other namespaces for fixed; leave out --namespace")
+    path = _named_baseline(subject.policy_path)
+    before = baseline.read(path)
+    audits = subject.audit(path)
+    after = reduce(baseline_runs.prune, audits, before)
+    if after != before:
+        _write(path, after)
+    lines = [f"Removed {count(len(before.entries) - len(after.entries), 'line')} from {path}."]
+    lines.append(f"Left: {_describe_debt(after)}.")
+    if others := {entry.environment or "a cluster" for entry in after.entries} - {
+        a.environment or "a cluster" for a in audits
+    }:
+        lines.append(f"Not audited, and so not pruned: {', '.join(sorted(others))}.")
+    return lines
+
+
+def _named_baseline(policy: Path) -> Path:
+    named = profiles.load(policy=policy).baseline
+    if not named:
+        exit_with_error(f"{policy} names no baseline; add the line `baseline: {baseline.FILE_NAME}` and repeat this")
+    return Path(named)
+
+
+@contextmanager
+def _new_file(path: Path, text: str) -> Iterator[None]:
+    """Create a file that must not exist, and delete it again if the block fails."""
+    descriptor = work_tree.open_file(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL)
+    try:
+        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
+            file.write(text)
+        yield
+    except BaseException:
+        path.unlink()
+        raise
+
+
+def _write(path: Path, debt: Baseline) -> None:
+    mode = path.stat().st_mode
+    runs.write_atomically(path, baseline.render(debt).encode())
+    path.chmod(mode)  # unlike a report, the file is meant to be shared
+
+
+def _describe_draft(policy: Path, draft: first_policy.Draft) -> Iterator[str]:
+    proposals = [
+        f"{count(len(draft.report_only), 'environment')} to report only" if draft.report_only else "",
+        f"{count(len(draft.active_best_effort), 'workload')} without a limit" if draft.active_best_effort else "",
+    ]
+    yield f"Wrote {policy}."
+    if any(proposals):
+        yield f"  It proposes {' and '.join(filter(None, proposals))}. These are guesses: review them."
+
+
+def _describe_debt(debt: Baseline) -> str:
+    if not debt.entries:
+        return "no debt"
+    parts = [
+        count(sum(entry.count for entry in debt.findings), "finding"),
+        f"{count(len(debt.services), 'service')} over a limit",
+        *([count(len(debt.unreadable), "unreadable file")] if debt.unreadable else []),
+    ]
+    return f"{', '.join(parts)}, accepted until {min(entry.expires for entry in debt.entries)}"
