@@ -130,10 +130,8 @@ class CellBuilder:
         declared_s = self._tier.max_outage_s
         limit_s = self._default_limit_s(scenario, objective) if declared_s is None else declared_s
         allowed_s = limit_s if self._tier.must_survive(scenario) else None
-        # No fault reclaims spot nodes. The scenario only shares the objective of a zone failure.
-        return Cell(
-            scenario=scenario, fault="" if scenario is Scenario.SPOT else fault, effect=Effect.OK, allowed_s=allowed_s
-        )
+        is_untested = scenario in SCENARIOS and not SCENARIOS[scenario].fault
+        return Cell(scenario=scenario, fault="" if is_untested else fault, effect=Effect.OK, allowed_s=allowed_s)
 
     def _find_default_limit_s(self, scenario: Scenario, objective: str) -> float:
         """Return the recovery objective, in seconds, of the fault that tests the scenario.
@@ -172,7 +170,8 @@ def _is_beyond_manifests(estimate: Estimate) -> bool:
 
 
 def _fault(scenario: Scenario) -> str:
-    return SCENARIOS[scenario].fault if scenario in SCENARIOS else API_LOAD_BALANCER_FAULT
+    model = SCENARIOS.get(scenario)
+    return API_LOAD_BALANCER_FAULT if model is None else model.fault or model.objective_of
 
 
 def _target_impact(estimate: Estimate) -> TargetImpact:

@@ -30,14 +30,15 @@ class ScenarioModel:
 
     `disruptions` yields every way in which the scenario can happen to a cluster. It raises `NotApplicable` if it cannot
     happen, and `Unreadable` if that is not known. `fault` is the id of the fault that tests the scenario, and whose
-    recovery objective limits the outage. A `cluster_wide` scenario is the same event for all services, and one that
-    `evicts` depends on PodDisruptionBudgets.
+    recovery objective limits the outage. If no fault tests it, it may share the objective of the fault `objective_of`.
+    A `cluster_wide` scenario is the same event for all services, and one that `evicts` depends on PodDisruptionBudgets.
     """
 
     disruptions: Callable[[Cluster], Iterable[Disruption]]
     fault: str = ""
     cluster_wide: bool = True
     evicts: bool = False
+    objective_of: str = ""
 
 
 def simulate(cluster: Cluster, disruption: Disruption, variant: int = 0, *, exhaustive: bool = False) -> Timeline:

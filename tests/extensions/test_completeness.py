@@ -10,6 +10,7 @@ import pytest
 from evenkeel.extensions import collect_instances
 from evenkeel.impact.columns import SCENARIOS
 from evenkeel.kube.kinds import by_api
+from evenkeel.proving import experiments
 from evenkeel.result.matrix import Scenario
 from evenkeel.simulation.adapters import Operator
 from evenkeel.simulation.registry import OPERATORS
@@ -26,6 +27,11 @@ def test_every_scenario_is_simulated_or_estimated_for_the_api() -> None:
 
 def test_a_scenario_that_hits_one_workload_is_not_the_same_event_for_all() -> None:
     assert all(scenario.traits.hits_one_workload != model.cluster_wide for scenario, model in SCENARIOS.items())
+
+
+def test_a_scenario_names_a_fault_only_if_prove_can_inject_it() -> None:
+    tested = {scenario for scenario, model in SCENARIOS.items() if model.fault}
+    assert tested == {Scenario.POD, Scenario.ROLLOUT, *experiments._FAULTS_ON_NODES}
 
 
 def test_every_kind_has_one_adapter_and_is_registered_if_its_spec_is_needed() -> None:

@@ -15,4 +15,4 @@ def _disruptions(cluster: Cluster) -> Iterator[NodeFailure]:
     return (NodeFailure(pair) for pair in combinations(cluster.state.nodes.values(), 2) if pair[0].pods or pair[1].pods)
 
 
-SCENARIOS = {Scenario("pair"): ScenarioModel(_disruptions, "F-04")}
+SCENARIOS = {Scenario("pair"): ScenarioModel(_disruptions, objective_of="F-04")}

@@ -30,4 +30,4 @@ def _disruptions(cluster: Cluster) -> list[SpotReclaim]:
     return [SpotReclaim()]
 
 
-SCENARIOS = {Scenario.SPOT: ScenarioModel(_disruptions, "F-09")}
+SCENARIOS = {Scenario.SPOT: ScenarioModel(_disruptions, objective_of="F-09")}
