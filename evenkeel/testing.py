@@ -101,7 +101,7 @@ class Chaos:
         """Inject a fault, roll it back, and fail the test unless the verdict is `pass`.
 
         The fault is over when this returns or raises. `unknown`, a refusal, and a fault that the cluster does not
-        support all fail the test. Omitted arguments come from pytest's options, and then from the profile.
+        support all fail the test. Omitted arguments come from pytest's options, and then from the policy.
 
         Args:
             fault: A name or id from `evenkeel chaos list`, or the path of a Chaos Toolkit file.

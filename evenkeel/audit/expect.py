@@ -181,13 +181,13 @@ class Expect:
             self.notes.append(redacted)
 
     def attested(self, subject: Subject | str, statement: str | None, otherwise: str) -> None:
-        """Accept an object that cannot be checked if the profile has a `statement` about it, and add a note.
+        """Accept an object that cannot be checked if the policy has a `statement` about it, and add a note.
 
         Without a statement, record the object as uncertain for the reason `otherwise`.
         """
         if statement:
             self(subject, True)
-            self.note(f"{_reference(subject)}: not checked, but stated in the profile: {statement}")
+            self.note(f"{_reference(subject)}: not checked, but stated in the policy: {statement}")
         else:
             self.uncertain(subject, otherwise)
 

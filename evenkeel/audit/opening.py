@@ -337,7 +337,7 @@ def _use_connection(opened: Input, connection: Connection) -> None:
 
 
 def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> Snapshot:
-    """Add the dependencies that the profile's Prometheus shows, if there is one."""
+    """Add the dependencies that the policy's Prometheus shows, if there is one."""
     if not profile.prometheus.url:
         return snapshot
     from evenkeel.dependencies.observation import observe_dependencies

@@ -12,7 +12,7 @@ from evenkeel.snapshot.views.workloads import Workload
 
 
 def check_replicas(workload: Workload, profile: Profile, expect: Expect) -> None:
-    """Expect the workload's minimum replica count to reach the profile's `min_replicas`."""
+    """Expect the workload's minimum replica count to reach the policy's `min_replicas`."""
     path, value = workload.replicas_evidence
     expect.at_least(workload, workload.effective_replicas, profile.min_replicas, "replica(s)", path=path, value=value)
 
@@ -26,7 +26,7 @@ def check_ready_pods(subject: Subject, pods: Sequence[Pod], profile: Profile, ex
 
 
 def check_node_spread(subject: Subject, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
-    """Expect the pods to run on at least the profile's `min_nodes_per_service` nodes."""
+    """Expect the pods to run on at least the policy's `min_nodes_per_service` nodes."""
     nodes = sorted({pod.spec.node_name for pod in pods})
     message = f"has {len(pods)} Ready pod(s), all on node(s) {', '.join(nodes)}"
     expect(subject, len(nodes) >= profile.min_nodes_per_service, message, path="pods.spec.nodeName", value=nodes)

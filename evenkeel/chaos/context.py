@@ -30,7 +30,7 @@ class ExperimentContext(msgspec.Struct):
     applications: Sequence[Application]  # all are measured; faults target the first
     target: str = ""  # which of the fault's targets the experiment is about
     internal_routes: Sequence[str] = ()
-    """The routes that probe pods use inside the cluster (the profile's `inside`). If empty, no probe pods start."""
+    """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
     external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown
     edges: Sequence[NamedEdge] = ()  # those that the fault hits; their callers are among `applications`
     leader_selector: str = ""  # --leader

@@ -1,6 +1,6 @@
 """Observes the dependencies in a live cluster: through Prometheus and, with permission, on its nodes.
 
-Connections exist only while there is traffic, so the profile's probes and the user's locustfile run while the nodes
+Connections exist only while there is traffic, so the policy's probes and the user's locustfile run while the nodes
 are sampled. No fault is injected.
 
 Probe pods and node shells are journaled like those of an experiment.
@@ -42,7 +42,7 @@ from evenkeel.wording import one_line
 DEFAULT_PERIOD_S = 10.0
 PROBE_MARGIN_S = 120.0  # probes end by themselves this long after the period, should nobody stop them
 NOT_SAMPLED = "connections on the nodes were not observed"
-NO_PROBES = "connections were observed without the profile's probes, so only other traffic was seen"
+NO_PROBES = "connections were observed without the policy's probes, so only other traffic was seen"
 NO_TRAFFIC = "connections were observed without working traffic from the locustfile"
 
 
@@ -50,7 +50,7 @@ def observe_cluster(settings: Settings, period_s: float = DEFAULT_PERIOD_S) -> O
     """Return the observed dependencies of the cluster that `settings` select.
 
     If disruption is permitted and the nodes have a shell, their connections are sampled for `period_s` seconds while
-    the profile's probes for `settings.applications` are sent. The run's Lease is then held until `runner.clean_up`.
+    the policy's probes for `settings.applications` are sent. The run's Lease is then held until `runner.clean_up`.
     Otherwise this only reads. Whatever could not be observed is a gap.
 
     Raises:
@@ -96,7 +96,7 @@ def _sample_nodes(
         try:
             probes = user_probes.from_profile(context, profile)
             if not probes.inside and not probes.outside:
-                gaps.append(f"{NO_PROBES}: the profile has no `probes` for these services")
+                gaps.append(f"{NO_PROBES}: the policy has no `probes` for these services")
             _start_probe_pods(context, session, settings, probes.inside, period_s + PROBE_MARGIN_S)
             stack.enter_context(_probing(context, settings, probes.outside, period_s + PROBE_MARGIN_S))
         except (user_probes.ProbeError, ClusterError, ProberError) as error:

@@ -102,7 +102,7 @@ class ExperimentRun(msgspec.Struct):
     checks: list[Check] = []
 
     session: SafetySession | None = None
-    profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the profile's probes
+    profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why

@@ -50,11 +50,11 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return None
 
     def limit(self, name: str) -> float:
-        """Return the profile's time limit `name` for this fault, in seconds."""
+        """Return the policy's time limit `name` for this fault, in seconds."""
         return self.profile.budget(self.fault, name)
 
     def check_recovery(self, target: str) -> Check:
-        """Check that a target that the fault had stopped responded again within the profile's limit `return`.
+        """Check that a target that the fault had stopped responded again within the policy's limit `return`.
 
         The check is unknown if the target was not probed when the limit expired.
         """
@@ -108,7 +108,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
     def check_fast_failure(self, targets: Sequence[str]) -> Check:
         """Check that failed requests get an error instead of a timeout.
 
-        The check starts at the profile's limit `refusal`, in seconds after the injection. A small share may still time
+        The check starts at the policy's limit `refusal`, in seconds after the injection. A small share may still time
         out: on a busy machine, one in a hundred did.
         """
         limit_s = self.limit("refusal")

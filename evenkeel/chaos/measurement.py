@@ -96,7 +96,7 @@ def _target(
     verdict = _verdict(measured, limit_s, stops=kind in fault.disruption.stopped_probes)
     partial = longest_partial_outage(measured.windows, target.interval_s)
     if partial.seconds <= measured.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
-        partial = PartialOutage()  # it adds nothing, or the profile limits the share of failures instead
+        partial = PartialOutage()  # it adds nothing, or the policy limits the share of failures instead
     if limit_s is not None and partial.seconds > limit_s:
         verdict = FAIL
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""

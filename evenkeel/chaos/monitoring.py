@@ -26,8 +26,8 @@ def check_options(settings: Settings) -> None:
 def prometheus_for(settings: Settings, profile: Profile, cluster: Cluster) -> Prometheus | None:
     """Return a client for the run's Prometheus, or None if none is known. No request is sent.
 
-    The URL is that of `--prometheus-url`, else the profile's, else the provider's. TLS settings and credentials come
-    from the profile's `prometheus` section.
+    The URL is that of `--prometheus-url`, else the policy's, else the provider's. TLS settings and credentials come
+    from the policy's `prometheus` section.
 
     Raises:
         PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.

@@ -85,7 +85,7 @@ def injected(
     if stop_conditions.any_given(settings, experiment_run.profile):
         raise preparation.NotStartedError(
             "stop conditions can only be evaluated in an experiment; "
-            "remove them from the options and from `stop` in the profile"
+            "remove them from the options and from `stop` in the policy"
         )
     preparation.check_fault(experiment_run)
     experiment_run.session = session

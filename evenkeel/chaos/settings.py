@@ -63,11 +63,11 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     grafana_url: str = ""  # EVENKEEL_GRAFANA_URL: gets an annotation for each fault; empty: none
     data_url: str = ""  # EVENKEEL_DATA: a system that is written to during each fault; it may hold a password
     data_rate: float = 100.0  # writes a second
-    locustfile: str = ""  # EVENKEEL_LOCUSTFILE: the user's own traffic; empty or 0, here and below: as in the profile
+    locustfile: str = ""  # EVENKEEL_LOCUSTFILE: the user's own traffic; empty or 0, here and below: as in the policy
     locust_host: str = ""  # EVENKEEL_LOCUST_HOST: it may hold a password
     locust_users: int = 0  # EVENKEEL_LOCUST_USERS
     locust_spawn_rate: float = 0.0  # EVENKEEL_LOCUST_SPAWN_RATE: users a second
-    locust_max_outage_s: float | None = None  # the limit for each of its requests; None: as in the profile
+    locust_max_outage_s: float | None = None  # the limit for each of its requests; None: as in the policy
 
     def __repr__(self) -> str:
         """Show only a few fields: tracebacks print arguments, and URLs may contain a password."""
@@ -122,7 +122,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return live.read(client, discovery.read_facts(cluster, client), evidence=False)
 
     def open_cluster(self) -> Cluster:
-        """Open the selected cluster, with the profile's method of node access.
+        """Open the selected cluster, with the policy's method of node access.
 
         Raises:
             ClusterError: The cluster can't be opened.

@@ -82,7 +82,7 @@ def _summary(runs: Sequence[Run], *, brief: bool, advice: bool, show_all: bool) 
 def _why_nothing_was_evaluated(runs: Sequence[Run]) -> str:
     if all(run.coverage is not None and not run.coverage.workloads for run in runs):
         is_excluded = any(run.coverage is not None and run.coverage.out_of_scope for run in runs)
-        return "no workload is in scope; widen `scope` in the profile" if is_excluded else "no workload was seen"
+        return "no workload is in scope; widen `scope` in the policy" if is_excluded else "no workload was seen"
     if all(run.matrix is not None and not run.matrix.has_evaluated_service for run in runs):
         return "the impact on no service is known; there are only jobs, stopped workloads or `?` rows"
     return "none of the selected controls applies to any object found"

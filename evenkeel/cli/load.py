@@ -63,7 +63,7 @@ def list_(output: options.Output = "text") -> None:
 @with_settings(
     CUSTOM_SERVICE_OPTIONS
     | options.LOCUST
-    | options.suite_options("prometheus_url", help="Prometheus for the profile's objectives; the lab has its own.")
+    | options.suite_options("prometheus_url", help="Prometheus for the policy's objectives; the lab has its own.")
     | options.suite_options("accept_outage", help=ACCEPT_OUTAGE_HELP)
 )
 def run(

@@ -69,7 +69,7 @@ def prove(
             "`evenkeel prove` disrupts the cluster: preview it with --dry-run, and permit it with --allow-disruption"
         )
     if not service and (settings.app_url or settings.app_expect):
-        exit_with_error("--app-url and --app-expect need one service; define requests under `probes` in the profile")
+        exit_with_error("--app-url and --app-expect need one service; define requests under `probes` in the policy")
     columns = [name.strip() for name in scenario_names.split(",") if name.strip()]
     with exit_on_error(ValueError, ClusterError):
         seconds = parse_duration(time_limit or NAMESPACE_TIME) if time_limit or not service else inf

@@ -171,7 +171,7 @@ def _failure(result: Result, findings: Findings) -> str:
     if result.stop_reason:
         return f"{scenario}: a stop condition ended the fault"
     if any(target.verdict == FAIL for target in result.targets):
-        return f"{scenario}: an outage was longer than the profile allows"
+        return f"{scenario}: an outage was longer than the policy allows"
     checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict == FAIL)
     return f"{scenario}: " + (
         f"the check {', '.join(checks)} failed" if checks else "the cluster did not become healthy again"

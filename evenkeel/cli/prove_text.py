@@ -23,7 +23,7 @@ from evenkeel.wording import join_truncated
 ROW_FORMAT = "{:<13} {:<16} {:<22} {}"
 REACHABILITY_NOTE = (
     "These probes show that the service is reachable, not that it works. To test that, define an HTTP request, or a "
-    "TCP request with `expect_text`, under `probes` in the profile."
+    "TCP request with `expect_text`, under `probes` in the policy."
 )
 _ACTIONS = {
     None: "block {}",

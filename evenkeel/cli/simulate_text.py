@@ -119,9 +119,9 @@ def _blocker_lines(blocker: Blocker) -> Iterator[str]:
 def _service_lines(service: ServiceImpact, show_all: bool) -> Iterator[str]:
     cell = service.cell
     if not service.in_scope:
-        limit = "outside the profile's scope"
+        limit = "outside the policy's scope"
     elif cell.allowed_s is None:
-        limit = "the profile sets no limit"
+        limit = "the policy sets no limit"
     else:
         limit = f"{'over' if service.exceeds_limit else 'within'} the limit of {duration(cell.allowed_s)}"
     yield f"{service.name}: {format_cell(cell)}, {limit}"
@@ -149,7 +149,7 @@ def _partial_outage_lines(services: Sequence[ServiceImpact]) -> Iterator[str]:
     if services:
         durations = [service.cell.seconds for service in services if service.cell.seconds is not None]
         longest = f"for up to {format_estimate(max(durations))}" if len(durations) == len(services) else "until fixed"
-        yield f"Some requests fail {longest}, which the profile allows:"
+        yield f"Some requests fail {longest}, which the policy allows:"
         yield f"  {join_truncated([service.name for service in services], MAX_ENTRIES)}"
 
 

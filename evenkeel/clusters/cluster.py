@@ -211,7 +211,7 @@ class Cluster(ABC):
         return "its provider", "its provider"
 
     def configure_node_access(self, settings: Nodes) -> None:  # noqa: B027 optional hook
-        """Apply the profile's `nodes` settings, which configure node shells and power commands."""
+        """Apply the policy's `nodes` settings, which configure node shells and power commands."""
 
     def restore_reference(self, reference: Mapping[str, str]) -> None:  # noqa: B027 optional hook
         """Restore the provider-specific state that `reference` saved."""

@@ -23,7 +23,7 @@ ROUTE_KINDS = ("Ingress", "Route", "VirtualService", "HTTPProxy")
 """How the kinds of routes end. Declaring a route as `none` says that no pod of the cluster serves it."""
 INVALID_ENTRY = f"entries of {ANNOTATION} were ignored; write [NAMESPACE/]NAME=hard, soft or none"
 UNKNOWN_TARGET = f"entries of {ANNOTATION} name no Service or workload; correct or remove them"
-UNKNOWN_IN_PROFILE = "the profile's dependencies name no Service or workload; correct or remove them"
+UNKNOWN_IN_PROFILE = "the policy's dependencies name no Service or workload; correct or remove them"
 
 _ENTRY = re.compile(r"((?:[A-Z][A-Za-z]++ )?(?:[a-z0-9-]++/)?[a-z0-9.-]++)(?: *+= *+(hard|soft|none))?")
 
@@ -49,7 +49,7 @@ def from_annotations(inventory: Inventory) -> Iterator[Declaration | Gap]:
 
 
 def from_profile(inventory: Inventory, profile: Profile) -> Iterator[Declaration | Gap]:
-    """Yield the profile's declarations, and a gap for each name that does not exist."""
+    """Yield the policy's declarations, and a gap for each name that does not exist."""
     for source_name, strengths in profile.dependencies.items():
         source = _find(inventory, source_name)
         if source is None:

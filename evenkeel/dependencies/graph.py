@@ -29,7 +29,7 @@ NOT_RECORDED = "the snapshot was saved without its dependencies, and addresses i
 
 
 def build_graph(snapshot: Snapshot, profile: Profile) -> DependencyGraph:
-    """Return the dependencies in all namespaces, not only those in the profile's scope.
+    """Return the dependencies in all namespaces, not only those in the policy's scope.
 
     What could not be read is listed in the graph's gaps, so `Unreadable` is never raised.
     """

@@ -1,4 +1,4 @@
-"""Turns estimates into the cells of the failure matrix, with the limits that the profile sets."""
+"""Turns estimates into the cells of the failure matrix, with the limits that the policy sets."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class CellBuilder:
         self._unread = cache(self._find_unread)
 
     def unknown(self, scenario: Scenario, objective: str, reason: Reason) -> Cell:
-        """Return a cell that could not be estimated. `objective` selects the recovery objectives in the profile."""
+        """Return a cell that could not be estimated. `objective` selects the recovery objectives in the policy."""
         return replace(
             self._ok_cell(scenario, objective), effect=Effect.UNKNOWN, reason=reason.text, reason_code=reason.code
         )
@@ -87,12 +87,19 @@ class CellBuilder:
         )
 
     def _worst(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> Estimate:
-        """Return the same worst case in every tier, unless only another one exceeds this tier's limit."""
-        default_s, limit_s = self._default_limit_s(ok_cell.scenario, objective), ok_cell.allowed_s
+        """Return the same worst case in every tier, unless it is within its limit and would hide one that is not."""
+
+        def exceeds_limit(estimate: Estimate) -> bool:
+            if estimate.effect in (Effect.OK, Effect.UNKNOWN):
+                return False
+            limit_s = self._limit_s(estimate, ok_cell, objective)
+            return limit_s is not None and estimate.duration_s > limit_s
+
+        default_s = self._default_limit_s(ok_cell.scenario, objective)
         worst = worst_estimate(estimates, default_s)
-        if limit_s is None or limit_s == default_s or worst.duration_s > limit_s:
+        if worst.effect is Effect.OK or exceeds_limit(worst):
             return worst
-        return max(worst, worst_estimate(estimates, limit_s), key=lambda estimate: estimate.duration_s > limit_s)
+        return worst_estimate(list(filter(exceeds_limit, estimates)) or [worst], default_s)
 
     def _with_owner(self, cause: Cause) -> Cause:
         return replace(cause, owner=self._owners[cause.object]) if cause.object in self._owners else cause
@@ -120,7 +127,7 @@ class CellBuilder:
             return limit_s
         if estimate.effect is Effect.PART and not self._snapshot.live:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
-        if estimate.chain and estimate.system:  # a failover that the profile accepts is also accepted for its callers
+        if estimate.chain and estimate.system:  # a failover that the policy accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
         is_default = bool(self._profile.budget_by_default(_fault(ok_cell.scenario), objective))
         return None if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s else limit_s

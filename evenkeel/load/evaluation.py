@@ -21,7 +21,7 @@ class Evaluation:
         self._limits = budgets
 
     def limit(self, name: str, default: float) -> float:
-        """Return the profile's limit for this figure of the current control, or `default`."""
+        """Return the policy's limit for this figure of the current control, or `default`."""
         return float(self._limits.get(self.control, {}).get(name, default))
 
     def add_figure(

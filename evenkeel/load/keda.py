@@ -44,12 +44,12 @@ def prometheus_url(context: LoadContext) -> str:
     """Return the in-cluster URL of the Prometheus that KEDA queries.
 
     Raises:
-        LoadTestError: Neither the cluster nor the profile names one.
+        LoadTestError: Neither the cluster nor the policy names one.
     """
     url = context.cluster.in_cluster_prometheus_url() or context.profile.prometheus.in_cluster_url
     if not url:
         raise LoadTestError(
-            "KEDA needs a Prometheus that counts the gateway's requests: set prometheus.in_cluster_url in the profile"
+            "KEDA needs a Prometheus that counts the gateway's requests: set prometheus.in_cluster_url in the policy"
         )
     return url
 

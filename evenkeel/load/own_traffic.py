@@ -1,4 +1,4 @@
-"""Runs the user's locustfile beside a load scenario, and turns it and the profile's objectives into figures."""
+"""Runs the user's locustfile beside a load scenario, and turns it and the policy's objectives into figures."""
 
 from __future__ import annotations
 

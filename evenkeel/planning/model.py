@@ -19,7 +19,7 @@ class Service:
     nodes: frozenset[str] = frozenset()  # those that run a Ready pod
     replicas: int = 1
     revision: str = ""  # changes with the pod template and the number of replicas
-    functional: bool = False  # the profile defines a request to it
+    functional: bool = False  # the policy defines a request to it
     start_s: float = 0.0
     stop_s: float = 0.0
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node

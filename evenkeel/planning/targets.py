@@ -23,7 +23,7 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         raise UnsupportedError(service.unsupported_reason)
     if subject.scenario is None:
         if not service.functional:
-            raise UnsupportedError("only a real request shows what it does; define one under `probes` in the profile")
+            raise UnsupportedError("only a real request shows what it does; define one under `probes` in the policy")
         return [f"{subject.service}={subject.dependency}"]
     cell = application.cell(subject)
     if subject.scenario.traits.hits_one_workload:

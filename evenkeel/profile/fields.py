@@ -633,7 +633,7 @@ class Profile(Section, frozen=True):
             return ""
         is_stock = self._stock_limit_s(fault, target) > self.recovery_budget_s
         setting = "stock_timings" if is_stock else "recovery_budget_s"
-        return f"{setting}: the profile has no budgets.{fault}.{target}"
+        return f"{setting}: the policy has no budgets.{fault}.{target}"
 
     def _has_objective(self, fault: str, target: str) -> bool:
         return bool(self.budgets.get(fault, {}).keys() & {target, "*"})

@@ -198,7 +198,7 @@ class Prometheus:
             raise PrometheusError(f"can't connect to Prometheus: {error}") from error
         except HTTPError as error:
             unauthorized = error.response is not None and error.response.status_code == 401
-            hint = "; check the credentials and tenant in the profile's prometheus section" if unauthorized else ""
+            hint = "; check the credentials and tenant in the policy's prometheus section" if unauthorized else ""
             raise PrometheusError(f"{self.address} refused {request}: {error}{hint}") from error
         except RequestException as error:
             reason = transport.describe(error, "prometheus")

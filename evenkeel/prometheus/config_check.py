@@ -18,7 +18,7 @@ class MonitoringConfigError(Exception):
 
 
 def check(profile: Profile, prometheus_url: str, grafana_url: str, cluster: Client | None) -> None:
-    """Check the servers given as options, with the profile's TLS settings and credentials.
+    """Check the servers given as options, with the policy's TLS settings and credentials.
 
     Prometheus must respond to a query. Grafana may be down, so only its settings are checked.
 

@@ -84,7 +84,7 @@ def path_below(server: str, url: str) -> str | None:
 
 
 def describe(error: Exception, section: str) -> str:
-    """Return the root cause of a failed request in one line. `section` is the server's section in the profile."""
+    """Return the root cause of a failed request in one line. `section` is the server's section in the policy."""
     cause: BaseException = error
     while deeper := cause.__cause__ or cause.__context__:
         cause = deeper
@@ -165,7 +165,7 @@ def _tls_context(config: MonitoringServer) -> ssl.SSLContext:
         except OSError as error:
             raise ConfigError(
                 f"can't load the certificate {certificate} with key {key}: {error.strerror}; "
-                "check cert_file and key_file in the profile"
+                "check cert_file and key_file in the policy"
             ) from error
     return context
 

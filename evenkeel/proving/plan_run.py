@@ -37,7 +37,7 @@ class PlanRun:
     Raises:
         ClusterError: The cluster can't be read.
         UsageError: It has no service in the scope.
-        ProbeError: The profile has probes for a Service that the namespace does not have.
+        ProbeError: The policy has probes for a Service that the namespace does not have.
     """
 
     def __init__(self, scope: Scope, settings: Settings, seconds: float) -> None:

@@ -54,7 +54,7 @@ class FaultComparison(Struct, frozen=True, kw_only=True):
 
 
 class Comparison(Struct, frozen=True, kw_only=True):
-    """The differences between two runs. `budget_s` is the profile's default limit for an outage, in seconds."""
+    """The differences between two runs. `budget_s` is the policy's default limit for an outage, in seconds."""
 
     labels: tuple[str, str]
     runs: tuple[str, str]

@@ -29,7 +29,7 @@ def describe_coverage(runs: Sequence[Run]) -> str:
     seen = [(name, coverage) for name, coverage in coverages if coverage.workloads]
     if not seen:
         excluded = max(coverage.out_of_scope for _, coverage in coverages)
-        scope = f"No workload is in scope: the profile's `scope` excludes the {wording.count(excluded, 'workload')}"
+        scope = f"No workload is in scope: the policy's `scope` excludes the {wording.count(excluded, 'workload')}"
         sentence = f"{scope} seen." if excluded else "No workload was seen."
     elif len(coverages) == 1:
         sentence = _describe_workloads(seen[0][1])

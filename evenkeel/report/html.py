@@ -94,7 +94,7 @@ def _count_fixed(run: Run) -> int:
 
 
 def _next_test_date(run: Run) -> str:
-    """Return the date on which the next test is due; empty if the profile has no `test_every_days`."""
+    """Return the date on which the next test is due; empty if the policy has no `test_every_days`."""
     days = run.profile.values.get("test_every_days")
     return f"{parse_timestamp(run.started).date() + timedelta(days=days):%Y-%m-%d}" if isinstance(days, int) else ""
 

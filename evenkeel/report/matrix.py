@@ -249,9 +249,7 @@ def _count_outages(matrix: Matrix, scenario: Scenario) -> int:
 def _allowed_node_outages(matrix: Matrix) -> str:
     """Return a sentence about the outages of a matrix in which none fails, or an empty string."""
     if count := _count_outages(matrix, Scenario.NODE):
-        return (
-            f"The failure of a node can take {_evaluated_services_phrase(count, matrix)} down, as the profile allows."
-        )
+        return f"The failure of a node can take {_evaluated_services_phrase(count, matrix)} down, as the policy allows."
     return ""
 
 

@@ -36,7 +36,7 @@ class Coverage(Struct, kw_only=True, frozen=True):
     chart_defaults: Annotated[
         int, Meta(ge=0, description="those of them whose chart was rendered with nothing but its default values")
     ] = 0
-    out_of_scope: Annotated[int, Meta(ge=0, description="the workloads in namespaces that the profile excludes")] = 0
+    out_of_scope: Annotated[int, Meta(ge=0, description="the workloads in namespaces that the policy excludes")] = 0
     gaps: Annotated[
         list[CoverageGap], Meta(description="what was not rendered or read; each has a row in the failure matrix")
     ] = []

@@ -14,7 +14,7 @@ class LoadMetric(Struct, kw_only=True, frozen=True):
     """One measured value of a load test, with its limit."""
 
     control: Annotated[str, Meta(examples=["ELA-01"])] = ""
-    name: Annotated[str, Meta(description="the key of its limit in the profile", examples=["first-pod-ready"])]
+    name: Annotated[str, Meta(description="the key of its limit in the policy", examples=["first-pod-ready"])]
     what: Annotated[str, Meta(description="a description that includes the value")] = ""
     value: Annotated[float | None, Meta(description="null: could not be measured")] = None
     budget: Annotated[float | None, Meta(description="the limit; null: observed, not evaluated")] = None

@@ -271,7 +271,7 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
         field(default="", name="worst")
     )
     allowed_s: Annotated[
-        Seconds | None, Meta(description="the longest outage that the profile allows; null: no limit")
+        Seconds | None, Meta(description="the longest outage that the policy allows; null: no limit")
     ] = None
     fault: Annotated[str, Meta(description="id of the fault that tests it", examples=["F-04"])] = ""
     reason: Annotated[str, Meta(description="why it is unknown")] = ""
@@ -315,7 +315,7 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
 
     @property
     def fails(self) -> bool:
-        """Whether the impact exceeds the profile's limit, and no waiver covers it."""
+        """Whether the impact exceeds the policy's limit, and no waiver covers it."""
         return self.exceeds_limit and not self.waived
 
     @property
@@ -339,7 +339,7 @@ class Cell(Struct, kw_only=True, frozen=True, omit_defaults=True):
 
     @property
     def exceeds_limit(self) -> bool:
-        """Whether the impact exceeds the profile's limit."""
+        """Whether the impact exceeds the policy's limit."""
         if self.effect in (Effect.OK, Effect.UNKNOWN) or self.allowed_s is None:
             return False
         if self.measured is not None:

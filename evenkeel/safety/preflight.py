@@ -206,10 +206,10 @@ def require_permissions(rest: Rest, needed: Iterable[Permission], confined_to: s
 
 
 def require_confirmation(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:
-    """Return a refusal unless the cluster is disposable, or its context is `named` by an option or in the profile."""
+    """Return a refusal unless the cluster is disposable, or its context is `named` by an option or in the policy."""
     if disposable or named:
         return []
-    advice = "name it with --context, or add it to disruption.contexts in the profile"
+    advice = "name it with --context, or add it to disruption.contexts in the policy"
     observed = "disruption is not permitted in this context"
     return [Refusal(f"context {context or '(current)'} ({provider})", observed, advice)]
 
@@ -218,5 +218,5 @@ def require_opt_in(fault: str, exceeds: str, allowed: bool) -> list[Refusal]:
     """Return a refusal if a fault exceeds the usual limits and is not `allowed`. `exceeds` says what would be lost."""
     if not exceeds or allowed:
         return []
-    advice = "to permit it on this cluster, add the fault to disruption.beyond in the profile"
+    advice = "to permit it on this cluster, add the fault to disruption.beyond in the policy"
     return [Refusal(f"fault {fault}", exceeds, advice)]

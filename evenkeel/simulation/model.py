@@ -141,7 +141,7 @@ class Backend:
     follows_leader: bool = False  # its Service selects only the leader, by a label that moves
     needs_pod_per_node: bool = False  # some requests go to a fixed node and are not forwarded from there
     selects_revision: bool = False  # the pods of the next revision will not belong to it
-    node_health_checked: bool = False  # the profile says that a load balancer in front notices a failed node
+    node_health_checked: bool = False  # the policy says that a load balancer in front notices a failed node
     needs: dict[Backend, bool] = field(default_factory=dict, repr=False)  # with whether the dependency is certain
     subset_of: Backend | None = None  # set if these are only the pods that some client or route is limited to
     subset_name: str = ""  # the name of that one pod, or the labels of the pods

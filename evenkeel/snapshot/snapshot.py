@@ -273,14 +273,14 @@ class Snapshot:
 
 
 class View:
-    """The base class of the fixtures through which controls read a snapshot, limited to the profile's scope."""
+    """The base class of the fixtures through which controls read a snapshot, limited to the policy's scope."""
 
     def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
         self.snapshot = snapshot
         self.profile = profile
 
     def list_objects(self, model: type[T]) -> Sequence[T]:
-        """Return the objects of a kind that are in the profile's scope. `snapshot.list_objects` returns all of them."""
+        """Return the objects of a kind that are in the policy's scope. `snapshot.list_objects` returns all of them."""
         objects = self.snapshot.list_objects(model)  # also on a cache hit, to record the kind as read
         scope = self.profile.scope
         in_scope = self.snapshot.derive(_scope_cache, scope)

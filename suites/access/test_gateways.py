@@ -21,7 +21,7 @@ def test_gateways_are_redundant(entries: EntryPoints, profile: Profile, expect: 
     """Every ingress controller and gateway, in any namespace, must have at least `min_replicas` Ready pods on at least
     `min_nodes_per_service` nodes, and a PodDisruptionBudget that selects them. A DaemonSet needs no budget, because
     drains don't evict its pods. Gateways are recognised by the images and labels of ingress-nginx, Traefik, Kong,
-    HAProxy, APISIX, Tyk, Envoy, Istio and others, by an Istio Gateway that selects them, or by the profile's
+    HAProxy, APISIX, Tyk, Envoy, Istio and others, by an Istio Gateway that selects them, or by the policy's
     `access.gateways`.
     """
     for workload in entries.gateways():
@@ -37,12 +37,12 @@ def test_gateways_are_redundant(entries: EntryPoints, profile: Profile, expect: 
     advice=True,
     cluster_wide=True,
     reason="Requests that bypass the gateway also bypass its authentication, rate limits, health checks and metrics.",
-    remedy="Make it a ClusterIP Service and route to it from the gateway; or list it in the profile's access.entries.",
+    remedy="Make it a ClusterIP Service and route to it from the gateway; or list it in the policy's access.entries.",
     source="S0-32, S4-4",
 )
 def test_only_the_gateway_is_exposed(entries: EntryPoints, expect: Expect) -> None:
     """Services of type NodePort or LoadBalancer, Services with external IPs, and hostPorts are findings, unless they
-    lead to a gateway (as ACC-07 defines it) or are in the profile's `access.entries`. Without a gateway, a single
+    lead to a gateway (as ACC-07 defines it) or are in the policy's `access.entries`. Without a gateway, a single
     exposed object is accepted as the entry point. If there are several, all are findings, because the audit can't tell
     which one is intended. DaemonSets on the host network (node agents) are skipped.
     """
@@ -67,13 +67,13 @@ def test_only_the_gateway_is_exposed(entries: EntryPoints, expect: Expect) -> No
     cluster_wide=True,
     reason="Without these policies each service must protect itself, or an overload makes it fail.",
     remedy="Attach the gateway's policies or plugins to the route. Remove policies that you don't want, or that "
-    "something else provides, from the profile's access.gateway_policies.",
+    "something else provides, from the policy's access.gateway_policies.",
     source="S0-33, S4-4, S4-22, S4-24",
 )
 def test_routes_have_gateway_policies(gateway_policies: GatewayPolicies, profile: Profile, expect: Expect) -> None:
     """This control checks every Ingress, HTTPRoute and GRPCRoute of a Gateway, VirtualService of an Istio gateway, and
     route of Traefik, Tyk and APISIX in scope. An annotation, middleware, plugin or policy of its gateway must provide
-    each of the profile's `access.gateway_policies`. For circuit breaking, the mesh's outlier detection for all Services
+    each of the policy's `access.gateway_policies`. For circuit breaking, the mesh's outlier detection for all Services
     behind the route counts too. The configured values are not checked. An Ingress is unknown unless its class or
     annotations show that its controller is ingress-nginx, Traefik, Kong or HAProxy. So is a route whose policies are
     configured outside Kubernetes objects.

@@ -22,7 +22,7 @@ from evenkeel.snapshot.views import indexes
 )
 def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """Every istiod Deployment (recognised by the label app=istiod or the image pilot, in any namespace) must have a
-    minimum of at least the profile's `min_replicas`, taking its autoscaler into account, and a PodDisruptionBudget that
+    minimum of at least the policy's `min_replicas`, taking its autoscaler into account, and a PodDisruptionBudget that
     selects its pods. Without such a Deployment, an IstioOperator or a Sail Istio object is read instead: pilot's
     minimum is 1 by default, and the budget exists unless it is disabled. The result is unknown on a cluster that has
     mesh objects but no istiod.

@@ -24,11 +24,11 @@ _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
     cluster_wide=True,
     reason="Where it is not STRICT, anyone in the network can call a service in plain text, without an identity.",
     remedy="Create a PeerAuthentication named default with mode STRICT and without a selector in the mesh's root "
-    "namespace; or set the profile's mesh.mtls to namespace, and create one in each namespace.",
+    "namespace; or set the policy's mesh.mtls to namespace, and create one in each namespace.",
     source="S3-18",
 )
 def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """A PeerAuthentication without a selector in the profile's `mesh.root_namespace` must have mode STRICT. If the
+    """A PeerAuthentication without a selector in the policy's `mesh.root_namespace` must have mode STRICT. If the
     profile's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Otherwise a policy
     for a single namespace is a finding if the root namespace has none. PERMISSIVE or DISABLE for a namespace, a
     workload or a port is always a finding. The result is unknown for manifests that contain neither the root namespace

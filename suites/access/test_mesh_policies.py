@@ -24,7 +24,7 @@ DEFAULT_MAX_EJECTION_PERCENT = 10  # Istio's default for maxEjectionPercent
 )
 def test_subsets_have_two_ready_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None:
     """This control checks each subset of a DestinationRule in scope that a VirtualService routes to with a weight above
-    0, or as its only destination. At least the profile's `min_endpoints` Ready pods must be selected by the host's
+    0, or as its only destination. At least the policy's `min_endpoints` Ready pods must be selected by the host's
     Service and have the subset's labels. Subsets without traffic, and hosts that are not a Service, are skipped.
     """
     routed_subsets = set()
@@ -65,7 +65,7 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
     DestinationRule must set outlierDetection for the host, and again in each of its portLevelSettings, which don't
     inherit it (subsets do). It must be able to eject one of n endpoints: 100 / n is at most maxEjectionPercent (10 by
     default), and the remaining share is at least minHealthPercent. Here n counts the Ready endpoints, or the minimum
-    replicas in manifests. At the profile's `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects
+    replicas in manifests. At the policy's `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects
     an endpoint (5 by default) must be reached within `recovery_budget_s`. Outlier detection whose percentages keep it
     from ever ejecting an endpoint always counts.
     """

@@ -223,7 +223,7 @@ def _check_weights(
 )
 def test_timeouts_and_retries(mesh: Mesh, routes: Routes, profile: Profile, expect: Expect) -> None:
     """Each HTTP route of a VirtualService with destinations (no redirect, direct response or delegate) has a timeout
-    greater than 0 (absent or 0s means none), at most the profile's `mesh.max_retry_attempts` attempts (Istio's default
+    greater than 0 (absent or 0s means none), at most the policy's `mesh.max_retry_attempts` attempts (Istio's default
     is 2), and a perTryTimeout not longer than the timeout. Each rule of an HTTPRoute or GRPCRoute on a Service has a
     request timeout, or one for backend requests. ACC-09 checks Gateway API routes through a gateway.
     """

@@ -25,7 +25,7 @@ from evenkeel.profile import matches_any_glob
 def test_knative_is_redundant(
     serverless: Serverless, budgets: Budgets, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """Each of the four Deployments of knative-serving must have a minimum of at least the profile's `min_replicas`,
+    """Each of the four Deployments of knative-serving must have a minimum of at least the policy's `min_replicas`,
     taking its autoscaler into account. On a cluster, all four must exist and have that many Ready pods. Each
     PodDisruptionBudget that selects one of them must allow an eviction, computed as in APP-13. Without such a
     Deployment, high-availability.replicas of the KnativeServing is read. If it is not set, the operator decides, and
@@ -71,14 +71,14 @@ def test_knative_is_redundant(
     severity="medium",
     reason="A service that is scaled to zero serves its first request late. With one pod, it is down when that pod or "
     "its node fails.",
-    remedy="Set the annotation autoscaling.knative.dev/min-scale to 2, or name the service in the profile's "
+    remedy="Set the annotation autoscaling.knative.dev/min-scale to 2, or name the service in the policy's "
     "serverless.scale_to_zero; set containerConcurrency or autoscaling.knative.dev/target.",
     source="S0-34, S3-5",
 )
 def test_knative_services_are_ready_and_scaled(
     serverless: Serverless, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """The min-scale of each Knative Service in scope must be at least the profile's `min_replicas`, unless the
+    """The min-scale of each Knative Service in scope must be at least the policy's `min_replicas`, unless the
     profile's `serverless.scale_to_zero` names the Service. It defaults to the value in config-autoscaler, and then to
     0. The Service must also set a containerConcurrency above 0, or a target. On a cluster, its Ready condition must be
     True.

@@ -30,7 +30,7 @@ def test_dns_pods_respond_correctly_and_in_time(
 ) -> None:
     """Each Ready pod behind the kube-dns Service in kube-system is queried five times for kubernetes.default.svc in the
     cluster's domain, over TCP through a port-forward. It must return the address of that Service. The median latency,
-    which includes the path through the API server and the kubelet, must be within the profile's `access.max_dns_s`. The
+    which includes the path through the API server and the kubelet, must be within the policy's `access.max_dns_s`. The
     result is unknown if pods/portforward is not allowed.
     """
     lookups = dns.lookup_results
@@ -73,7 +73,7 @@ DEFAULT_HEARTBEAT_TIMEOUT_S = {"Eureka": 90, "Consul": 30, "Nacos": 15}
     source="S0-28, S0-29",
 )
 def test_registries_have_quorum_and_short_heartbeats(registries: Registries, profile: Profile, expect: Expect) -> None:
-    """Consul, ZooKeeper, etcd and Nacos in scope must have an odd number of at least the profile's
+    """Consul, ZooKeeper, etcd and Nacos in scope must have an odd number of at least the policy's
     `access.min_registry_members` members, and no setting that prevents clustering (standalone, -dev). They are
     recognised by image, and several single-pod workloads in a namespace count as one registry. Eureka must have at
     least `min_replicas` peers. Heartbeat and session timeouts in environment variables and ConfigMaps must be at most
@@ -139,7 +139,7 @@ _NON_SERVER_VARIABLE = re.compile(r"(?i)(NO_?PROXY|DNS|NAMESERVER|LISTEN|BIND)")
 def test_external_servers_are_behind_a_service(
     services: Services, workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """A Service without a selector must have at least the profile's `min_endpoints` ready addresses in its
+    """A Service without a selector must have at least the policy's `min_endpoints` ready addresses in its
     EndpointSlices, or in the Endpoints of the same name. So must a ServiceEntry with static addresses. Exempt are
     default/kubernetes, Services that a controller owns, and Services whose endpoints are written by pods of the
     cluster, as Patroni does. An ExternalName must be a host name, not an IP address. No environment variable of a

@@ -91,7 +91,7 @@ def _possible_pod_source(namespace: str, snapshot: Snapshot) -> str:
     source="S0-4, S0-22",
 )
 def test_two_ready_endpoints(services: Services, profile: Profile, expect: Expect) -> None:
-    """Each Service with a selector must have at least the profile's `min_endpoints` distinct ready addresses in its
+    """Each Service with a selector must have at least the policy's `min_endpoints` distinct ready addresses in its
     EndpointSlices. With publishNotReadyAddresses, the serving addresses are counted. Services whose workloads are all
     scaled to zero are skipped, and so are those that select one member of a StatefulSet by name.
     """
@@ -167,7 +167,7 @@ def test_local_traffic_policy_covers_every_node(
     externalTrafficPolicy Local. Every Ready node that accepts ordinary pods must have a ready endpoint. In manifests,
     only a DaemonSet without a node selector guarantees that. Nodes without endpoints are accepted behind a LoadBalancer
     with a health check node port, and behind a load balancer that checks the nodes' health
-    (`access.node_ports_health_checked` in the profile). ACC-02 reports Services without any endpoint. An internal
+    (`access.node_ports_health_checked` in the policy). ACC-02 reports Services without any endpoint. An internal
     policy in front of anything but a DaemonSet always counts, because clients on the other nodes fail now.
     """
     for service in services.with_selector():

@@ -28,7 +28,7 @@ from evenkeel.snapshot.views.workloads import REPLICATED_KINDS
 def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Profile, expect: Expect) -> None:
     """This control checks HorizontalPodAutoscalers and KEDA ScaledObjects, but not the HorizontalPodAutoscalers that
     KEDA generates. The target must exist, and no other autoscaler may scale it. The minimum (1 by default) must be at
-    least the profile's `min_replicas`, unless KEDA may scale to zero, and the maximum must be above the minimum. The
+    least the policy's `min_replicas`, unless KEDA may scale to zero, and the maximum must be above the minimum. The
     target must not set spec.replicas in its manifest or in its last-applied configuration. Utilization is measured
     against requests, so every measured container and sidecar needs one. A target of a kind that is not read is unknown,
     unless a live cluster reports AbleToScale. So is, in manifests, one that an operator or the cluster may create. An

@@ -20,7 +20,7 @@ CRONJOB_SYNC_PERIOD_S = 10  # the controller may miss a starting deadline that i
 )
 def test_jobs_have_deadline_and_retries(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """This control checks CronJobs and Jobs without an owner, unless they are suspended or finished. They must set
-    activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and the profile's
+    activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and the policy's
     `application.max_backoff_limit`; 0 is accepted with a podFailurePolicy or a backoffLimitPerIndex. A CronJob's
     concurrencyPolicy must not be Allow. Its startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob
     controller checks only that often; a shorter one always counts.

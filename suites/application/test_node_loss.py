@@ -9,6 +9,7 @@ from evenkeel.audit.fixtures import Expect, Profile, Routes, Services, Snapshot,
 from evenkeel.kube.objects.policy import PriorityClass
 from evenkeel.profile import matches_any_glob
 from evenkeel.snapshot.views.eviction import INDEFINITE_S, NODE_FAILURE_TAINTS, eviction_delay_s
+from evenkeel.wording import join_truncated
 
 BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
@@ -28,14 +29,15 @@ def test_node_failure_tolerations_are_short(
     workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
     """For every running Deployment, StatefulSet and ReplicaSet, the tolerationSeconds for the not-ready and unreachable
-    taints must be at most the profile's `application.max_toleration_s`, which defaults to its `recovery_budget_s`. On a
+    taints must be at most the policy's `application.max_toleration_s`, which defaults to its `recovery_budget_s`. On a
     cluster the pods are read, because they have the tolerations that admission added. In manifests an absent toleration
     means the default of 300 s. A toleration without tolerationSeconds never expires. That always counts, except for a
-    StatefulSet, whose pods wait for their node anyway. SYS-30 checks the preceding time, until the node failure is
-    detected.
+    StatefulSet, whose pods wait for their node anyway. The workloads that have no toleration of their own are one
+    finding about the cluster's default. SYS-30 checks the preceding time, until the node failure is detected.
     """
     limit_s = profile.application.max_toleration_s
     limit_s = profile.recovery_budget_s if limit_s is None else limit_s
+    by_default: dict[str, float] = {}  # seconds, by workload
     for workload in workloads.replicated_nonzero():
         specs = [pod.spec for pod in workload.pods] if snapshot.live else [workload.spec]
         if not specs:
@@ -49,11 +51,20 @@ def test_node_failure_tolerations_are_short(
             seconds = max(
                 eviction_delay_s(tolerations, taint, admitted=snapshot.live) for tolerations in distinct_tolerations
             )
+            has_own = eviction_delay_s(workload.spec.tolerations, taint, admitted=True) > 0
+            if not has_own and limit_s < seconds < INDEFINITE_S:
+                by_default[workload.reference] = max(seconds, by_default.get(workload.reference, 0))
+                continue
             duration, value = ("forever", None) if seconds == INDEFINITE_S else (f"for {seconds:g} s", seconds)
             message = f"pods stay on a failed node {duration}, the limit is {limit_s:g} s"
             path = f"{spec_path}.tolerations[{taint}].tolerationSeconds"
             never_replaced = seconds == INDEFINITE_S and workload.kind != "StatefulSet"
             expect(workload, seconds <= limit_s, message, path=path, value=value, broken=never_replaced, minor=True)
+    if by_default:
+        default_s = max(by_default.values())
+        message = f"keeps pods on a failed node for {default_s:g} s, the limit is {limit_s:g} s"
+        message += f"; this applies to {join_truncated(list(by_default))}"
+        expect("the cluster", False, message, path="tolerationSeconds", value=default_s, minor=True)
 
 
 @control(
@@ -70,7 +81,7 @@ def test_critical_workloads_have_higher_priority(
     workloads: Workloads, services: Services, routes: Routes, snapshot: Snapshot, expect: Expect
 ) -> None:
     """Every critical workload must name a PriorityClass whose value is above the default priority (the value of the
-    globalDefault class, otherwise 0). The profile's `application.critical` lists the critical workloads. If it is
+    globalDefault class, otherwise 0). The policy's `application.critical` lists the critical workloads. If it is
     empty, they are those behind a LoadBalancer or NodePort Service, an Ingress or a Gateway API route. A class that is
     not in the manifests is unknown.
     """

@@ -132,7 +132,7 @@ def _is_selected_by_a_service(pod: Pod, snapshot: Snapshot) -> bool:
 def test_no_crash_loops_or_oom_kills(view: View, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """This control checks every unfinished pod in scope, including those of Jobs. No container may be in
     CrashLoopBackOff, or have just failed for the second time within the maximum back-off of 5 min. None may have been
-    OOMKilled within the profile's `application.recent_s`. A container that terminated within that time may have at most
+    OOMKilled within the policy's `application.recent_s`. A container that terminated within that time may have at most
     `application.max_restarts_per_day` restarts for each started day of the pod's age.
     """
     for pod in view.list_objects(Pod):

@@ -140,7 +140,7 @@ def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile
 )
 def test_readiness_probe_detects_failure_in_time(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """A readiness probe takes up to period x failureThreshold + timeout to detect a failure. For every container that
-    APP-04 checks, this time must be at most the profile's `recovery_budget_s`.
+    APP-04 checks, this time must be at most the policy's `recovery_budget_s`.
     """
     objective_s = profile.recovery_budget_s
     for workload in workloads.long_running():
@@ -172,7 +172,7 @@ def test_readiness_probe_detects_failure_in_time(workloads: Workloads, profile: 
 def test_probe_ports_and_periods_are_valid(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """This control checks every probe of every long-running container. A named port must be declared for TCP by the
     container itself. A port number need not be declared, but the pod must not declare it only for another protocol.
-    Probes of another host are skipped. The period of an exec probe must be at least the profile's
+    Probes of another host are skipped. The period of an exec probe must be at least the policy's
     `application.min_exec_period_s`, except for startup probes, which stop after they succeed; a shorter one is
     advice.
     """

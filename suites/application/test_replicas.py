@@ -18,7 +18,7 @@ from evenkeel.software import controllers, singletons
     source="S0-31",
 )
 def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """The minimum replica count of every Deployment, StatefulSet and ReplicaSet must be at least the profile's
+    """The minimum replica count of every Deployment, StatefulSet and ReplicaSet must be at least the policy's
     `min_replicas`. If an autoscaler (HPA, KEDA) targets the workload, its minimum counts instead of spec.replicas,
     which it overwrites. Workloads that are scaled to zero or scaled by Knative are skipped. So are databases, caches,
     queues and registries, whose own controls (LCM-16 to LCM-18, ACC-11) know what a second member needs. If a second

@@ -114,7 +114,7 @@ def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets,
     source="S0-26; Kubernetes: Deployments",
 )
 def test_min_ready_seconds_and_progress_deadline(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """The minReadySeconds of Deployments and StatefulSets must be at least the profile's `application.min_ready_s`. A
+    """The minReadySeconds of Deployments and StatefulSets must be at least the policy's `application.min_ready_s`. A
     Deployment's progressDeadlineSeconds (600 by default) must exceed minReadySeconds plus the longest startup time that
     the probes allow. That time is the startup probe's initialDelay + period x failureThreshold, or the readiness
     probe's initialDelay.
@@ -188,7 +188,7 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
 def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """A pod's terminationGracePeriodSeconds (30 by default) must exceed the sleep of its preStop hook. For containers
     behind a Service it must exceed the sum of that sleep, the configured shutdown delay and the time to finish open
-    requests. The last is taken from the container's configuration, otherwise from the profile's `application.drain_s`.
+    requests. The last is taken from the container's configuration, otherwise from the policy's `application.drain_s`.
     Sleep and delay together must last at least `application.deregister_s`. They are read from preStop hooks, and from
     flags and variables about shutdown or draining. Any other preStop hook, and a configured drain, are accepted without
     a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it. Behind an Ingress or a

@@ -26,7 +26,7 @@ from evenkeel.snapshot.views.rollout import rollout_bounds
 )
 def test_ready_replicas_are_on_two_nodes(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """For every workload with two or more desired replicas, its Ready pods (found through their owner references) must
-    run on at least the profile's `min_nodes_per_service` nodes. APP-02 reports workloads without any Ready pod.
+    run on at least the policy's `min_nodes_per_service` nodes. APP-02 reports workloads without any Ready pod.
     """
     for workload in workloads.replicated_nonzero():
         if workload.replicas >= 2 and workload.ready_pods:
@@ -46,7 +46,7 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, profile: Profile,
 )
 def test_ready_replicas_are_in_two_zones(workloads: Workloads, nodes: Nodes, profile: Profile, expect: Expect) -> None:
     """This control applies if the nodes that accept ordinary pods, Ready or not, are in several zones. For every
-    workload with two or more desired replicas, its Ready pods must be in at least the profile's `min_zones` zones, or
+    workload with two or more desired replicas, its Ready pods must be in at least the policy's `min_zones` zones, or
     in as many as there are zones or replicas. The result is unknown if too few zones are known because a pod's node has
     no zone label.
     """
@@ -56,7 +56,7 @@ def test_ready_replicas_are_in_two_zones(workloads: Workloads, nodes: Nodes, pro
     if required < 2:
         expect.not_applicable(
             f"spreading over zones is not checked: the nodes are in {len(zones)} zone(s), "
-            f"and the profile requires {profile.min_zones} (see SYS-20)"
+            f"and the policy requires {profile.min_zones} (see SYS-20)"
         )
     for workload in workloads.replicated_nonzero():
         ready = workload.ready_pods

@@ -20,7 +20,7 @@ from evenkeel.load.plugin import Load
 def test_service_scales_up_under_load(load: Load) -> None:
     """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
     The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 stays
-    within its target for the rest of the peak must be within the profile's limits for ELA-01. Requests are sent on
+    within its target for the rest of the peak must be within the policy's limits for ELA-01. Requests are sent on
     schedule however slow the service is, and none may fail. If a Prometheus has the pods' readiness, it must show more
     Ready pods too.
     """
@@ -39,7 +39,7 @@ def test_service_scales_up_under_load(load: Load) -> None:
 )
 def test_service_scales_down_after_load(load: Load) -> None:
     """This control uses the same run as ELA-01. After the load has ended, the service must be back at its minimum
-    within the profile's limit for ELA-02, but not before its stabilization window is over, and without scaling up again
+    within the policy's limit for ELA-02, but not before its stabilization window is over, and without scaling up again
     in between. No request may fail. If a Prometheus has the pods' readiness, it must show fewer Ready pods too.
     """
     load("autoscaling", "ELA-02")
@@ -82,7 +82,7 @@ def test_services_scale_on_memory_and_custom_metrics(load: Load, expect: Expect)
 def test_doubling_the_pods_nearly_doubles_throughput(load: Load) -> None:
     """A service created for the run gets more requests than it can serve. Each of its pods has a small CPU limit, so
     that the machine is not the bottleneck. Successful requests per second with 2N pods, divided by those with N pods,
-    must reach the profile's value for ELA-04 (`throughput-gain`, by default 1.6).
+    must reach the policy's value for ELA-04 (`throughput-gain`, by default 1.6).
     """
     load("twice-the-pods", "ELA-04")
 
@@ -99,7 +99,7 @@ def test_doubling_the_pods_nearly_doubles_throughput(load: Load) -> None:
 )
 def test_manual_scaling_loses_no_request(load: Load) -> None:
     """A service created for the run is scaled from 2 to 5 replicas and back while locust sends 100 requests a second,
-    each on a connection of its own. Errors must stay within the profile's limit for ELA-05, by default 0.
+    each on a connection of its own. Errors must stay within the policy's limit for ELA-05, by default 0.
     """
     load("manual-scaling", "ELA-05")
 

@@ -104,7 +104,7 @@ def _check_metrics_exist(alerts: list[alerting.ParsedRule], generated: Set[str],
     """Check that Prometheus has the metrics that the alerts use. `generated` holds those that it computes itself."""
     try:
         if not view.profile.prometheus.url and not monitoring.is_installed(view.snapshot):
-            raise Unreadable("found no Prometheus to query for its metrics; set prometheus.url in the profile")
+            raise Unreadable("found no Prometheus to query for its metrics; set prometheus.url in the policy")
         available = generated | set(monitoring.scrape_status(view).metrics)
     except Unreadable as error:
         expect.uncertain("alert rules", f"can't tell whether the metrics exist: {error}", error.reason.code)

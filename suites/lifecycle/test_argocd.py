@@ -21,9 +21,9 @@ from evenkeel.kube.unstructured import get_nested, integer, mapping, text
 def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """Applications and the templates of ApplicationSets must enable syncPolicy.automated with prune and selfHeal (both
     false by default), and retry.limit (5 by default) must not be 0. Every source's targetRevision must be fixed: not
-    one of the profile's `lifecycle.moving_revisions`, not a range, and one exact version or OCI tag for a chart. A
+    one of the policy's `lifecycle.moving_revisions`, not a range, and one exact version or OCI tag for a chart. A
     revision that a generator or a variable fills in is not checked. On a cluster, each Application must be Synced and
-    Healthy; one that is Progressing is unknown. If the profile requires an approval (`lifecycle.approvals`), the sync
+    Healthy; one that is Progressing is unknown. If the policy requires an approval (`lifecycle.approvals`), the sync
     may be manual. A manual sync, prune, selfHeal and a followed Git branch are common choices that cause no outage, so
     these findings are advice unless `lifecycle.required` has `gitops`.
     """
@@ -32,7 +32,7 @@ def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile
         expect.present(
             "cluster",
             False,
-            "the profile requires GitOps, but there is no Argo CD Application",
+            "the policy requires GitOps, but there is no Argo CD Application",
             kinds=[ArgoApplication],
         )
     for subject, spec, path in argocd.application_specs(snapshot):
@@ -117,7 +117,7 @@ def _check_synced_and_healthy(application: ArgoApplication, expect: Expect) -> N
     source="S1-1",
 )
 def test_argocd_is_redundant(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """In every namespace with an Argo CD server, `server` and `repo-server` must each have the profile's `min_replicas`
+    """In every namespace with an Argo CD server, `server` and `repo-server` must each have the policy's `min_replicas`
     Ready pods. Redis must have three Ready pods of a StatefulSet, because Sentinel needs a majority, and its proxies,
     if any, must have `min_replicas`. If a StatefulSet runs several controllers, ARGOCD_CONTROLLER_REPLICAS must equal
     their number; otherwise each of them works on every cluster. A Redis outside the namespace is unknown.

@@ -101,7 +101,7 @@ def _generated_secrets(snapshot: Snapshot) -> set[tuple[str, str]]:
 def test_hot_reloaded_config_is_mounted_as_a_volume(
     workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """A ConfigMap must support hot reloading if the profile names it (`lifecycle.hot_reload`), if it is annotated
+    """A ConfigMap must support hot reloading if the policy names it (`lifecycle.hot_reload`), if it is annotated
     `evenkeel.dev/hot-reload: "true"`, or if it is mounted into a reloader sidecar (config-reloader, configmap-reload,
     k8s-sidecar). Such a ConfigMap must not be immutable, and no container may use it for environment variables or mount
     it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes.

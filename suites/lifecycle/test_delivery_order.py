@@ -33,7 +33,7 @@ DEPENDENCY_KINDS: tuple[type[Object], ...] = (ConfigMap, PersistentVolumeClaim, 
 def test_delivery_order(workloads: Workloads, services: Services, expect: Expect) -> None:
     """In KubeVela, the components and workflow steps that others depend on must exist, without cycles, and so must the
     policies that deploy steps name and the outputs that inputs use. On a cluster, no step may have run before one that
-    it depends on. Applications in the profile's `lifecycle.approvals` must suspend before they deploy. In Flux,
+    it depends on. Applications in the policy's `lifecycle.approvals` must suspend before they deploy. In Flux,
     dependsOn must name existing objects, without cycles. In Argo CD, sync waves must be integers, and ConfigMaps,
     claims and service accounts must not be in a later wave or phase than a workload that names them; Helm pre-install
     hooks count as the preceding phase. Init containers that wait for a Service (by its full name, or with nc, nslookup,

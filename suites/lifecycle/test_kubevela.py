@@ -28,10 +28,10 @@ def test_kubevela_is_redundant_and_applications_run(
 ) -> None:
     """Workloads that run vela-core must have at least `min_replicas` replicas, with --enable-leader-election (off by
     default). Critical Applications must be delivered to two or more clusters, as named in topology policies or reported
-    by the controller; manifests that select clusters by label are unknown. The profile's `application.critical` lists
+    by the controller; manifests that select clusters by label are unknown. The policy's `application.critical` lists
     the critical Applications. If it is empty, they are those with a topology policy and a trait that exposes them. On a
     cluster, every Application must be `running` with all its services healthy. One whose workflow is still running is
-    unknown, and one that waits for an approval that the profile requires passes.
+    unknown, and one that waits for an approval that the policy requires passes.
     """
     for software in kubevela.core_controllers(workloads.in_all_namespaces()):
         workload = software.workload
@@ -95,7 +95,7 @@ def _check_running(application: VelaApplication, profile: Profile, expect: Expec
     source="S1-15",
 )
 def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """The current usage of each vela-core pod, from the metrics API, is at most the profile's
+    """The current usage of each vela-core pod, from the metrics API, is at most the policy's
     `lifecycle.controller_cores` and `controller_memory` for up to `controller_applications` Applications (half a core
     and 200 MB for 100), in proportion for more. Unknown without the metrics API.
     """
@@ -115,10 +115,10 @@ def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Pro
             )
         except InvalidValueError as error:
             raise Unreadable(f"can't decode the response of the metrics API: {error}") from error
-        message = f"uses {used_cores:.3g} cores to manage {count} Application(s), but the profile allows {cores:.3g}"
+        message = f"uses {used_cores:.3g} cores to manage {count} Application(s), but the policy allows {cores:.3g}"
         expect(name, used_cores <= cores, message, path="metrics cpu", value=round(used_cores, 3))
         message = (
             f"uses {used_bytes / 1e6:.0f} MB to manage {count} Application(s), "
-            f"but the profile allows {memory / 1e6:.0f} MB"
+            f"but the policy allows {memory / 1e6:.0f} MB"
         )
         expect(name, used_bytes <= memory, message, path="metrics memory", value=round(used_bytes))

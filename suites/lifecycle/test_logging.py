@@ -23,7 +23,7 @@ from evenkeel.snapshot.views.software import Software, find_by_image, find_witho
 def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Profile, expect: Expect) -> None:
     """Each Ready node has a Ready pod of a log agent: a DaemonSet in any namespace with known agent software that
     mounts the host's /var/log, or with any software that mounts the containers' logs. SYS-19 reports nodes that are not
-    Ready; virtual nodes have no logs of their own. A cluster without any agent is skipped, unless the profile requires
+    Ready; virtual nodes have no logs of their own. A cluster without any agent is skipped, unless the policy requires
     logging.
     """
     agents = logging_agents.log_agents(workloads.in_all_namespaces())
@@ -31,7 +31,7 @@ def test_log_agent_on_every_node(workloads: Workloads, nodes: Nodes, profile: Pr
         if "logging" not in profile.lifecycle.required:
             expect.not_applicable("no DaemonSet collects logs")
         expect.present(
-            "cluster", False, "the profile requires logging, but no DaemonSet collects logs", kinds=POD_SOURCES
+            "cluster", False, "the policy requires logging, but no DaemonSet collects logs", kinds=POD_SOURCES
         )
     covered = {pod.spec.node_name for agent in agents for pod in agent.ready_pods}
     message = f"has no Ready pod of {', '.join(agent.reference for agent in agents)}"
@@ -57,7 +57,7 @@ def test_log_pipeline_survives_a_restart(
     have a position file, an output must forward records (not null or stdout), and unsent records must be buffered in
     files. If the workload is known, those files must be on a hostPath or a claim, which outlive the pod. Filebeat,
     Promtail, Vector and vlagent always keep positions, so only their volume is checked. Aggregators (the same software,
-    and Logstash, as a Deployment or StatefulSet) must have the profile's `min_replicas`. An agent whose configuration
+    and Logstash, as a Deployment or StatefulSet) must have the policy's `min_replicas`. An agent whose configuration
     is not found is unknown.
     """
     all_workloads = workloads.in_all_namespaces()

@@ -32,7 +32,7 @@ SCRAPE_ANNOTATION = "prometheus.io/scrape"
 )
 def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
     """This control checks the operator's Prometheus and Alertmanager objects, and workloads with their images in any
-    namespace, except those in agent mode, which only scrape. They must have at least the profile's
+    namespace, except those in agent mode, which only scrape. They must have at least the policy's
     `lifecycle.min_prometheus` and `min_alertmanagers` replicas. The operator's objects need a topologySpreadConstraint
     or a podAntiAffinity (APP-19 checks plain workloads), and several plain Alertmanagers must form a cluster
     (--cluster.peer). Alerts must go to Alertmanagers found by discovery, or to a list of all of them, because a single
@@ -47,7 +47,7 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
         expect.present(
             "cluster",
             installed,
-            "the profile requires monitoring, but there is no Prometheus",
+            "the policy requires monitoring, but there is no Prometheus",
             kinds=[Prometheus, *POD_SOURCES],
         )
     for resource in (*snapshot.list_objects(Prometheus), *snapshot.list_objects(Alertmanager)):
@@ -238,22 +238,22 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
     source="S4-25, S3-16",
 )
 def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane, expect: Expect) -> None:
-    """The targets are read from Prometheus, at the profile's `prometheus.url` or through the API server at a Service
+    """The targets are read from Prometheus, at the policy's `prometheus.url` or through the API server at a Service
     with the usual labels of its operator and charts. Every target must be up; one that has not been scraped yet is
     unknown. Each component in `lifecycle.monitored`, found by its usual job names, must have as many instances up as it
     has pods (nodes, for kubelets). Each ServiceMonitor and PodMonitor in scope that Prometheus selects must have at
     least one target, and so must the address of each Ready pod annotated prometheus.io/scrape: "true". Without a
-    Prometheus the control is not applicable, unless the profile requires monitoring.
+    Prometheus the control is not applicable, unless the policy requires monitoring.
     """
     snapshot = workloads.snapshot
     limits = workloads.profile.lifecycle
     if not workloads.profile.prometheus.url and not monitoring.is_installed(snapshot):
         if "monitoring" not in limits.required:
-            expect.not_applicable("found no Prometheus in the cluster, and none is set in the profile (prometheus.url)")
+            expect.not_applicable("found no Prometheus in the cluster, and none is set in the policy (prometheus.url)")
         expect.present(
             "cluster",
             False,
-            "the profile requires monitoring, but there is no Prometheus",
+            "the policy requires monitoring, but there is no Prometheus",
             kinds=[Prometheus, *POD_SOURCES],
         )
         return

@@ -50,7 +50,7 @@ SERVICE_TYPE_BY_IMAGE = {image: kind for kind, images in IMAGES_BY_SERVICE_TYPE.
 def test_platform_services_are_redundant(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """This control checks workloads in scope whose image is a configuration center (Nacos, Apollo), a service registry
     (Eureka), an image or artifact registry (Harbor, distribution, Nexus), a CI or Git server (Jenkins, GitLab, Drone,
-    Gitea), a secret store or an identity provider. They must have at least the profile's `min_replicas`, or an odd
+    Gitea), a secret store or an identity provider. They must have at least the policy's `min_replicas`, or an odd
     number of at least `lifecycle.min_quorum` if they need a quorum. Runners, workloads scaled to zero and workloads
     that an operator owns are skipped. ACC-11 checks the heartbeats of service registries.
     """

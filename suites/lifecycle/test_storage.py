@@ -27,7 +27,7 @@ DELAYED_BINDING = "WaitForFirstConsumer"
 )
 def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
     """On a cluster, every claim in scope must be Bound. One that waits for its first consumer is accepted, and one
-    younger than the profile's `lifecycle.stuck_s` is unknown. Storage classes in use whose provisioner creates
+    younger than the policy's `lifecycle.stuck_s` is unknown. Storage classes in use whose provisioner creates
     node-local or zonal volumes must have WaitForFirstConsumer; for zonal volumes this applies only if the cluster has
     several zones or its nodes are not known. A claim whose data is on one node (a local or hostPath volume, or a local
     provisioner) must belong to a workload that has several replicas or that an operator owns. No StatefulSet may write

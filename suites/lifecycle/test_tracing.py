@@ -51,7 +51,7 @@ def test_tracing_is_redundant_and_persistent(
         expect.present(
             "cluster",
             installed,
-            "the profile requires tracing, but no tracing system was found",
+            "the policy requires tracing, but no tracing system was found",
             kinds=[Jaeger, TempoStack, OpenTelemetryCollector, *POD_SOURCES],
         )
     for jaeger in snapshot.list_objects(Jaeger):

@@ -20,7 +20,7 @@ from evenkeel.clusters.cluster import Cluster
 )
 def test_pod_kill_is_survived(run: Run, expect: Expect) -> None:
     """One Ready pod of the monitored application is killed without a grace period. Every target's longest outage must
-    stay within the profile's recovery objective for F-01, and a replacement must be Ready in time.
+    stay within the policy's recovery objective for F-01, and a replacement must be Ready in time.
     """
     evaluate_application(run("pod-kill", target="kill"), expect)
 
@@ -35,7 +35,7 @@ def test_pod_kill_is_survived(run: Run, expect: Expect) -> None:
 )
 def test_container_kill_is_survived(run: Run, expect: Expect) -> None:
     """Every process of one container of the monitored application gets SIGKILL. Every target's longest outage must stay
-    within the profile's recovery objective for F-02, and the container must be restarted and its pod Ready in time.
+    within the policy's recovery objective for F-02, and the container must be restarted and its pod Ready in time.
     """
     evaluate_application(run("container-kill"), expect)
 
@@ -51,7 +51,7 @@ def test_container_kill_is_survived(run: Run, expect: Expect) -> None:
 )
 def test_killing_all_pods_on_one_node_is_survived(run: Run, expect: Expect) -> None:
     """On the worker with the most pods of the monitored application, all of them are killed at once. Every target's
-    longest outage must stay within the profile's recovery objective for F-03, and as many pods as before must be Ready
+    longest outage must stay within the policy's recovery objective for F-03, and as many pods as before must be Ready
     in time.
     """
     evaluate_application(run("node-pods-kill"), expect)
@@ -99,7 +99,7 @@ def test_rolling_update_under_load_loses_no_request(run: Run, expect: Expect) ->
 def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None:
     """A pod with the labels of the application's ReplicaSet is added: it must be deleted, and all others must stay
     Ready. Applying the manifest again (as a server-side dry run) must not change generation and spec. Then a pod is
-    deleted (F-01), and must be replaced. All this must happen within the profile's recovery objectives for F-43 and
+    deleted (F-01), and must be replaced. All this must happen within the policy's recovery objectives for F-43 and
     F-01.
     """
     evaluate_application(run("surplus-pod"), expect)
@@ -138,7 +138,7 @@ def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
     set="complete",
 )
 def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
-    """Every API server is stopped for 8 s. The application's outage must stay within the profile's recovery objective
+    """Every API server is stopped for 8 s. The application's outage must stay within the policy's recovery objective
     for F-45, by default none. No write may be acknowledged during this time, and reads and writes must work again
     within the recovery objective once the API servers may start.
     """

@@ -19,7 +19,7 @@ from evenkeel.chaos.plugin import Run
 )
 def test_power_cut_of_the_etcd_leaders_node_is_survived(run: Run, expect: Expect) -> None:
     """The control-plane node of the etcd leader loses power. Reads, writes and the application must work again within
-    the profile's recovery objectives for F-10, and leaders must be replaced in time. No acknowledged write may be lost,
+    the policy's recovery objectives for F-10, and leaders must be replaced in time. No acknowledged write may be lost,
     and there may never be two leaders at once.
     """
     evaluate(run("master-power-cut", target="leader"), expect)
@@ -51,7 +51,7 @@ def test_other_api_servers_take_over(run: Run, expect: Expect) -> None:
     source="F-12; S0-16, S4-30",
 )
 def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None:
-    """The leading controller-manager's process is killed. Another must hold the Lease within the profile's recovery
+    """The leading controller-manager's process is killed. Another must hold the Lease within the policy's recovery
     objective for F-12, and neither the API nor the application may have an outage.
     """
     evaluate(run("controller-manager-kill"), expect)
@@ -70,7 +70,7 @@ def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None
 )
 def test_standby_load_balancer_takes_over_the_address(run: Run, expect: Expect) -> None:
     """The machine that holds the virtual address loses power; in a second experiment its proxy is killed and stays
-    down. Reads, writes and the application must be back within the profile's recovery objectives for F-20.
+    down. Reads, writes and the application must be back within the policy's recovery objectives for F-20.
     """
     evaluate(run("balancer-kill", target="machine"), expect)
     evaluate(run("balancer-kill", target="process"), expect)
@@ -90,7 +90,7 @@ def test_standby_load_balancer_takes_over_the_address(run: Run, expect: Expect) 
 def test_clock_skew_causes_no_second_leader(run: Run, expect: Expect) -> None:
     """The clock of the leading controller-manager is set an hour ahead, then an hour behind; then the leading
     scheduler's an hour ahead, and an API server's ten minutes behind. No other instance may take over, there may never
-    be two leaders at once, and no target's outage may be longer than the profile's recovery objectives for F-22.
+    be two leaders at once, and no target's outage may be longer than the policy's recovery objectives for F-22.
     """
     for target in ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server"):
         evaluate(run("clock-skew", target=target), expect)

@@ -18,7 +18,7 @@ from evenkeel.chaos.plugin import Run
 )
 def test_etcd_elects_a_new_leader_in_time(run: Run, expect: Expect) -> None:
     """The process of etcd's leader is killed. A new leader must be elected, and reads and writes must work again,
-    within the profile's recovery objectives for F-13. No acknowledged write may be lost, and there may never be two
+    within the policy's recovery objectives for F-13. No acknowledged write may be lost, and there may never be two
     leaders at once.
     """
     evaluate(run("etcd-member-kill", target="leader"), expect)
@@ -56,7 +56,7 @@ def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
 )
 def test_etcd_quorum_loss_is_survived(run: Run, expect: Expect) -> None:
     """Two of three members, among them the leader, are stopped at once and started again after ten seconds. In between
-    no write may be acknowledged, requests must fail within the profile's recovery objective `refusal` for F-15, and the
+    no write may be acknowledged, requests must fail within the policy's recovery objective `refusal` for F-15, and the
     application must have no outage. Afterwards reads and writes must work again within `return`, and every acknowledged
     write must exist.
     """
@@ -76,7 +76,7 @@ def test_etcd_quorum_loss_is_survived(run: Run, expect: Expect) -> None:
 def test_full_etcd_is_reported_and_recovers(run: Run, expect: Expect) -> None:
     """A member is filled up to its quota. During its NOSPACE alarm SYS-11 must report it, no write may be acknowledged,
     and reads and the application must keep working. After compacting, defragmenting and disarming the alarm, writes
-    must work again within the profile's recovery objective `return` for F-16, and no alarm may be left.
+    must work again within the policy's recovery objective `return` for F-16, and no alarm may be left.
     """
     evaluate(run("etcd-full"), expect)
 
@@ -94,7 +94,7 @@ def test_full_etcd_is_reported_and_recovers(run: Run, expect: Expect) -> None:
 )
 def test_expired_certificate_affects_only_its_api_server(run: Run, expect: Expect) -> None:
     """One API server gets a serving certificate that is valid for seconds. SYS-17 must report it. After it has expired,
-    outages of reads and writes through the load balancer must stay within the profile's recovery objectives for F-23,
+    outages of reads and writes through the load balancer must stay within the policy's recovery objectives for F-23,
     and after the renewal clients must trust that server again.
     """
     evaluate(run("certificate-expiry"), expect)
@@ -114,7 +114,7 @@ def test_expired_certificate_affects_only_its_api_server(run: Run, expect: Expec
 )
 def test_lost_control_plane_node_is_replaced(run: Run, expect: Expect) -> None:
     """A control-plane node loses power and all of its disks, its etcd member is removed and its Node deleted; then a
-    new machine joins. Outages must stay within the profile's recovery objectives for F-31, and the new node must be
+    new machine joins. Outages must stay within the policy's recovery objectives for F-31, and the new node must be
     Ready with a voting etcd member. No acknowledged write may be lost, and there may never be two leaders at once.
     """
     evaluate(run("control-plane-loss"), expect)
@@ -132,7 +132,7 @@ def test_lost_control_plane_node_is_replaced(run: Run, expect: Expect) -> None:
 )
 def test_certificates_are_renewed_without_an_outage(run: Run, expect: Expect) -> None:
     """On one control-plane node after the other kubeadm renews every certificate and the static pods are restarted.
-    Afterwards each certificate must be a new one. Outages must stay within the profile's recovery objectives for F-32,
+    Afterwards each certificate must be a new one. Outages must stay within the policy's recovery objectives for F-32,
     no acknowledged write may be lost, and there may never be two leaders at once.
     """
     evaluate(run("certificate-renewal"), expect)
@@ -151,7 +151,7 @@ def test_certificates_are_renewed_without_an_outage(run: Run, expect: Expect) ->
 def test_etcd_is_restored_from_a_snapshot(run: Run, expect: Expect) -> None:
     """A snapshot is taken, then all data of all members is gone, and it is restored on each. Every write acknowledged
     before the snapshot was started, or after the restore, must exist. Those in between are lost by any restore and only
-    counted. The application must have no outage, and reads and writes must work again within the profile's recovery
+    counted. The application must have no outage, and reads and writes must work again within the policy's recovery
     objective `return` for F-33.
     """
     evaluate(run("etcd-restore"), expect)

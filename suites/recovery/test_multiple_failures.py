@@ -21,7 +21,7 @@ from evenkeel.chaos.plugin import Run
 def test_several_failures_are_survived(run: Run, expect: Expect) -> None:
     """The control-plane node of the etcd leader and the worker with most pods of the monitored application lose power
     at the same moment. In a second experiment the workers are rebooted one after the other, each only when everything
-    is healthy again, so that two are never down together. Outages must stay within the profile's recovery objectives
+    is healthy again, so that two are never down together. Outages must stay within the policy's recovery objectives
     for F-29, and leaders must be replaced in time. No acknowledged write may be lost, and there may never be two
     leaders at once.
     """
@@ -41,7 +41,7 @@ def test_several_failures_are_survived(run: Run, expect: Expect) -> None:
     set="complete",
 )
 def test_cluster_recovers_from_a_complete_power_cut(run: Run, expect: Expect) -> None:
-    """Every node loses power at the same moment and gets it back two seconds later. Within the profile's recovery
+    """Every node loses power at the same moment and gets it back two seconds later. Within the policy's recovery
     objectives for F-30 the API and the application must respond again, leaders must be elected, as many replicas as
     before must be Ready, and a pod must resolve a Service's name and reach its ClusterIP. Every acknowledged write must
     exist.

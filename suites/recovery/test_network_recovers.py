@@ -19,7 +19,7 @@ from evenkeel.chaos.plugin import Run
 )
 def test_partition_of_one_node_is_survived(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the monitored application is cut off from the network, and in a second
-    experiment the control-plane node of the etcd leader. Every target must work again within the profile's recovery
+    experiment the control-plane node of the etcd leader. Every target must work again within the policy's recovery
     objectives for F-17, and leaders and pods must be replaced in time. No acknowledged write may be lost, there may
     never be two leaders at once, and everything must be healthy again within a minute after the network is repaired.
     """
@@ -41,7 +41,7 @@ def test_partition_of_one_node_is_survived(run: Run, expect: Expect) -> None:
 def test_only_the_majority_side_of_a_partition_accepts_writes(run: Run, expect: Expect) -> None:
     """There are three experiments: the zone of the control-plane node of the etcd leader is cut off from the other
     zones, while its nodes still reach each other; that node can send packets but receives none; and a control-plane
-    node that does not lead etcd is cut off from all others. The majority's side must respond within the profile's
+    node that does not lead etcd is cut off from all others. The majority's side must respond within the policy's
     recovery objectives for F-17. No acknowledged write may be lost, there may never be two leaders at once, and
     everything must become healthy by itself after the network is repaired.
     """
@@ -63,7 +63,7 @@ def test_only_the_majority_side_of_a_partition_accepts_writes(run: Run, expect: 
 def test_failing_endpoint_is_ejected(run: Run, expect: Expect) -> None:
     """In three experiments one pod of the monitored application refuses connections, does not respond, and is slow, for
     15 s each, while its readiness probe succeeds. Requests to the application's external address are monitored. After a
-    short time only few of them may fail, and outages must stay within the profile's recovery objectives for F-28.
+    short time only few of them may fail, and outages must stay within the policy's recovery objectives for F-28.
     """
     for target in ("refuses", "silent", "slow"):
         evaluate(run("endpoint-failure", target=target), expect)
@@ -83,7 +83,7 @@ def test_failing_endpoint_is_ejected(run: Run, expect: Expect) -> None:
 def test_degraded_link_is_tolerated(run: Run, expect: Expect) -> None:
     """In four experiments the link of the worker with the most pods of the monitored application loses packets, has
     little bandwidth, delays packets, and corrupts frames. Outages, the share of failed requests and the 99th percentile
-    must stay within the profile's recovery objectives for F-18.
+    must stay within the policy's recovery objectives for F-18.
     """
     for target in ("loss", "bandwidth", "latency", "corruption"):
         evaluate(run("bad-link", target=target), expect)

@@ -18,7 +18,7 @@ from evenkeel.chaos.plugin import Run
 )
 def test_worker_power_cut_is_survived(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the monitored application loses power. Every target's longest outage must stay
-    within the profile's recovery objectives for F-04, and as many replicas as before must be Ready in time on other
+    within the policy's recovery objectives for F-04, and as many replicas as before must be Ready in time on other
     nodes.
     """
     evaluate_application(run("node-power-cut"), expect)
@@ -36,7 +36,7 @@ def test_worker_power_cut_is_survived(run: Run, expect: Expect) -> None:
 )
 def test_rebooted_worker_rejoins(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the monitored application loses power and gets it back at once. Outages must
-    stay within the profile's recovery objectives for F-05, and as many replicas as before must be Ready in time, on any
+    stay within the policy's recovery objectives for F-05, and as many replicas as before must be Ready in time, on any
     node.
     """
     evaluate_application(run("node-reboot"), expect)
@@ -54,7 +54,7 @@ def test_rebooted_worker_rejoins(run: Run, expect: Expect) -> None:
 )
 def test_containers_keep_serving_without_kubelet_or_runtime(run: Run, expect: Expect) -> None:
     """On the worker with the most pods of the monitored application the kubelet is stopped, and in a second experiment
-    the container runtime. No target's outage may be longer than the profile's recovery objectives for F-06, also while
+    the container runtime. No target's outage may be longer than the policy's recovery objectives for F-06, also while
     they start again.
     """
     evaluate_application(run("kubelet-stop", target="kubelet"), expect)
@@ -73,7 +73,7 @@ def test_containers_keep_serving_without_kubelet_or_runtime(run: Run, expect: Ex
 )
 def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
     """The worker with the most pods of the monitored application is cordoned and drained through the Eviction API,
-    which honours disruption budgets. No target's outage may be longer than the profile's recovery objectives for F-08.
+    which honours disruption budgets. No target's outage may be longer than the policy's recovery objectives for F-08.
     """
     evaluate_application(run("node-drain"), expect)
 
@@ -90,7 +90,7 @@ def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
 )
 def test_zone_outage_is_survived(run: Run, expect: Expect) -> None:
     """Every node of a zone with pods of the monitored application loses power at once: the etcd leader's zone if it
-    has any, or else the zone with most. Reads, writes and the application must work again within the profile's recovery
+    has any, or else the zone with most. Reads, writes and the application must work again within the policy's recovery
     objectives for F-09, and leaders must be replaced in time. No acknowledged write may be lost, there may never be two
     leaders at once, and as many replicas as before must become Ready in the remaining zones.
     """

@@ -21,7 +21,7 @@ from evenkeel.clusters.cluster import Cluster
 def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
     """On the worker with the most pods of the monitored application kube-proxy is killed without a grace period, while
     a pod on that worker keeps resolving a name and calling a Service. No target's outage may be longer than
-    the profile's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
+    the policy's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
     """
     evaluate(run("kube-proxy-kill"), expect)
 
@@ -38,7 +38,7 @@ def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
 def test_dns_recovers_after_its_pods_are_killed(run: Run, expect: Expect) -> None:
     """One pod of CoreDNS is killed without a grace period, and in a second experiment all of them, while a pod of the
     monitored application or a probe pod keeps resolving a name. Names must be resolved again, and as many DNS pods as
-    before must be Ready, within the profile's recovery objectives for F-19.
+    before must be Ready, within the policy's recovery objectives for F-19.
     """
     evaluate(run("coredns-kill", target="one"), expect)
     evaluate(run("coredns-kill", target="all"), expect)
@@ -58,7 +58,7 @@ def test_dns_recovers_after_its_pods_are_killed(run: Run, expect: Expect) -> Non
 def test_failed_webhook_blocks_only_its_own_objects(run: Run, expect: Expect) -> None:
     """A webhook with failurePolicy Fail and one server is created for the run; it checks only pods in the run's own
     namespace. SYS-23 must report it. Then its server is stopped. Until the webhook is removed, no pod can be created in
-    that namespace; afterwards it must be possible again within the profile's recovery objective `return` for F-24. The
+    that namespace; afterwards it must be possible again within the policy's recovery objective `return` for F-24. The
     API and the application must have no outage.
     """
     evaluate(run("webhook-dead"), expect)
@@ -79,7 +79,7 @@ def test_autoscalers_keep_replicas_without_metrics(run: Run, cluster: Cluster, e
     """A small workload created for the run has an autoscaler on CPU; then the metrics API's server is scaled to zero.
     The workload must keep its replicas, and the autoscaler's ScalingActive condition must say why it does not scale. In
     a second experiment Prometheus is stopped, if one runs next to the cluster: no node, leader, endpoint or pod may
-    change. In both, outages must stay within the profile's recovery objectives for F-25.
+    change. In both, outages must stay within the policy's recovery objectives for F-25.
     """
     for target in available_targets("F-25", cluster, expect):
         evaluate(run("metrics-gone", target=target), expect)

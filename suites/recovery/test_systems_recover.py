@@ -20,7 +20,7 @@ from evenkeel.chaos.plugin import Run
 )
 def test_leader_kill_causes_a_failover(run: Run, workloads: Workloads, expect: Expect) -> None:
     """For each system that is installed as by `evenkeel lab add`, the leader's pod is killed without a grace period.
-    Another member, or the recreated pod, must become the leader. Within the profile's recovery objectives for F-27, the
+    Another member, or the recreated pod, must become the leader. Within the policy's recovery objectives for F-27, the
     system must serve its own clients and all members must be Ready again. If the system's client library is installed,
     no write that was acknowledged meanwhile may be lost.
     """
@@ -42,7 +42,7 @@ def test_leader_kill_causes_a_failover(run: Run, workloads: Workloads, expect: E
 def test_system_survives_node_failure_and_loss_of_all_members(run: Run, workloads: Workloads, expect: Expect) -> None:
     """For each system that is installed as by `evenkeel lab add`, the leader's node loses power, then the leader's node
     is cut off from the network, and then all members are killed at once. Each time the system must serve again, and its
-    members must be Ready, within the profile's recovery objectives for F-46, F-47 and F-48. If the system's client
+    members must be Ready, within the policy's recovery objectives for F-46, F-47 and F-48. If the system's client
     library is installed, no write that was acknowledged meanwhile may be lost.
     """
     for system in _installed_systems(workloads, expect):

@@ -35,7 +35,7 @@ METRICS_GROUP = "metrics.k8s.io"
     source="S0-28, S0-11",
 )
 def test_dns_is_redundant(dns: ClusterDNS, profile: Profile, expect: Expect) -> None:
-    """The Service in kube-system that is labelled k8s-app=kube-dns (or named kube-dns) must have at least the profile's
+    """The Service in kube-system that is labelled k8s-app=kube-dns (or named kube-dns) must have at least the policy's
     `min_replicas` Ready pods on at least `min_nodes_per_service` nodes, and a PodDisruptionBudget must select them. The
     result is unknown without such a Service.
     """
@@ -127,7 +127,7 @@ def test_addons_have_priority(workloads: Workloads, expect: Expect) -> None:
     source="S1-24; Kubernetes: API Aggregation Layer",
 )
 def test_aggregated_apis_are_available(services: Services, expect: Expect) -> None:
-    """Each APIService that is backed by a Service must be Available, and that Service must have at least the profile's
+    """Each APIService that is backed by a Service must be Available, and that Service must have at least the policy's
     `min_endpoints` Ready endpoints. The API server itself serves the other APIServices. SYS-34 checks the metrics API.
     """
     for api in services.list_objects(APIService):
@@ -146,7 +146,7 @@ def test_aggregated_apis_are_available(services: Services, expect: Expect) -> No
     source="S0-7",
 )
 def test_metrics_api_is_available(services: Services, expect: Expect) -> None:
-    """The APIService of metrics.k8s.io must be Available, and its Service must have at least the profile's
+    """The APIService of metrics.k8s.io must be Available, and its Service must have at least the policy's
     `min_endpoints` Ready endpoints. A missing APIService is a finding if a HorizontalPodAutoscaler uses resource
     metrics. Otherwise the control is not applicable.
     """

@@ -180,7 +180,7 @@ def test_watch_cache_is_enabled(control_plane: ControlPlane, expect: Expect) -> 
     reason="All clients go through it: a single load balancer is a single point of failure, however many API servers "
     "there are.",
     remedy="Run two with a virtual IP address (kube-vip, or keepalived with HAProxy) that check GET /readyz. If it is "
-    "outside the cluster, describe its redundancy in the profile's statements under SYS-32.",
+    "outside the cluster, describe its redundancy in the policy's statements under SYS-32.",
     source="S0-13, S0-14",
 )
 def test_load_balancer_is_redundant(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:

@@ -58,7 +58,7 @@ def test_node_autoscaler_is_installed(
 ) -> None:
     """The cluster must have a running Deployment named cluster-autoscaler, its status ConfigMap, or a Karpenter
     NodePool. The provider of a managed control plane may add nodes without any of these. In that case the result is
-    unknown, unless the profile has a statement about it.
+    unknown, unless the policy has a statement about it.
     """
     running = any("cluster-autoscaler" in w.name and w.effective_replicas > 0 for w in workloads.in_all_namespaces())
     status_config_map = snapshot.get_object(ConfigMap, "kube-system", "cluster-autoscaler-status")
@@ -85,7 +85,7 @@ def test_namespaces_have_quota_and_limit_range(
     workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
     """Each namespace in scope that has a workload must have a ResourceQuota and a LimitRange, except the system
-    namespaces (`scope.system`). If the profile sets `tenants_have_node_pools`, each workload except DaemonSets must
+    namespaces (`scope.system`). If the policy sets `tenants_have_node_pools`, each workload except DaemonSets must
     also have a nodeSelector or a required node affinity. For manifests without a namespace, a missing object is
     unknown, because the target namespace may have it.
     """

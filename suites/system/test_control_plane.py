@@ -21,7 +21,7 @@ SYSTEM_CRITICAL_PRIORITY = 2_000_000_000  # the priority of system-cluster-criti
     source="S0-8",
 )
 def test_three_control_plane_nodes_are_ready(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
-    """At least the profile's `min_control_planes` nodes with the label node-role.kubernetes.io/control-plane (or
+    """At least the policy's `min_control_planes` nodes with the label node-role.kubernetes.io/control-plane (or
     master) must be Ready. The control is not applicable to a managed control plane, and unknown if no node has the
     label.
     """
@@ -67,7 +67,7 @@ def test_control_plane_nodes_run_every_component(control_plane: ControlPlane, ex
     source="S0-13",
 )
 def test_two_api_servers(control_plane: ControlPlane, services: Services, profile: Profile, expect: Expect) -> None:
-    """The EndpointSlices of default/kubernetes must have at least the profile's `min_api_servers` distinct ready
+    """The EndpointSlices of default/kubernetes must have at least the policy's `min_api_servers` distinct ready
     addresses. A single address of a managed control plane is unknown: it is probably a load balancer, and the API
     servers behind it can't be seen.
     """

@@ -25,7 +25,7 @@ MIN_FRAGMENTATION_CHECK_BYTES = 100 * 2**20
 )
 def test_odd_number_of_voting_members(etcd: Etcd, profile: Profile, expect: Expect) -> None:
     """Every member in `etcdctl member list` must have started (it has a name) and must not be a learner. The number of
-    voting members must be odd and at least the profile's `min_etcd_members`. The result is unknown if etcd can't be
+    voting members must be odd and at least the policy's `min_etcd_members`. The result is unknown if etcd can't be
     queried.
     """
     for member in etcd.members:
@@ -49,7 +49,7 @@ def test_odd_number_of_voting_members(etcd: Etcd, profile: Profile, expect: Expe
 )
 def test_members_agree_on_leader_and_term(etcd: Etcd, profile: Profile, expect: Expect) -> None:
     """In `etcdctl endpoint status --cluster`, every started member must respond. All must report the same raft term and
-    the same leader, which must be a member. None may be more than the profile's `etcd.max_applied_lag` entries behind
+    the same leader, which must be a member. None may be more than the policy's `etcd.max_applied_lag` entries behind
     the longest log.
     """
     statuses = [status for _, status in etcd.responding_members]
@@ -108,7 +108,7 @@ def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
 )
 def test_database_is_below_quota(etcd: Etcd, profile: Profile, expect: Expect) -> None:
     """Each member's dbSize divided by its quota (dbSizeQuota, or 2 GiB if an older etcd does not report it) must be at
-    most the profile's `etcd.max_database_ratio`. For files of 100 MiB or more, the unused share, 1 - dbSizeInUse /
+    most the policy's `etcd.max_database_ratio`. For files of 100 MiB or more, the unused share, 1 - dbSizeInUse /
     dbSize, must be at most `etcd.max_fragmentation`.
     """
     limits = profile.etcd

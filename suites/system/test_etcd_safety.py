@@ -17,12 +17,12 @@ from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, flag_values,
     reason="After a permanent loss of quorum only a backup brings the cluster back. Replicas don't help: they copy "
     "mistakes too.",
     remedy="Run `etcdctl snapshot save` on a schedule to storage outside the cluster, and practise restoring one. If "
-    "something outside the cluster makes the backups, describe it in the profile's statements under SYS-15.",
+    "something outside the cluster makes the backups, describe it in the policy's statements under SYS-15.",
     source="etcd: Disaster recovery; S4-11",
 )
 def test_recent_backup(control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """An etcd backup CronJob (its command or image mentions etcd, and a snapshot, save or backup) or a Velero Schedule
-    must have succeeded within the profile's `etcd.max_backup_age_h`. Without either, the result is unknown, unless the
+    must have succeeded within the policy's `etcd.max_backup_age_h`. Without either, the result is unknown, unless the
     profile states where backups are made. The control is not applicable if a provider runs etcd.
     """
     control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
@@ -112,7 +112,7 @@ def test_etcd_requires_tls_and_has_safe_timeouts(control_plane: ControlPlane, ex
 )
 def test_etcd_overrides_have_a_quorum(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
     """This control applies only if an API server has --etcd-servers-overrides. Each override must list an odd number of
-    servers, at least the profile's `min_etcd_members`. Each server must be the advertised address of an etcd pod in the
+    servers, at least the policy's `min_etcd_members`. Each server must be the advertised address of an etcd pod in the
     cluster, so that the other controls can check it. Otherwise the result is unknown, unless the profile states how it
     is made redundant.
     """

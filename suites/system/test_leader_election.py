@@ -72,7 +72,7 @@ def test_leases_are_renewed(
     """Each Lease with a holder, except the heartbeats of nodes and API servers, must have been renewed within its
     duration plus two seconds for clock skew. The controller-manager and the scheduler must each have a Lease whose
     holder, identified by its node's name, is one of their Ready pods. A Lease outside kube-system that is older than
-    the profile's `abandoned_lease_s` is assumed to be left over from an uninstalled add-on, and is only noted.
+    the policy's `abandoned_lease_s` is assumed to be left over from an uninstalled add-on, and is only noted.
     """
     for lease in election_leases(leases.snapshot):
         age = leases.age_s(lease)
@@ -129,7 +129,7 @@ def test_leaders_change_rarely(
     control_plane: ControlPlane, snapshot: Snapshot, etcd: Etcd, profile: Profile, expect: Expect
 ) -> None:
     """For the Leases of controller-manager, scheduler and cloud-controller-manager, leaseTransitions divided by the
-    Lease's age must be at most the profile's `max_lease_transitions_per_day`. For each etcd member,
+    Lease's age must be at most the policy's `max_lease_transitions_per_day`. For each etcd member,
     etcd_server_leader_changes_seen_total divided by its uptime must be at most `etcd.max_leader_changes_per_day`. An
     age below one day counts as one day, so that the elections at startup are not a finding.
     """

@@ -22,7 +22,7 @@ from evenkeel.snapshot.views.control_plane import (
     source="S0-11",
 )
 def test_two_schedulable_workers(nodes: Nodes, profile: Profile, expect: Expect) -> None:
-    """At least the profile's `min_workers` nodes must be Ready, not cordoned, and without a NoSchedule or NoExecute
+    """At least the policy's `min_workers` nodes must be Ready, not cordoned, and without a NoSchedule or NoExecute
     taint. Control-plane nodes without such a taint count, because pods run there.
     """
     schedulable = [node.name for node in nodes.schedulable()]
@@ -51,7 +51,7 @@ def test_two_schedulable_workers(nodes: Nodes, profile: Profile, expect: Expect)
     source="S4-13",
 )
 def test_two_zones(nodes: Nodes, profile: Profile, expect: Expect) -> None:
-    """The Ready nodes that accept ordinary pods must have at least the profile's `min_zones` distinct values of
+    """The Ready nodes that accept ordinary pods must have at least the policy's `min_zones` distinct values of
     topology.kubernetes.io/zone (or its older name). A node without the label is in no zone.
     """
     zones = sorted({node.zone for node in nodes.schedulable() if node.zone})
@@ -133,7 +133,7 @@ def test_node_failure_is_handled_in_time(
     control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
     """A failed node stops receiving traffic after the sum of the controller-manager's monitor period (5 s by default),
-    its grace period (50 s by default, 40 s before Kubernetes 1.32) and the profile's `access_detection_s`. For each
+    its grace period (50 s by default, 40 s before Kubernetes 1.32) and the policy's `access_detection_s`. For each
     controller-manager this must be at most `recovery_budget_s`. The node's pods are replaced after a further delay, the
     longest default toleration of the API servers (300 s by default). That total must be within the `replacement-ready`
     objective of F-04, which defaults to `recovery_budget_s`. APP-21 checks pods with their own tolerations. The control

@@ -31,7 +31,7 @@ NO_ROTATION_TTL_S = 1e15  # a kubelet without rotation reports an infinite time
     source="F-23, S1-21",
 )
 def test_certificates_are_valid(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """These certificates are valid for at least the profile's `min_certificate_days`: the serving certificates of the
+    """These certificates are valid for at least the policy's `min_certificate_days`: the serving certificates of the
     API endpoint and of every API server, controller-manager, scheduler and etcd, as seen in a TLS handshake; the
     kubelets' client and serving certificates, by their metrics; and in each CA bundle of webhooks and aggregated APIs
     at least one. Client certificates in files on nodes can't be seen, nor the serving certificates of components that

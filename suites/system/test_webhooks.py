@@ -30,7 +30,7 @@ def test_fail_closed_webhooks_are_safe(
     snapshot: Snapshot, services: Services, profile: Profile, expect: Expect
 ) -> None:
     """This control checks each webhook with failurePolicy Fail (the default). Its timeoutSeconds (10 by default) must
-    be at most the profile's `max_webhook_timeout_s`. If its rules match core (other than Namespaces), apps, batch,
+    be at most the policy's `max_webhook_timeout_s`. If its rules match core (other than Namespaces), apps, batch,
     Lease or EndpointSlice objects, its namespaceSelector must exclude kube-system and its own namespace, by
     kubernetes.io/metadata.name or by the namespaces' labels where they are known. An objectSelector that selects no pod
     in those namespaces is accepted too; other objectSelectors and matchConditions make the result unknown. On a

@@ -87,7 +87,7 @@ def test_reason_says_when_the_outage_limit_is_the_default(api: FakeApi, settings
     )
     api.app_outage_s = 1.0
     result = runner.run("pod-kill", msgspec.structs.replace(settings, policy=str(policy)))
-    assert "limit 0.3 s (recovery_budget_s: the profile has no budgets.F-01.app)" in result.reason
+    assert "limit 0.3 s (recovery_budget_s: the policy has no budgets.F-01.app)" in result.reason
 
 
 def test_replacement_is_unknown_when_pods_cannot_be_listed(

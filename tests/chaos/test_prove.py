@@ -86,7 +86,7 @@ def test_a_refuted_estimate_fails_the_report_and_explains_the_exit_code() -> Non
 
 def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
     failed = experiment(target(50, 1 / 3, verdict=Verdict.FAIL), verdict=Verdict.FAIL)
-    assert exit_status(findings_of(failed), [], named=True) == (1, "node: an outage was longer than the profile allows")
+    assert exit_status(findings_of(failed), [], named=True) == (1, "node: an outage was longer than the policy allows")
 
 
 def test_a_passed_experiment_that_did_not_probe_the_service_proves_nothing() -> None:

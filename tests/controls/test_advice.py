@@ -39,7 +39,7 @@ def test_finding_fails_the_audit_only_if_it_causes_an_outage() -> None:
 
 def test_outage_within_the_objective_is_advice() -> None:
     assert outcome("APP-01", outage_row(seconds=3.0)).verdict == "advice"
-    assert outcome("APP-01", outage_row(allowed_s=None)).verdict == "advice", "the profile does not ask to survive it"
+    assert outcome("APP-01", outage_row(allowed_s=None)).verdict == "advice", "the policy does not ask to survive it"
 
 
 @pytest.mark.parametrize(

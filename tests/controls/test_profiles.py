@@ -22,7 +22,7 @@ def test_objective_falls_back_from_target_to_fault_to_profile() -> None:
     assert lab.budget("F-20", "anything") == 3
     assert lab.budget("F-99", "app") == lab.recovery_budget_s == 5
     assert lab.budget_by_default("F-10", "api-write") == lab.budget_by_default("F-20", "anything") == ""
-    assert "the profile has no budgets.F-99.app" in lab.budget_by_default("F-99", "app")
+    assert "the policy has no budgets.F-99.app" in lab.budget_by_default("F-99", "app")
 
 
 def test_custom_profile_extends_a_built_in_one_section_by_section(tmp_path: Path) -> None:

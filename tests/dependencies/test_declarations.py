@@ -1,4 +1,4 @@
-"""Annotations override what was detected, and the profile overrides annotations."""
+"""Annotations override what was detected, and the policy overrides annotations."""
 
 from __future__ import annotations
 

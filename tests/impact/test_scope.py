@@ -1,4 +1,4 @@
-"""Workloads that the profile's scope excludes were seen, and the report says so."""
+"""Workloads that the policy's scope excludes were seen, and the report says so."""
 
 from __future__ import annotations
 
@@ -15,4 +15,4 @@ def test_a_dump_of_only_system_workloads_does_not_claim_that_none_was_seen() -> 
     deployment["metadata"]["namespace"] = "kube-system"
     coverage = measure_coverage(snapshot(deployment), profile.load("kubeadm"), Matrix(), [])
     sentence = describe_coverage([Run(id="test", started=timestamp(), coverage=coverage)])
-    assert sentence == "No workload is in scope: the profile's `scope` excludes the 1 workload seen."
+    assert sentence == "No workload is in scope: the policy's `scope` excludes the 1 workload seen."

@@ -47,7 +47,7 @@ def run_fault(lab: Lab, policy: Path, fault: str, *workloads: str) -> Result:
 
 
 def outage_s(result: Result, request: str = "") -> float:
-    """Return the longest time for which the profile's probe with this request had failures."""
+    """Return the longest time for which the policy's probe with this request had failures."""
     targets = [target for target in result.targets if target.functional and request in target.probe and target.requests]
     assert targets, result.reason
     return max(target.affected_s for target in targets)

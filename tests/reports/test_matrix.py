@@ -60,7 +60,7 @@ def test_headline_with_a_gap_still_names_the_outages_that_are_allowed() -> None:
     rows = [Row(name="web", cells=[outage_cell(Scenario.NODE, 4)]), Row(name="chart db", gap=True)]
     assert matrix.headline(Matrix(rows=rows)) == (
         "The impact of failures is only partly known. "
-        "The failure of a node can take the only evaluated service down, as the profile allows."
+        "The failure of a node can take the only evaluated service down, as the policy allows."
     )
 
 

@@ -57,7 +57,7 @@ class EntryPoints(View):
     def bypassing_gateways(self) -> Iterator[tuple[Service | Workload, str, Any]]:
         """Yield (object, field path, value) for each external Service and host port that bypasses the gateways.
 
-        Entry points listed in the profile, metrics ports and node agents on the host network are excluded.
+        Entry points listed in the policy, metrics ports and node agents on the host network are excluded.
         """
         services = Services(self.snapshot, self.profile)
         allowed = self.profile.access.entries

@@ -51,7 +51,7 @@ def target_clusters(application: VelaApplication) -> list[str]:
 def is_critical(application: VelaApplication, profile: Profile) -> bool:
     """Return whether the Application must survive the failure of a cluster.
 
-    The profile's `application.critical` decides. If that is empty, an Application is critical if it is exposed and has
+    The policy's `application.critical` decides. If that is empty, an Application is critical if it is exposed and has
     a topology policy.
     """
     globs = profile.application.critical

@@ -73,7 +73,7 @@ def scrape_status(view: View) -> ScrapeStatus:
         return msgspec.convert(response, ScrapeStatus)
     except msgspec.ValidationError as error:
         raise Unreadable(
-            f"the response of Prometheus could not be decoded: {error}; check `prometheus.url` in the profile"
+            f"the response of Prometheus could not be decoded: {error}; check `prometheus.url` in the policy"
         ) from error
 
 

@@ -44,11 +44,11 @@ PERMISSIONS = (
 )
 """The permissions for probe pods, in addition to those for ConfigMaps that every experiment has."""
 SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
-"""Only for the profile's probes, whose requests reach the pod in a Secret."""
+"""Only for the policy's probes, whose requests reach the pod in a Secret."""
 
 SERVICE_ACCOUNT_TIMEOUT_S = 10.0  # a namespace just made has no service account yet
 PROBE_POD_ADVICE = (
-    "exempt the namespace {} from that policy, or disable in-cluster probes with `inside: []` in the profile"
+    "exempt the namespace {} from that policy, or disable in-cluster probes with `inside: []` in the policy"
 )
 CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
 POLL_S = 0.3

@@ -28,4 +28,4 @@ def advice(cluster: Cluster) -> str:
     sentences = [f"If a NetworkPolicy blocks the probe pods, add this ingress rule to it: {ingress_rule(cluster)}"]
     if cluster.confined_to:  # a default deny of that namespace also selects the probe pods
         sentences.append("Also allow egress from those pods to the Services and to DNS")
-    return ". ".join([*sentences, "Or leave out what they can't reach, with `inside` in the profile"])
+    return ". ".join([*sentences, "Or leave out what they can't reach, with `inside` in the policy"])

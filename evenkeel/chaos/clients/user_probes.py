@@ -1,4 +1,4 @@
-"""Turns the requests that a user defined, in the profile or by --app-url, into targets of the probers."""
+"""Turns the requests that a user defined, in the policy or by --app-url, into targets of the probers."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class ProbeError(ValueError):
 
 
 class ProfileProbes(msgspec.Struct):
-    """The targets for the profile's probes, split by whether they are sent from inside or outside the cluster."""
+    """The targets for the policy's probes, split by whether they are sent from inside or outside the cluster."""
 
     inside: list[Target] = []
     outside: list[Target] = []
@@ -72,7 +72,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
                 else:
                     resolved.inside += _inside(context, probe, request, service, backend.namespace, templates[backend])
             except ValueError as error:
-                raise ProbeError(f"probe {number} of {key} in the profile: {error}") from error
+                raise ProbeError(f"probe {number} of {key} in the policy: {error}") from error
     return resolved
 
 
@@ -85,7 +85,7 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
     """
     if not settings.app_url and (settings.app_header or settings.app_ca):
         raise ProbeError(
-            "--app-header and --app-ca need --app-url; define in-cluster requests under `probes` in the profile"
+            "--app-header and --app-ca need --app-url; define in-cluster requests under `probes` in the policy"
         )
     if not context.external_url:
         return []
@@ -130,7 +130,7 @@ def require_service(key: str, names: Collection[str]) -> None:
     if name not in names:
         others = ", ".join(sorted(names)[:10]) or "none"
         raise ProbeError(
-            f"the profile has probes for {key}, which is not a Service; "
+            f"the policy has probes for {key}, which is not a Service; "
             f"correct the name. Services in {namespace}: {others}"
         )
 
@@ -187,7 +187,7 @@ def _inside(
     if not targets:
         needed = " or ".join(addresses) or "a route to this Service"
         raise ValueError(
-            f"the probe can't be sent from inside the cluster: the profile's `inside` list leaves out {needed}; "
+            f"the probe can't be sent from inside the cluster: the policy's `inside` list leaves out {needed}; "
             "add it there, or give the probe a `url` or `service_proxy`"
         )
     for target in targets:

@@ -109,7 +109,7 @@ def _add_measurements(run: ExperimentRun, result: Result) -> None:
 
 
 def _coverage(run: ExperimentRun, result: Result) -> None:
-    """Record which applications were not probed, and which of the profile's probes have no result."""
+    """Record which applications were not probed, and which of the policy's probes have no result."""
     reached = {target.application for target in result.targets if target.requests}
     result.unprobed = [str(app) for app in run.context.applications if str(app) not in reached]
     measured = {target.name for target in result.targets}

@@ -63,7 +63,7 @@ def _could_match(period: QueryPeriod, rule: ErrorRatio, interval_s: float) -> bo
         expression = parse_expression(rule.failed)
     except (InvalidExpression, Unreadable) as error:
         raise PrometheusError(
-            f"{rule.failed} is not a valid selector: {error}; correct it in the profile's corroboration.errors"
+            f"{rule.failed} is not a valid selector: {error}; correct it in the policy's corroboration.errors"
         ) from error
     if not isinstance(expression, VectorSelector):
         return True

@@ -1,6 +1,6 @@
 """Writes each fault as an annotation to Grafana, so that dashboards mark the deliberate disruption.
 
-The token of a service account that may write annotations comes from the profile or $GRAFANA_TOKEN. If Grafana does not
+The token of a service account that may write annotations comes from the policy or $GRAFANA_TOKEN. If Grafana does not
 respond, the verdict is unaffected.
 
 Source: Grafana HTTP API, Annotations, POST /api/annotations.
@@ -59,7 +59,7 @@ def _post(config: MonitoringServer, cluster: ClusterAccess | None, body: dict[st
     except HTTPError as error:
         denied = error.response is not None and error.response.status_code in (401, 403)
         hint = (
-            f"; ${GRAFANA_TOKEN_VARIABLE} or the profile's grafana section needs credentials that may write annotations"
+            f"; ${GRAFANA_TOKEN_VARIABLE} or the policy's grafana section needs credentials that may write annotations"
         )
         return f"{address} says {error}{hint if denied else ''}"
     except RequestException as error:

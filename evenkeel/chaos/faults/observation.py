@@ -23,14 +23,14 @@ class Step(msgspec.Struct, frozen=True):
     node: str = ""
     poller: str = ""
     """The name of the poller that shows a required step, such as "pods". It is empty for an optional step."""
-    objective: str = ""  # the profile's key for the step's time limit, if that is not `event`
+    objective: str = ""  # the policy's key for the step's time limit, if that is not `event`
     since: float | None = None  # when that time starts, if not at the injection
     transient: bool = False  # it may begin and end between two polls, so a gap in them can hide it
     timed: bool = True  # False for a required step that has no time limit
 
     @property
     def name(self) -> str:
-        """The key of the step's recovery objective in the profile."""
+        """The key of the step's recovery objective in the policy."""
         return self.objective or self.event
 
 

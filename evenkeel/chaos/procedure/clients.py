@@ -26,13 +26,13 @@ PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes 
 START_TIMEOUT_S = 30.0
 MAX_SAMPLE_AGE_S = 3.0  # older samples do not show the current state
 NO_NODE_MESSAGE = (
-    "the profile's probes can't be sent from inside the cluster: "
+    "the policy's probes can't be sent from inside the cluster: "
     "no node that this fault leaves running can run a probe pod; give them a `url`"
 )
 
 
 def check(run: ExperimentRun) -> None:
-    """Check that the clients can send the profile's probes.
+    """Check that the clients can send the policy's probes.
 
     Raises:
         ProbeError: There are too many, no node is left for a client, or --app-expect would be ignored.
@@ -42,16 +42,16 @@ def check(run: ExperimentRun) -> None:
         return
     if len(_targets(run)) > inside.MAX_TARGETS:
         raise ProbeError(
-            f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the profile's `probes`"
+            f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the policy's `probes`"
         )
     if _expected_text(run) and any(target.application == run.context.app for target in run.profile_probes.inside):
-        raise ProbeError("--app-expect does not apply to the profile's probes; give them an `expect_text`")
+        raise ProbeError("--app-expect does not apply to the policy's probes; give them an `expect_text`")
     if not placements.candidates(run.context, *_nodes(run)):
         raise ProbeError(NO_NODE_MESSAGE)
 
 
 def _targets(run: ExperimentRun) -> list[Target]:
-    """Return the profile's probes, and the default ones of each application that has none from inside."""
+    """Return the policy's probes, and the default ones of each application that has none from inside."""
     context = run.context
     targets = {target.name: target for target in run.profile_probes.inside}
     covered = {target.application for target in targets.values()}
@@ -69,7 +69,7 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
     If the fault affects every node, no pod is started and `run.unprobed_reasons` says so.
 
     Raises:
-        RestError: No pod could be started, or no node is left for the profile's probes.
+        RestError: No pod could be started, or no node is left for the policy's probes.
     """
     context = run.context
     rest = context.rest

@@ -29,7 +29,7 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     """Return all reasons not to inject the fault into `victim` now.
 
     Unless the cluster is disposable, only the application's namespace, the run's namespace and those named in the
-    profile may be disrupted. The blast radius is ignored if the profile lists the fault under `disruption.beyond`.
+    profile may be disrupted. The blast radius is ignored if the policy lists the fault under `disruption.beyond`.
 
     Raises:
         RestError: The cluster could not be read.
@@ -38,7 +38,7 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     context = run.context
     permitted = run.profile.disruption
     allowed = [context.app_namespace, NAMESPACE, *permitted.namespaces]
-    advice = "add it to disruption.namespaces in the profile, or leave this fault out"
+    advice = "add it to disruption.namespaces in the policy, or leave this fault out"
     outside = [
         Refusal(str(victim), f"disruption is not permitted in namespace {namespace}", advice)
         for namespace in fault.disruption.namespaces(victim)

@@ -1,4 +1,4 @@
-"""Runs the user's locustfile during an experiment, and evaluates it and the profile's objectives."""
+"""Runs the user's locustfile during an experiment, and evaluates it and the policy's objectives."""
 
 from __future__ import annotations
 

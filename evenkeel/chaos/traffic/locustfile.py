@@ -36,7 +36,7 @@ class LocustfileError(ValueError):
 
 
 def configured(settings: Settings, profile: Profile) -> Traffic | None:
-    """Return the profile's `traffic` with the options applied, or None if there is no locustfile.
+    """Return the policy's `traffic` with the options applied, or None if there is no locustfile.
 
     Raises:
         ValueError: An option is out of range, or has no effect.

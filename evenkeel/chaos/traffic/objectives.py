@@ -1,4 +1,4 @@
-"""Evaluates the profile's `objectives`: PromQL expressions that must stay within limits during a disruption."""
+"""Evaluates the policy's `objectives`: PromQL expressions that must stay within limits during a disruption."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ class Objectives:
 
 
 def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Objectives | None:
-    """Return the profile's objectives, or None if it has none. No request is sent.
+    """Return the policy's objectives, or None if it has none. No request is sent.
 
     Raises:
         ObjectiveError: No Prometheus can be used.

@@ -33,7 +33,7 @@ from evenkeel.result.model import (
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
 RESOLUTION_S = 1.0  # a shorter time without a success is not held against a lower limit
-MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the profile"
+MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
 
 
 class Period(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,4 +1,4 @@
-"""Selects the shell and the power switch for a cluster's nodes, from the profile or by detection."""
+"""Selects the shell and the power switch for a cluster's nodes, from the policy or by detection."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, quote_name
 from evenkeel.profile import Nodes
 
 NO_SWITCH_REASON = (
-    "no power switch is configured for its nodes: set the power commands of your infrastructure in the profile "
+    "no power switch is configured for its nodes: set the power commands of your infrastructure in the policy "
     "(nodes.power), or allow reboots from inside (nodes.power.reboot_from_inside)"
 )
 
@@ -37,7 +37,7 @@ class NodeAccess:
 
 
 def detect(settings: Nodes, nodes: Sequence[Node], os_images: Sequence[str], rest: Callable[[], Rest]) -> NodeAccess:
-    """Return the node access that the profile's `settings` and the cluster allow, without changing anything.
+    """Return the node access that the policy's `settings` and the cluster allow, without changing anything.
 
     `os_images` are the nodes' operating systems, as their kubelets report them.
     """

@@ -58,7 +58,7 @@ def missing_capability_reason(
         return node_access.no_shell_reason
     if capability is Capability.NODE_CONSOLE and node_access.shell.needs_api:
         return (
-            f"{node_access.shell.description} needs the API and the node's kubelet: name SSH in the profile (nodes.ssh)"
+            f"{node_access.shell.description} needs the API and the node's kubelet: name SSH in the policy (nodes.ssh)"
         )
     if capability is Capability.CLOCK and set(architectures) - {"amd64"}:
         return f"changing a process's clock works on amd64 only, nodes are {', '.join(sorted(architectures))}"

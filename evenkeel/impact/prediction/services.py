@@ -70,7 +70,7 @@ def _control_plane_estimates(cluster: Cluster, failed_nodes: Collection[str]) ->
 def service_impacts(rows: Iterable[Row], model: Model, profile: Profile) -> Iterator[ServiceImpact]:
     """Yield the impact on each affected service among the `rows` of `predict_rows`.
 
-    A service outside the profile's scope is included, without a limit, unless only some of its requests fail, or
+    A service outside the policy's scope is included, without a limit, unless only some of its requests fail, or
     only the state of a dependency is unknown.
     """
     in_scope = {row_name(backend) for backend in model.cluster.backends if has_row(backend, profile)}

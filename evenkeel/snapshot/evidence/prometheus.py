@@ -35,7 +35,7 @@ def collect(client: Client, config: MonitoringServer | None = None) -> dict[str,
             except Unreadable as error:
                 failures.append(str(error).replace(client.host + base, f"{service.namespace}/{service.name}"))
     reason = "; ".join(failures) or f"no Service labelled {' or '.join(SERVICE_LABEL_SELECTORS)}"
-    raise Unreadable(f"Prometheus could not be queried: {reason}; set prometheus.url in the profile")
+    raise Unreadable(f"Prometheus could not be queried: {reason}; set prometheus.url in the policy")
 
 
 def _read(client: Client, config: MonitoringServer) -> dict[str, Any]:

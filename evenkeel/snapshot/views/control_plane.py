@@ -91,13 +91,13 @@ class EtcdMembers(NamedTuple):
 class ControlPlane(View):
     """A view of the control plane's nodes and pods.
 
-    Reading them raises `NotApplicable` if the profile says that a provider manages the control plane, and `Unreadable`
+    Reading them raises `NotApplicable` if the policy says that a provider manages the control plane, and `Unreadable`
     if they should be visible but are not.
     """
 
     @property
     def provider_managed(self) -> bool:
-        """Whether the profile says that a provider manages the control plane."""
+        """Whether the policy says that a provider manages the control plane."""
         return self.profile.control_plane == "hidden"
 
     def _must_be_visible(self) -> None:
@@ -111,7 +111,7 @@ class ControlPlane(View):
         """The nodes that have a control-plane role label.
 
         Raises:
-            NotApplicable: The profile says that a provider manages the control plane.
+            NotApplicable: The policy says that a provider manages the control plane.
             Unreadable: No node has the label.
         """
         self._must_be_visible()

@@ -180,10 +180,10 @@ def _long_running_containers(spec: PodSpec, path: str) -> ContainersWithPaths:
 
 
 class Workloads(View):
-    """A view of the workloads of a snapshot. The SYS controls cover those outside the profile's scope."""
+    """A view of the workloads of a snapshot. The SYS controls cover those outside the policy's scope."""
 
     def in_all_namespaces(self) -> Sequence[Workload]:
-        """Return all top-level workloads, ignoring the profile's scope.
+        """Return all top-level workloads, ignoring the policy's scope.
 
         Raises:
             Unreadable: Only one namespace was read.

@@ -1,4 +1,4 @@
-"""The shell and the power switch of nodes are detected or come from the profile, whose commands are templates."""
+"""The shell and the power switch of nodes are detected or come from the policy, whose commands are templates."""
 
 from __future__ import annotations
 

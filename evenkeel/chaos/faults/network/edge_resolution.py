@@ -51,7 +51,7 @@ def caller_pods(context: ExperimentContext, caller: application.Application) -> 
     if any(pod.spec.host_network for pod in pods):
         raise NoVictimError(
             f"{caller} uses hostNetwork, so its packets are indistinguishable from those of its nodes; "
-            "declare its dependencies in the profile instead"
+            "declare its dependencies in the policy instead"
         )
     return tuple(CallerPod(pod.name, pod.metadata.uid, pod.spec.node_name, pod.restarts) for pod in pods)
 

@@ -36,7 +36,7 @@ def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bo
 
 
 def check_members_rejoin(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
-    """Check that all members are Ready within the profile's limit `return`, counted from when the cluster is healthy.
+    """Check that all members are Ready within the policy's limit `return`, counted from when the cluster is healthy.
 
     Raises:
         RestError: The pods could not be listed.

@@ -165,7 +165,7 @@ class PodShell(Shell):
                 return pod.spec.containers[0].image
         raise RestError(
             f"node {node.name} reports no image that a node access pod could be started from; "
-            "set nodes.ssh in the profile to use SSH"
+            "set nodes.ssh in the policy to use SSH"
         )
 
 
@@ -182,5 +182,5 @@ def _explain_rejection(error: RestError) -> str:
     return (
         f"the cluster refuses a privileged pod in namespace {NAMESPACE}: {error}. Exempt that namespace from the "
         "policy that is named, or label it pod-security.kubernetes.io/enforce=privileged, or configure SSH access "
-        "to the nodes in the profile (nodes.ssh)"
+        "to the nodes in the policy (nodes.ssh)"
     )

@@ -32,7 +32,7 @@ MULTIPLEXING_OPTIONS = (
 class Ssh(Shell):
     """A shell over SSH.
 
-    `command` comes from the profile, such as `ssh admin@{address} sudo`. A command appended to it must run as root.
+    `command` comes from the policy, such as `ssh admin@{address} sudo`. A command appended to it must run as root.
     """
 
     description = "SSH"
@@ -51,7 +51,7 @@ class Ssh(Shell):
         if result.returncode == SSH_ERROR_EXIT_CODE:
             raise ClusterError(
                 f"node {node.name} can't be reached by SSH: {program.last_line(result.stderr)}; "
-                "check the SSH settings in the profile"
+                "check the SSH settings in the policy"
             )
         return result
 

@@ -1,4 +1,4 @@
-"""Controls node power with the profile's commands, which call the CLI of a cloud, hypervisor or management controller.
+"""Controls node power with the policy's commands, which call the CLI of a cloud, hypervisor or management controller.
 
 That program finds its credentials as usual. This module neither reads nor writes them.
 """
@@ -32,7 +32,7 @@ BOOT_ID_WHILE_BOOTING = "booting"
 
 
 class CommandSwitch(Switch):
-    """Switches nodes with the profile's commands.
+    """Switches nodes with the policy's commands.
 
     `read_boot_id` returns the boot id of a running node, which the commands don't report. `nodes` are all nodes of the
     cluster: they show whether the commands reach the right account when an instance is not found.
@@ -60,8 +60,8 @@ class CommandSwitch(Switch):
             if not self.is_on(node):
                 return
         raise ClusterError(
-            f"node {node.name} is still on {POWER_OFF_TIMEOUT_S:.0f} s after the profile's switch_off "
-            f"({self._power.switch_off.split()[0]}) was run: check `switch_off` and `state` in the profile"
+            f"node {node.name} is still on {POWER_OFF_TIMEOUT_S:.0f} s after the policy's switch_off "
+            f"({self._power.switch_off.split()[0]}) was run: check `switch_off` and `state` in the policy"
         )
 
     def on(self, node: Node) -> None:
@@ -104,7 +104,7 @@ class CommandSwitch(Switch):
             if state is not InstanceState.STOPPED:
                 return state
         raise ClusterError(
-            f"{_describe_instance(node)} is not running after the profile's switch_on: check that command, "
+            f"{_describe_instance(node)} is not running after the policy's switch_on: check that command, "
             "and whether the provider has capacity"
         )
 
@@ -130,7 +130,7 @@ class CommandSwitch(Switch):
         # A stopped instance is not found either when `chaos heal` runs with another account or region.
         if node.name not in self._powered_off and not self._finds_other_instance(node):
             raise ClusterError(
-                f"{_describe_instance(node)} was not found by the profile's `state` command, "
+                f"{_describe_instance(node)} was not found by the policy's `state` command, "
                 "and neither was any other running node: check the account and the region that the power commands use"
             )
         state = self._query(node)  # one response of an eventually consistent API is not enough to give it up
@@ -171,7 +171,7 @@ def expand_command(command: str, node: Node) -> list[str]:
         ClusterError: The command would address no machine, or the wrong one.
     """
     if not node.provider_id and ("{id}" in command or "{path}" in command):
-        raise ClusterError(f"node {node.name} has no spec.providerID: use {{name}} in the profile's power commands")
+        raise ClusterError(f"node {node.name} has no spec.providerID: use {{name}} in the policy's power commands")
     if command.split()[:2] == ["az", "vm"] and "/virtualmachinescalesets/" in node.provider_id.lower():
         raise ClusterError(
             f"node {node.name} is in a scale set, and `az vm` would address another resource: use the power commands "

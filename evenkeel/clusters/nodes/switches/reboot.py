@@ -21,7 +21,7 @@ INITIAL_PID_NAMESPACE = "pid:[4026531836]"
 class RebootSwitch(Switch):
     """A power switch that reboots a node instead of keeping it off."""
 
-    description = "a reboot from inside, which the profile allows"
+    description = "a reboot from inside, which the policy allows"
     can_keep_off = False
 
     def __init__(self, shell: Shell) -> None:
@@ -33,7 +33,7 @@ class RebootSwitch(Switch):
         if output != [INITIAL_PID_NAMESPACE, "allowed"]:
             raise ClusterError(
                 f"node {node.name} is a container, or does not allow SysRq: a reboot could restart the whole "
-                "host machine. Set power commands in the profile (nodes.power)"
+                "host machine. Set power commands in the policy (nodes.power)"
             )
         machine.run_disruptive("echo 1 > /proc/sys/kernel/sysrq; echo b > /proc/sysrq-trigger", disconnects=True)
 

@@ -26,9 +26,7 @@ cases:
   fails-default:
     change:
       Deployment shop/web spec.template.spec.tolerations: null
-    finds:
-    - Deployment shop/web not-ready].tolerationSeconds 300
-    - Deployment shop/web unreachable].tolerationSeconds 300
+    finds: the cluster tolerationSeconds 300
 
   fails-one-of-two:
     change:
@@ -40,7 +38,7 @@ cases:
       Deployment shop/web spec.template.spec.tolerations:
       - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 2}
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoSchedule, tolerationSeconds: 2}
-    finds: Deployment shop/web unreachable].tolerationSeconds 300
+    finds: the cluster tolerationSeconds 300
 
   fails-tolerates-everything:
     change:
@@ -112,7 +110,7 @@ cases:
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 1}
       status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
     taken: 2026-01-01T12:00:00+00:00
-    finds: Deployment shop/web pods.spec not-ready].tolerationSeconds 300
+    finds: the cluster tolerationSeconds 300
 
   skips-daemonsets-and-jobs:
     change:
