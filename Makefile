@@ -71,7 +71,7 @@ artifacts: $(READY)
 
 # Helm and Kustomize, unless they are on PATH. Without a conda client it says so and goes on.
 renderers: $(READY)
-	@$(PYTHON_HERE) -m evenkeel.artifacts.renderers
+	@$(PYTHON_HERE) -m evenkeel.kube.artifacts.renderers
 
 setup: $(READY) prober renderers artifacts
 
@@ -120,7 +120,7 @@ reference: $(READY) prober artifacts
 
 # The prober that runs in pods. Its binaries are not in git; they are compiled when they are missing or stale.
 prober: $(READY)
-	@$(PYTHON_HERE) evenkeel/prober/inside/build.py
+	@$(PYTHON_HERE) evenkeel/chaos/prober/inside/build.py
 
 lint: $(READY)
 	$(VENV)/bin/ruff check .
@@ -163,5 +163,5 @@ ifeq ($(CACHE),1)
 	@if [ -x $(PYTHON_HERE) ]; then $(PYTHON_HERE) -m evenkeel.lab.artifacts --remove; fi
 endif
 	@rm -rf $(VENV) build *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis
-	@rm -f evenkeel/prober/inside/prober.amd64 evenkeel/prober/inside/prober.arm64
+	@rm -f evenkeel/chaos/prober/inside/prober.amd64 evenkeel/chaos/prober/inside/prober.arm64
 	@find . -name __pycache__ -type d -prune -exec rm -rf {} +

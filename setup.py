@@ -8,7 +8,7 @@ from setuptools import setup
 from setuptools.command.build_py import build_py
 
 FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates")
-PROBER = Path("evenkeel/prober/inside")
+PROBER = Path("evenkeel/chaos/prober/inside")
 
 
 class BuildWithContent(build_py):

@@ -17,7 +17,7 @@ import sys
 import time
 from collections.abc import Callable
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab

@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.prober import serve  # noqa: E402
-from evenkeel.load.traffic import LocustProcess, Traffic  # noqa: E402
+from evenkeel.chaos.load.traffic import LocustProcess, Traffic  # noqa: E402
 
 CONNECTIONS = 20
 _REQUEST_COUNT = re.compile(r"(\d+) requests in")

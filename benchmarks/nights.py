@@ -22,10 +22,10 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.audit import machine  # noqa: E402
-from evenkeel.history import index, shift, stores, trends  # noqa: E402
-from evenkeel.history.trends import Trend  # noqa: E402
 from evenkeel.kube.rest import Rest  # noqa: E402
 from evenkeel.lab.lab import Lab  # noqa: E402
+from evenkeel.report.history import index, shift, stores, trends  # noqa: E402
+from evenkeel.report.history.trends import Trend  # noqa: E402
 from evenkeel.report.points import Kind  # noqa: E402
 from tests.lab.killing import steady  # noqa: E402
 

@@ -37,23 +37,23 @@ from benchmarks.predicted.evaluation import CellResult, ScenarioRun  # noqa: E40
 from benchmarks.predicted.runner import SHARED_TARGETS, run_scenario, select_victim  # noqa: E402
 from benchmarks.predicted.services import SERVICES, with_callees  # noqa: E402
 from benchmarks.predicted.testbed import NotReadyError, Testbed, deploy_testbed  # noqa: E402
-from evenkeel import profile as profiles  # noqa: E402
+from evenkeel.base import profile as profiles  # noqa: E402
+from evenkeel.base.confidentiality import private_files  # noqa: E402
+from evenkeel.base.result.matrix import Matrix, Scenario  # noqa: E402
 from evenkeel.chaos import runner  # noqa: E402
 from evenkeel.chaos.interrupt import graceful_shutdown  # noqa: E402
-from evenkeel.clusters import discovery  # noqa: E402
-from evenkeel.clusters.cluster import ClusterError  # noqa: E402
-from evenkeel.confidentiality import private_files  # noqa: E402
-from evenkeel.impact import matrix  # noqa: E402
+from evenkeel.chaos.safety.state import state_directory  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
+from evenkeel.kube.clusters import discovery  # noqa: E402
+from evenkeel.kube.clusters.cluster import ClusterError  # noqa: E402
 from evenkeel.kube.kinds import ALL_KINDS, key  # noqa: E402
+from evenkeel.kube.snapshot import live, saved  # noqa: E402
+from evenkeel.kube.snapshot.snapshot import Snapshot  # noqa: E402
 from evenkeel.lab import start, state, stop  # noqa: E402
 from evenkeel.lab.artifacts import prepare  # noqa: E402
 from evenkeel.lab.lab import Lab  # noqa: E402
 from evenkeel.lab.layout import Topology  # noqa: E402
-from evenkeel.result.matrix import Matrix, Scenario  # noqa: E402
-from evenkeel.safety.state import state_directory  # noqa: E402
-from evenkeel.snapshot import live, saved  # noqa: E402
-from evenkeel.snapshot.snapshot import Snapshot  # noqa: E402
+from evenkeel.model.impact import matrix  # noqa: E402
 
 WORKERS = 4  # in three zones: one of them has two
 ORDER = (Scenario.POD, Scenario.DRAIN, Scenario.NODE, Scenario.CONTROL_PLANE, Scenario.ZONE, Scenario.ROLLOUT)

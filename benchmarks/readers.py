@@ -29,9 +29,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from benchmarks import apiserver
 from benchmarks.apiserver import Server
+from evenkeel.base.result.model import Run
 from evenkeel.report import runs
 from evenkeel.report.exchange import openmetrics, openreports, sarif
-from evenkeel.result.model import Run
 
 
 def sarif_multitool(run: Run, tool: Path) -> str:

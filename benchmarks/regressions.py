@@ -20,7 +20,7 @@ from statistics import fmean, mean, stdev
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from evenkeel.history import shift
+from evenkeel.report.history import shift
 from evenkeel.report.wording import duration
 
 MEASURED = {
@@ -138,7 +138,7 @@ PAGE = """# How soon a slower recovery is found
 faults in the lab on one day, between which the lab's code changed too. The nights are made up from it, and are taken to
 be independent of each other.
 
-`evenkeel history` compares the latest runs with the distribution of those before (`evenkeel/history/shift.py`). It
+`evenkeel history` compares the latest runs with the distribution of those before (`evenkeel/report/history/shift.py`). It
 knows no fixed percentage, and does not assume how the times are distributed.
 
 ## When nothing changed

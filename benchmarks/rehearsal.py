@@ -19,11 +19,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from evenkeel.audit.rehearsal import binaries
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import ALL_KINDS
-from evenkeel.rehearsal import binaries
-from evenkeel.snapshot import saved
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot import saved
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 REPLICAS = 5
 ZONE = "topology.kubernetes.io/zone"

@@ -23,18 +23,19 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.result.model import Cluster, Profile, Run, State, Tool, timestamp
+from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import experiment, runner
-from evenkeel.clusters import discovery
-from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.client import connect
+from evenkeel.kube.clusters import discovery
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import Topology
-from evenkeel.report import comparison_text, runs
+from evenkeel.report import runs
 from evenkeel.report.comparison import compare
-from evenkeel.result.model import Cluster, Profile, Run, State, Tool, timestamp
-from evenkeel.result.verdict import decide
+from evenkeel.report.terminal import comparison_text
 
 TIMINGS = ("default", "fast")
 FAULTS = (

@@ -20,9 +20,9 @@ if TYPE_CHECKING:
 
 PARTS = (
     "evenkeel.audit.plugin",
-    "evenkeel.impact.plugin",
+    "evenkeel.audit.matrix_plugin",
     "evenkeel.chaos.plugin",
-    "evenkeel.load.plugin",
+    "evenkeel.chaos.load.plugin",
     "evenkeel.report.recorder",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""

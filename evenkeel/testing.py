@@ -21,8 +21,8 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.plugin import PARTS
-from evenkeel.result.model import Experiment, Verdict
 
 if TYPE_CHECKING:
     from evenkeel.chaos.settings import Settings

@@ -10,9 +10,9 @@ from contextlib import contextmanager
 import pytest
 from hypothesis import settings
 
+from evenkeel.chaos.safety.rollback import EXTRA_PACKAGES_VARIABLE
 from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
-from evenkeel.safety.rollback import EXTRA_PACKAGES_VARIABLE
 from tests import cpu_contention
 from tests.nightly_parts import PARTS
 
@@ -23,7 +23,7 @@ os.environ[EXTRA_PACKAGES_VARIABLE] = "tests"
 settings.register_profile("shared-machine", deadline=None)
 settings.load_profile("shared-machine")
 
-NEVER_RERUN = re.compile(r"^safety/|rollback|roll(ed|s)?_back|watchdog|(?<![a-z])heal(s|ed|ing)?(?![a-z])")
+NEVER_RERUN = re.compile(r"^chaos/safety/|rollback|roll(ed|s)?_back|watchdog|(?<![a-z])heal(s|ed|ing)?(?![a-z])")
 """The ids of rollback and watchdog tests. CPU contention exposes real races in them, so a failure always counts."""
 
 meter = cpu_contention.Meter()

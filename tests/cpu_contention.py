@@ -6,7 +6,7 @@ import time
 
 import psutil
 
-from evenkeel.clusters.pressure import waited_s
+from evenkeel.kube.clusters.pressure import waited_s
 
 MAX_WAITING_SHARE = 0.3
 """Above this share of time spent waiting for a CPU, a measured duration says more about the machine than the code."""

@@ -8,8 +8,8 @@ import time
 
 import pytest
 
+from evenkeel.base.timing.waiting import attempts, map_in_threads
 from evenkeel.chaos import interrupt
-from evenkeel.timing.waiting import attempts, map_in_threads
 
 
 class FakeClock:

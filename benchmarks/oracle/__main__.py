@@ -3,7 +3,7 @@
     python -m benchmarks.oracle record DIRECTORY --seed 1001 --cells 2400   # slow
     python -m benchmarks.oracle compare DIRECTORY                           # fast
     python -m benchmarks.oracle repeat DIRECTORY
-    python -m benchmarks.oracle shrink DIRECTORY --into tests/oracle/recordings
+    python -m benchmarks.oracle shrink DIRECTORY --into tests/model/oracle/recordings
 
 `compare` exits with 1 if a cell is a false ok or fewer than 98 % agree. The other commands run a local control plane.
 docs/explanation/measurements/oracle.md describes the method.
@@ -19,9 +19,9 @@ from pathlib import Path
 
 from benchmarks.oracle import comparison, follow_up, recorder, recording
 from benchmarks.oracle.comparison import Verdict
-from evenkeel.rehearsal import binaries
-from evenkeel.rehearsal.api import RehearsalError
-from evenkeel.rehearsal.control_plane import ControlPlane
+from evenkeel.audit.rehearsal import binaries
+from evenkeel.audit.rehearsal.api import RehearsalError
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
 
 MIN_AGREEMENT = 0.98
 

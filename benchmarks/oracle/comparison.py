@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from benchmarks.oracle.recording import Recording, Run
-from evenkeel import profile as profiles
-from evenkeel.impact.matrix import estimate_matrix
-from evenkeel.result.matrix import Cell, Effect, Scenario
+from evenkeel.base import profile as profiles
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from evenkeel.model.impact.matrix import estimate_matrix
 
 SEVERITY = [Effect.OK, Effect.PART, Effect.OUT, Effect.STUCK]
 WIDTH = 80

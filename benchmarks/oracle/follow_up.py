@@ -10,8 +10,8 @@ from benchmarks.oracle import objects, recorder
 from benchmarks.oracle.comparison import CellComparison, compare, estimate_cells
 from benchmarks.oracle.recording import Recording, Run
 from benchmarks.oracle.workload import Manifest
-from evenkeel.rehearsal.api import RehearsalError
-from evenkeel.rehearsal.control_plane import ControlPlane
+from evenkeel.audit.rehearsal.api import RehearsalError
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
 
 Removal = Callable[[Sequence[Manifest], Collection[str]], list[Manifest]]
 

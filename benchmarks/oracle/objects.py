@@ -1,6 +1,6 @@
 """Reads, edits and restores the objects of a cluster as the API server returns them.
 
-`evenkeel.rehearsal.copying` is not used, because it copies only the fields that Evenkeel's models have. The oracle must
+`evenkeel.audit.rehearsal.copying` is not used, because it copies only the fields that Evenkeel's models have. The oracle must
 not share that blind spot with the simulator.
 """
 
@@ -14,10 +14,10 @@ from typing import Any
 import msgspec
 
 from benchmarks.oracle.workload import WORKLOAD_LABEL, Manifest
-from evenkeel.rehearsal import canary
-from evenkeel.rehearsal.api import CONFLICT, PARALLEL_REQUESTS, ApiError, api_version, path
-from evenkeel.rehearsal.control_plane import ControlPlane
-from evenkeel.timing.waiting import map_in_threads
+from evenkeel.audit.rehearsal import canary
+from evenkeel.audit.rehearsal.api import CONFLICT, PARALLEL_REQUESTS, ApiError, api_version, path
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
+from evenkeel.base.timing.waiting import map_in_threads
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 KINDS = (

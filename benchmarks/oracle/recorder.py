@@ -14,13 +14,13 @@ from benchmarks.oracle import generator, objects
 from benchmarks.oracle.nodes import ZONE
 from benchmarks.oracle.recording import Outcome, Recording, Run
 from benchmarks.oracle.workload import Manifest
-from evenkeel.rehearsal import scenarios
-from evenkeel.rehearsal.api import PARALLEL_REQUESTS, RehearsalError
-from evenkeel.rehearsal.control_plane import ControlPlane
-from evenkeel.rehearsal.kubelets import MODE_ANNOTATION, Mode
-from evenkeel.rehearsal.outcome import Disruption, Result
-from evenkeel.result.matrix import Effect, Scenario
-from evenkeel.timing.waiting import map_in_threads
+from evenkeel.audit.rehearsal import scenarios
+from evenkeel.audit.rehearsal.api import PARALLEL_REQUESTS, RehearsalError
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
+from evenkeel.audit.rehearsal.kubelets import MODE_ANNOTATION, Mode
+from evenkeel.audit.rehearsal.outcome import Disruption, Result
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.timing.waiting import map_in_threads
 
 
 def record_seed(plane: ControlPlane, seed: int) -> Recording:

@@ -10,12 +10,12 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.kube import decode, kinds
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.result.matrix import Effect, Scenario
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.software.replication import STATE_ANNOTATION
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.software.replication import STATE_ANNOTATION
 
 SUFFIX = ".json.gz"
 

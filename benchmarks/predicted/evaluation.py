@@ -7,12 +7,19 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.impact.estimate import NEGLIGIBLE_OUTAGE_S
-from evenkeel.load.runner import NAMESPACE_PREFIX
-from evenkeel.prober.config import REFERENCE
-from evenkeel.prober.outage import SUCCESS_THRESHOLD, Interval, Window, compute_outage, find_stalls, inconclusive_reason
-from evenkeel.prober.sample import Sample, read
-from evenkeel.result.matrix import Cell, Effect, Matrix, Row, Scenario, Strength, TargetImpact
+from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row, Scenario, Strength, TargetImpact
+from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
+from evenkeel.chaos.prober.config import REFERENCE
+from evenkeel.chaos.prober.outage import (
+    SUCCESS_THRESHOLD,
+    Interval,
+    Window,
+    compute_outage,
+    find_stalls,
+    inconclusive_reason,
+)
+from evenkeel.chaos.prober.sample import Sample, read
+from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
 
 MAX_GAP_S = 3.0  # closer failures are one outage: in a partial outage, some requests in between succeed
 TOLERANCE_FACTOR = 2.0  # an estimated duration within this factor is right

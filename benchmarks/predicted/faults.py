@@ -10,6 +10,8 @@ from functools import partial
 from typing import Any
 
 from benchmarks.predicted.services import LABEL
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.control_plane.master_power_cut import ControlPlanePowerCut
@@ -22,13 +24,11 @@ from evenkeel.chaos.faults.observers import Probe, Until
 from evenkeel.chaos.faults.pods.pod_kill import KILL_TARGET, PodKill
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.chaos.prober.config import Target
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, quote_name
-from evenkeel.prober.config import Target
-from evenkeel.result.matrix import Scenario
-from evenkeel.timing.waiting import attempts
 
 STAGGER_S = 1.5  # between two pod kills or rollouts, because starting pods uses much CPU
 DRAIN_TIMEOUT_S = 30.0

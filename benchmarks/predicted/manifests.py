@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from benchmarks.predicted.services import HOST, LABEL, SERVICES, WORKER_1, ZONE, Manifest, ServiceVariant, webhooks
-from evenkeel.clusters.versions import HAPROXY_IMAGE, IMAGES
+from evenkeel.kube.clusters.versions import HAPROXY_IMAGE, IMAGES
 
 WEBHOOK_LABEL = "evenkeel.dev/asks"
 DEPENDS_ON_ANNOTATION = "evenkeel.dev/depends-on"

@@ -8,8 +8,8 @@ import msgspec
 
 from benchmarks.predicted.evaluation import CellResult, ScenarioRun
 from benchmarks.predicted.services import SERVICES
+from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.report import matrix as words
-from evenkeel.result.matrix import Effect, Scenario
 
 CELL_ACCURACY_GOAL, DURATION_ACCURACY_GOAL = 0.95, 0.90  # the required fractions of right cells and durations
 

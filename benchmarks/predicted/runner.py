@@ -13,17 +13,17 @@ from benchmarks.predicted.evaluation import CellResult, ScenarioRun, cell_for_ta
 from benchmarks.predicted.faults import FAULT_BY_SCENARIO, TargetedFault, zone
 from benchmarks.predicted.services import SERVICES
 from benchmarks.predicted.testbed import PROBE_INTERVAL_S, Testbed
+from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.chaos import measurement, runner
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.interrupt import Interrupted, graceful_shutdown
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.config import REFERENCE, Config
+from evenkeel.chaos.prober.prober import Prober
+from evenkeel.chaos.prober.sample import SamplesError
 from evenkeel.chaos.procedure import baseline, injection, measuring, preparation, recovery, teardown
-from evenkeel.prober.config import REFERENCE, Config
-from evenkeel.prober.prober import Prober
-from evenkeel.prober.sample import SamplesError
-from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
 
 OBSERVATION_FACTOR = 1.5  # times the longest estimate; a service that is still out then counts as stuck
 SETTLE_S = 10.0

@@ -9,10 +9,22 @@ from contextlib import contextmanager
 
 from benchmarks.predicted import faults, manifests
 from benchmarks.predicted.services import LABEL, SERVICES, ServiceVariant, webhooks
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.helper_webhook import CONFIGURATIONS_PATH
 from evenkeel.chaos.faults.pods import metrics_gone
-from evenkeel.clusters.versions import HAPROXY_IMAGE
+from evenkeel.chaos.load import keda
+from evenkeel.chaos.load.apply import Applier
+from evenkeel.chaos.load.runner import NAMESPACE_PREFIX, remove_namespace
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.safety.guard import Guard
+from evenkeel.chaos.safety.guarded import GuardedRest
+from evenkeel.chaos.safety.heal import heal
+from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
+from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import journal_path
+from evenkeel.kube.clusters.versions import HAPROXY_IMAGE
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -20,18 +32,6 @@ from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, RestError, quote_name
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import FORWARDED_NODE_PORTS
-from evenkeel.load import keda
-from evenkeel.load.apply import Applier
-from evenkeel.load.runner import NAMESPACE_PREFIX, remove_namespace
-from evenkeel.prober.config import Target
-from evenkeel.safety.guard import Guard
-from evenkeel.safety.guarded import GuardedRest
-from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import RUNNER_ROLE, Journal
-from evenkeel.safety.preflight import ClusterState, require_healthy
-from evenkeel.safety.rollback import rollback
-from evenkeel.safety.state import journal_path
-from evenkeel.timing.waiting import attempts
 
 PROBE_INTERVAL_S = 0.2
 READY_TIMEOUT_S = 120.0

@@ -24,11 +24,11 @@ from unittest import mock
 
 from benchmarks import corpus
 from benchmarks.validation import mutants, oracle, schema
+from evenkeel.audit.rehearsal import binaries
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.cli.main import main as evenkeel
 from evenkeel.kube import validation
-from evenkeel.rehearsal import binaries
-from evenkeel.rehearsal.control_plane import ControlPlane
-from evenkeel.snapshot import manifests, processes
+from evenkeel.kube.snapshot import manifests, processes
 
 MAX_MISSED_SHARE = 0.01
 

@@ -12,13 +12,13 @@ from pathlib import Path
 import yaml
 
 from benchmarks.validation.mutants import Manifest, Mutant
+from evenkeel.audit.rehearsal.api import Api, ApiError
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
+from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.unstructured import text
 from evenkeel.kube.validation.manifest import validate
 from evenkeel.kube.validation.schema import schema
-from evenkeel.rehearsal.api import Api, ApiError
-from evenkeel.snapshot import manifests
 
 SEEDS = Path(__file__).with_name("seeds.yaml")
 _REJECTED = (400, 422)

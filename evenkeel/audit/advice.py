@@ -10,9 +10,9 @@ from collections.abc import Collection
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
-from evenkeel.result.matrix import MATRIX_CONTROL, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.base.result.matrix import MATRIX_CONTROL, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.snapshot.views.workloads import Workload
 
 ADVICE = "advice"
 ANY_OBJECT = ""

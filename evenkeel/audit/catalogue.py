@@ -9,7 +9,7 @@ from pathlib import Path
 
 from evenkeel.audit import suites
 from evenkeel.audit.control import LAYERS, Control, get_control
-from evenkeel.installation import content
+from evenkeel.base.installation import content
 
 
 @cache

@@ -7,15 +7,15 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, NoReturn, Protocol
 
-from evenkeel.confidentiality import redact
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.result.model import Waiver
+from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
-from evenkeel.result.model import Waiver
-from evenkeel.result.reasons import Reason, ReasonCode
-from evenkeel.snapshot import field_lines
-from evenkeel.snapshot.snapshot import NotApplicable as NotApplicable
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.kube.snapshot import field_lines
+from evenkeel.kube.snapshot.snapshot import NotApplicable as NotApplicable
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.workloads import Workload
 
 _KUBERNETES_TYPES = (Workload, Object)
 

@@ -11,12 +11,12 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from evenkeel.audit.proposals import Proposal, propose_best_effort
-from evenkeel.profile import Profile, baseline
-from evenkeel.profile.tiers import BEST_EFFORT
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.base.profile import Profile, baseline
+from evenkeel.base.profile.tiers import BEST_EFFORT
+from evenkeel.base.wording import one_line
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.sources.proposals import ReportOnlyProposal
-from evenkeel.wording import one_line
 
 MAX_DOUBTFUL_PROPOSALS = 10
 _OWNER_KEY = re.compile(r"(.*[/._-])?(owner|team|squad|maintainer|owned-by)")

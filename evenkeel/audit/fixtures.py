@@ -20,16 +20,16 @@ from evenkeel.audit.expect import Expect
 from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.system.etcd import Etcd
 from evenkeel.audit.violations import MatrixAudit
-from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot, View
-from evenkeel.snapshot.views.budgets import Budgets
-from evenkeel.snapshot.views.cluster_dns import ClusterDNS
-from evenkeel.snapshot.views.control_plane import ControlPlane
-from evenkeel.snapshot.views.leases import Leases
-from evenkeel.snapshot.views.nodes import Nodes
-from evenkeel.snapshot.views.routes import Routes
-from evenkeel.snapshot.views.services import Services
-from evenkeel.snapshot.views.workloads import Workload, Workloads
+from evenkeel.base.profile import Profile
+from evenkeel.kube.snapshot.snapshot import Snapshot, View
+from evenkeel.kube.snapshot.views.budgets import Budgets
+from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
+from evenkeel.kube.snapshot.views.control_plane import ControlPlane
+from evenkeel.kube.snapshot.views.leases import Leases
+from evenkeel.kube.snapshot.views.nodes import Nodes
+from evenkeel.kube.snapshot.views.routes import Routes
+from evenkeel.kube.snapshot.views.services import Services
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 
 __all__ = [
     "Autoscalers",

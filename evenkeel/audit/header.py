@@ -7,8 +7,8 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.opening import Input
-from evenkeel.confidentiality import redact
-from evenkeel.profile import Profile
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile import Profile
 from evenkeel.report.writer import Header
 
 

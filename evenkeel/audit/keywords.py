@@ -10,8 +10,8 @@ from pathlib import Path
 
 import evenkeel
 from evenkeel.audit import suites
-from evenkeel.snapshot.redaction import WORD_PATTERN
-from evenkeel.software.catalogue import search_terms
+from evenkeel.kube.snapshot.redaction import WORD_PATTERN
+from evenkeel.model.software.catalogue import search_terms
 
 _PLAIN_WORD = re.compile(r"[A-Za-z][A-Za-z0-9]*(?:[_-][A-Za-z0-9]+)*")
 _REGEX_ESCAPE = re.compile(r"\\[A-Za-z]")

@@ -13,21 +13,21 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from evenkeel import clusters
-from evenkeel import profile as profiles
 from evenkeel.audit import waivers as waiving
 from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.waivers import Waivers
-from evenkeel.clusters import detection
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.inputs import work_tree
-from evenkeel.inputs.limits import LimitError
+from evenkeel.base import profile as profiles
+from evenkeel.base.inputs import work_tree
+from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.profile import Profile, ProfileError, baseline, measurements, policy_file
+from evenkeel.base.wording import one_line, relative_path
+from evenkeel.kube import clusters
+from evenkeel.kube.clusters import detection
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.decode import Problem
-from evenkeel.profile import Profile, ProfileError, baseline, measurements, policy_file
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.sources import selection
 from evenkeel.sources.model import Environment, SourceError
-from evenkeel.wording import one_line, relative_path
 
 if TYPE_CHECKING:
     from evenkeel.kube.client import Client
@@ -95,7 +95,7 @@ class Connection:
 
     def read(self, *, evidence: bool = True) -> Snapshot:
         """Read the cluster's objects, which takes seconds. `evidence` adds what is not an object, as etcd's status."""
-        from evenkeel.snapshot import live  # imported late: the cluster clients load slowly
+        from evenkeel.kube.snapshot import live  # imported late: the cluster clients load slowly
 
         return live.read(self.client, self.facts, evidence=evidence)
 
@@ -269,8 +269,8 @@ def connect(options: InputOptions, profile: Profile | None = None) -> Connection
     Raises:
         InputError: The cluster can't be found or does not respond, or the namespace can't be read.
     """
-    from evenkeel.clusters import discovery  # imported late: the cluster clients load slowly
     from evenkeel.kube import client as clients
+    from evenkeel.kube.clusters import discovery  # imported late: the cluster clients load slowly
 
     with _as_input_error(ClusterError, OSError, ValueError):
         cluster = clusters.open_cluster(options.provider, options.kubeconfig, options.context)
@@ -301,7 +301,7 @@ def _read_environment(options: InputOptions, choose: Callable[[Sequence[Environm
 
 
 def _load_snapshot(file: Path) -> Snapshot:
-    from evenkeel.snapshot import saved  # imported late: only saved snapshots need its patterns
+    from evenkeel.kube.snapshot import saved  # imported late: only saved snapshots need its patterns
 
     with _as_input_error(OSError, LimitError, saved.SnapshotFileError):
         return saved.load(file)
@@ -340,8 +340,8 @@ def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> 
     """Add the dependencies that the policy's Prometheus shows, if there is one."""
     if not profile.prometheus.url:
         return snapshot
-    from evenkeel.dependencies.observation import observe_dependencies
-    from evenkeel.prometheus.client import Prometheus
+    from evenkeel.kube.prometheus.client import Prometheus
+    from evenkeel.model.dependencies.observation import observe_dependencies
 
     return snapshot.with_observations(observe_dependencies(snapshot, lambda: Prometheus(profile.prometheus, client)))
 

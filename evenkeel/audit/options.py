@@ -5,7 +5,7 @@ from __future__ import annotations
 from argparse import ArgumentError
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from evenkeel import clusters
+from evenkeel.kube import clusters
 
 if TYPE_CHECKING:
     import pytest

@@ -23,13 +23,13 @@ from evenkeel.audit.fixtures import VIEW_FIXTURES
 from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.session import AuditSession
 from evenkeel.audit.waivers import Waivers
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.inputs import limits
-from evenkeel.profile import Profile
-from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View
-from evenkeel.wording import printable
+from evenkeel.base.inputs import limits
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.model import NEEDS_CLUSTER
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import printable
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.snapshot.snapshot import NoCluster, Snapshot, Unreadable, View
 
 READ_ONLY_LAYER_COUNT = 4  # the first entries of LAYERS, whose controls are read-only
 CONTROL_PROPERTY = "evenkeel.control"

@@ -6,17 +6,17 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 
-from evenkeel.dependencies.graph import build_graph
-from evenkeel.profile import Profile
-from evenkeel.result.dependencies import DependencyGraph
-from evenkeel.result.matrix import Strength
-from evenkeel.simulation.build.custom_resources import with_operands
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.views.ports import uses_host_port
-from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.workloads import Workload, Workloads
-from evenkeel.software import controllers
-from evenkeel.software.catalogue import names_data_store
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.dependencies import DependencyGraph
+from evenkeel.base.result.matrix import Strength
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.ports import uses_host_port
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
+from evenkeel.model.dependencies.graph import build_graph
+from evenkeel.model.simulation.builders.custom_resources import with_operands
+from evenkeel.model.software import controllers
+from evenkeel.model.software.catalogue import names_data_store
 
 _CONSOLES = frozenset(
     {

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from evenkeel.audit.expect import Expect, Subject
+from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.profile import Profile
-from evenkeel.snapshot.admission_policies import Addition, policy_that_may_add
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.kube.snapshot.admission_policies import Addition, policy_that_may_add
+from evenkeel.kube.snapshot.views.workloads import Workload
 
 
 def check_replicas(workload: Workload, profile: Profile, expect: Expect) -> None:

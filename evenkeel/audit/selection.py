@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
-from evenkeel.wording import did_you_mean
+from evenkeel.base.wording import did_you_mean
 
 
 class SelectionError(ValueError):

@@ -7,14 +7,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from evenkeel.base.profile import Profile, matches_any_glob, tiers
+from evenkeel.base.profile.waivers import Waiver
+from evenkeel.base.wording import did_you_mean
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.networking import Service
-from evenkeel.profile import Profile, matches_any_glob, tiers
-from evenkeel.profile.waivers import Waiver
-from evenkeel.simulation.build.custom_resources import with_operands
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.views.workloads import Workload, all_workloads
-from evenkeel.wording import did_you_mean
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.model.simulation.builders.custom_resources import with_operands
 
 
 @dataclass(frozen=True)

@@ -12,10 +12,10 @@ from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.header import run_header
 from evenkeel.audit.opening import NO_CLUSTER, NO_INPUT_MESSAGE, Input, InputError, InputOptions, open_input
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base.wording import did_you_mean, one_line
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report.stash import HEADER_KEY
-from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources.model import Environment
-from evenkeel.wording import did_you_mean, one_line
 
 if TYPE_CHECKING:
     from evenkeel.sources.repository import RenderOptions
@@ -88,7 +88,7 @@ class AuditSession:
 
     def _check_monitoring(self) -> None:
         """Check a Prometheus or Grafana that is given as an option. One of the profile or the provider may be down."""
-        from evenkeel.prometheus import config_check
+        from evenkeel.kube.prometheus import config_check
 
         client = self.input.connection.client if self.input.connection is not None else None
         try:

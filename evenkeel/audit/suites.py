@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 from types import ModuleType
 
-from evenkeel.installation import content
+from evenkeel.base.installation import content
 
 SUITES_DIR = content.folder("suites")
 READ_ONLY_SUITES = ("system", "application", "access", "lifecycle")

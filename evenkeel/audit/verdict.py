@@ -15,14 +15,14 @@ from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.control import SEVERITIES, Control
 from evenkeel.audit.expect import Expect, Finding, NotApplicable
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
-from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import LimitError
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.result.reasons import Reason, ReasonCode
+from evenkeel.base.wording import relative_path
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.ownership import owner
-from evenkeel.result.reasons import Reason, ReasonCode
-from evenkeel.snapshot.snapshot import NoCluster, Snapshot, Unreadable
-from evenkeel.snapshot.unread import UnreadPart, could_hold
-from evenkeel.wording import relative_path
+from evenkeel.kube.snapshot.snapshot import NoCluster, Snapshot, Unreadable
+from evenkeel.kube.snapshot.unread import UnreadPart, could_hold
 
 NOT_APPLICABLE_REASON = "there is nothing here to which it applies"
 

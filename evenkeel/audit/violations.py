@@ -13,12 +13,12 @@ from evenkeel.audit.advice import ADVICE
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
 from evenkeel.audit.waivers import Waivers
+from evenkeel.base.profile.baseline import Entry
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Cause, Cell, Matrix, Row
+from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.kube.objects.base import Object
-from evenkeel.profile.baseline import Entry
-from evenkeel.result.cause_codes import CauseCode
-from evenkeel.result.matrix import MATRIX_CONTROL, Cause, Cell, Matrix, Row
-from evenkeel.result.model import Experiment, Verdict
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 _SERVICE_DOWN_CONTROLS = ["APP-02", "APP-27", "ACC-02"]
 _DNS_DOWN_CONTROLS = ["SYS-25"]

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from datetime import UTC, date, datetime
 
 from evenkeel.audit.expect import Finding
-from evenkeel.profile.baseline import Debt, Entry
-from evenkeel.profile.waivers import Waiver
-from evenkeel.result.model import Waiver as Acceptance
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.base.profile.baseline import Debt, Entry
+from evenkeel.base.profile.waivers import Waiver
+from evenkeel.base.result.model import Waiver as Acceptance
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 WAIVER_ANNOTATION = "evenkeel.dev/waive"
 """The annotation that waives findings on an object, as "APP-12: reason". The policy must allow it."""

@@ -9,9 +9,9 @@ import time
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.prober.prober import Prober
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.rest import Rest
-from evenkeel.prober.prober import Prober
 
 CREDENTIALS_POLL_S = 0.02
 MIN_ACCESS_LAPSE_S = 1.0  # a shorter lapse is only a hole in the samples, which the error bar accounts for

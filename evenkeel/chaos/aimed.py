@@ -1,7 +1,7 @@
 """Variants of the failure matrix's faults for a planned run: on a given node or zone, or on several workloads at once.
 
 They keep the ids, safeguards and limits of the faults that they derive from, and are not part of the catalogue. A node
-or zone may be chosen for a dependency that runs there, so these have no `application_targets`: `evenkeel.proving`
+or zone may be chosen for a dependency that runs there, so these have no `application_targets`: `evenkeel.chaos.prove`
 decides for each service whether it was hit.
 """
 
@@ -30,9 +30,9 @@ from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Poller, pod_states
 from evenkeel.chaos.result import Check
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 
 def _node_victim(context: ExperimentContext, node: str) -> Victim:

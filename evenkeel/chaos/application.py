@@ -6,6 +6,8 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
+from evenkeel.base.result.matrix import FAULT_KINDS, ROLLOUT_KINDS
+from evenkeel.chaos.safety.preflight import Permission, allow
 from evenkeel.kube import decode
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.kinds import by_model
@@ -15,10 +17,8 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches_map
-from evenkeel.result.matrix import FAULT_KINDS, ROLLOUT_KINDS
-from evenkeel.safety.preflight import Permission, allow
-from evenkeel.simulation.registry import CUSTOM_WORKLOADS
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 
 DEPLOYMENT = "Deployment"
 STATEFUL_SET = "StatefulSet"

@@ -11,15 +11,15 @@ from evenkeel.chaos import application
 from evenkeel.chaos.application import Application, Workload
 from evenkeel.chaos.edges import NamedEdge
 from evenkeel.chaos.labelled_system import LabelledSystem
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.safety.guarded import ChangeContext, GuardedRest, guarded
+from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Lease, Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
-from evenkeel.prober.config import Target
-from evenkeel.safety.guarded import ChangeContext, GuardedRest, guarded
-from evenkeel.safety.preflight import ClusterState, require_healthy
 
 
 class ExperimentContext(msgspec.Struct):

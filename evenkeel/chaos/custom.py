@@ -15,6 +15,7 @@ from typing import Any
 import msgspec
 import yaml
 
+from evenkeel.base.inputs import bounded_yaml
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.custom_footprint import SCALE_ACTIONS, footprints
 from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document, user_sections
@@ -27,15 +28,14 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.inputs import bounded_yaml
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube import official_client
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 CORDON_ACTIONS = frozenset({"cordon_node", "drain_nodes"})
 SELF_HEALING_ACTIONS = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})

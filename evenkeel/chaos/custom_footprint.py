@@ -7,14 +7,14 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.snapshot.views.rollout import deployment_bounds
+from evenkeel.kube.snapshot.views.rollout import deployment_bounds
 
 SCALE_ACTIONS = {
     "scale_deployment": "deployments",

@@ -14,30 +14,30 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 
+from evenkeel.base.profile import Profile
+from evenkeel.base.wording import one_line
 from evenkeel.chaos import access, monitoring, safety_session
 from evenkeel.chaos.application import resolve
 from evenkeel.chaos.clients import client, placements, user_probes
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.prober import inside
+from evenkeel.chaos.prober.config import Config, Target
+from evenkeel.chaos.prober.prober import Prober, ProberError
 from evenkeel.chaos.procedure import clients, preparation
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.lease import LeaseBusyError
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import StateError
 from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic import locustfile
 from evenkeel.chaos.traffic.locustfile import LocustfileError
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError, Unsupported
-from evenkeel.dependencies.observation import ConnectionSamples, Observations, observe_dependencies
-from evenkeel.dependencies.observation.conntrack import NodeShellError, sample_connections
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError, Unsupported
 from evenkeel.kube.rest import Rest
-from evenkeel.prober import inside
-from evenkeel.prober.config import Config, Target
-from evenkeel.prober.prober import Prober, ProberError
-from evenkeel.profile import Profile
-from evenkeel.safety.guard import GuardError
-from evenkeel.safety.journal import JournalError
-from evenkeel.safety.lease import LeaseBusyError
-from evenkeel.safety.rollback import rollback
-from evenkeel.safety.state import StateError
-from evenkeel.wording import one_line
+from evenkeel.model.dependencies.observation import ConnectionSamples, Observations, observe_dependencies
+from evenkeel.model.dependencies.observation.conntrack import NodeShellError, sample_connections
 
 DEFAULT_PERIOD_S = 10.0
 PROBE_MARGIN_S = 120.0  # probes end by themselves this long after the period, should nobody stop them

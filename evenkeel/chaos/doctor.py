@@ -6,17 +6,17 @@ from collections.abc import Sequence
 
 import msgspec
 
+from evenkeel.base.result.model import NEEDS_CLUSTER
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos import role
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import preparation
-from evenkeel.clusters.cluster import Capability, Cluster
+from evenkeel.chaos.safety import preflight
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import Rest
-from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.safety import preflight
-from evenkeel.safety.preflight import Refusal
-from evenkeel.wording import join_truncated
 
 CONTROL_PLANE_PACKAGES = (".faults.control_plane.", ".faults.etcd.")
 MANAGED_CONTROL_PLANE = (

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 
 import msgspec
 
+from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos import application
 from evenkeel.chaos.application import Application
-from evenkeel.clusters.nodes.pod_filter import Destination
-from evenkeel.result.dependency_outcomes import Impairment
+from evenkeel.kube.clusters.nodes.pod_filter import Destination
 
 EDGE_FORMAT = "CALLER=DEPENDENCY, where CALLER is as for --app, and DEPENDENCY is [NAMESPACE/]SERVICE or HOST:PORT"
 _SERVICE = re.compile(r"(?:[Ss]ervice[ /](?=.+/))?(?:([a-z0-9-]+)/)?([a-z0-9-]+)")

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from evenkeel.audit.expect import Expect
+from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.chaos.checks import audits, coupled_restarts
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.result.probe_summary import describe_probes
+from evenkeel.kube.clusters.cluster import Cluster
 
 RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
 """The checks that separate controls evaluate across all experiments."""

@@ -18,9 +18,9 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel.inputs import bounded_yaml
-from evenkeel.installation import content
-from evenkeel.wording import did_you_mean
+from evenkeel.base.inputs import bounded_yaml
+from evenkeel.base.installation import content
+from evenkeel.base.wording import did_you_mean
 
 FOLDER = content.folder("experiments")
 TOOLKIT = "evenkeel.chaos.toolkit"

@@ -8,10 +8,12 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.audit_detection import ControlBaseline
 from evenkeel.chaos.clients.client import Client
 from evenkeel.chaos.clients.user_probes import ProfileProbes
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.data.writer import Writer
 from evenkeel.chaos.edges import EdgeObservation
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
@@ -21,17 +23,15 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import Observer
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.prober import Prober
 from evenkeel.chaos.result import Check, timestamp
+from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping.monitor import Monitor
 from evenkeel.chaos.traffic.objectives import Objectives
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
-from evenkeel.clusters.pressure import CpuUsage
-from evenkeel.data.writer import Writer
-from evenkeel.prober.prober import Prober
-from evenkeel.profile import Profile
-from evenkeel.safety.guard import GuardError
+from evenkeel.kube.clusters.pressure import CpuUsage
 
 NO_VICTIM = Victim("", "")
 

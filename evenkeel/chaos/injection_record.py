@@ -7,12 +7,12 @@ from itertools import pairwise
 
 import msgspec
 
+from evenkeel.base.profile import Profile
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.observing.poll_history import MAX_POLL_GAP_S, NEVER
+from evenkeel.chaos.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
+from evenkeel.chaos.prober.sample import Outcome, Sample
 from evenkeel.chaos.result import Check, checked
-from evenkeel.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
-from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.profile import Profile
-from evenkeel.wording import join_truncated
 
 MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail
 

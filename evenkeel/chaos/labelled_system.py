@@ -10,8 +10,8 @@ from evenkeel.kube.access import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.simulation.leader_labels import LeaderLabel
-from evenkeel.simulation.registry import OPERATORS
+from evenkeel.model.simulation.leader_labels import LeaderLabel
+from evenkeel.model.simulation.registry import OPERATORS
 
 TARGET = "labelled"
 CONVENTIONS: Mapping[str, LeaderLabel] = {each.name: each.leader_label for each in OPERATORS if each.leader_label}

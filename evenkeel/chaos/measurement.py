@@ -8,11 +8,10 @@ from pathlib import Path
 from evenkeel.chaos import access
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
-from evenkeel.prober import config
-from evenkeel.prober.config import LONG_TIMEOUT, OBSERVED_ONLY_KINDS, REFERENCE
-from evenkeel.prober.latency import latency_quantiles, timeline
-from evenkeel.prober.outage import (
+from evenkeel.chaos.prober import config
+from evenkeel.chaos.prober.config import LONG_TIMEOUT, OBSERVED_ONLY_KINDS, REFERENCE
+from evenkeel.chaos.prober.latency import latency_quantiles, timeline
+from evenkeel.chaos.prober.outage import (
     NO_ACCESS_REASONS,
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
@@ -22,8 +21,9 @@ from evenkeel.prober.outage import (
     find_stalls,
     possible_outages,
 )
-from evenkeel.prober.partial import PartialOutage, longest_partial_outage
-from evenkeel.prober.sample import Recording, Sample
+from evenkeel.chaos.prober.partial import PartialOutage, longest_partial_outage
+from evenkeel.chaos.prober.sample import Recording, Sample
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
 
 ONGOING_OUTAGE_TOLERANCE_S = (
     1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment

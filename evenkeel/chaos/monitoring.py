@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.client import connect
-from evenkeel.profile import Profile
-from evenkeel.prometheus import config_check
-from evenkeel.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.prometheus import config_check
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 
 
 def check_options(settings: Settings) -> None:

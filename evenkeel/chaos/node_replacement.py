@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.result import FAIL, PASS, Check
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 
 CHECK_NAME = "node-replacement"

@@ -13,9 +13,9 @@ import pytest
 
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.wording import one_line
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import one_line
+from evenkeel.kube.clusters.cluster import Cluster
 
 if TYPE_CHECKING:
     from evenkeel.chaos.checks.audits import Audits
@@ -63,7 +63,7 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 def _refuse_if_busy(cluster: Cluster) -> None:
     from evenkeel.chaos import runner
-    from evenkeel.safety.lease import LeaseBusyError
+    from evenkeel.chaos.safety.lease import LeaseBusyError
 
     try:
         runner.refuse_if_busy(cluster)
@@ -74,8 +74,8 @@ def _refuse_if_busy(cluster: Cluster) -> None:
 
 
 def _check_data_url(url: str) -> None:
-    from evenkeel.data.catalogue import find
-    from evenkeel.data.system import DataError
+    from evenkeel.chaos.data.catalogue import find
+    from evenkeel.chaos.data.system import DataError
 
     try:
         find(url)
@@ -92,8 +92,8 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     if cluster is None or not any("disruption" in getattr(item, "fixturenames", ()) for item in session.items):
         return
     from evenkeel.chaos.procedure import preparation
+    from evenkeel.chaos.safety.preflight import RefusedError
     from evenkeel.chaos.traffic import preflight as traffic_preflight
-    from evenkeel.safety.preflight import RefusedError
 
     settings = settings_from_options(cluster, config)
     try:

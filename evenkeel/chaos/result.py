@@ -1,4 +1,4 @@
-"""The result of an experiment: an entry of `experiments[]` in run.json, whose model is `evenkeel.result.model`.
+"""The result of an experiment: an entry of `experiments[]` in run.json, whose model is `evenkeel.base.result.model`.
 
 In this package the type is called `Result`, because `Experiment` is the definition read from an experiment file.
 """
@@ -7,20 +7,20 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from evenkeel.result import model
-from evenkeel.result.model import Bucket as Bucket
-from evenkeel.result.model import Check as Check
-from evenkeel.result.model import Corroboration as Corroboration
-from evenkeel.result.model import Experiment as Result
-from evenkeel.result.model import Latency as Latency
-from evenkeel.result.model import Leadership as Leadership
-from evenkeel.result.model import Phase as Phase
-from evenkeel.result.model import ProbeGap as ProbeGap
-from evenkeel.result.model import PrometheusObservation as PrometheusObservation
-from evenkeel.result.model import Proof as Proof
-from evenkeel.result.model import Target as Target
-from evenkeel.result.model import Verdict as Verdict
-from evenkeel.result.model import Window as Window
+from evenkeel.base.result import model
+from evenkeel.base.result.model import Bucket as Bucket
+from evenkeel.base.result.model import Check as Check
+from evenkeel.base.result.model import Corroboration as Corroboration
+from evenkeel.base.result.model import Experiment as Result
+from evenkeel.base.result.model import Latency as Latency
+from evenkeel.base.result.model import Leadership as Leadership
+from evenkeel.base.result.model import Phase as Phase
+from evenkeel.base.result.model import ProbeGap as ProbeGap
+from evenkeel.base.result.model import PrometheusObservation as PrometheusObservation
+from evenkeel.base.result.model import Proof as Proof
+from evenkeel.base.result.model import Target as Target
+from evenkeel.base.result.model import Verdict as Verdict
+from evenkeel.base.result.model import Window as Window
 
 __all__ = ["Result"]
 

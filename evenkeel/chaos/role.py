@@ -10,15 +10,15 @@ from pathlib import Path
 import jinja2
 import msgspec
 
+from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.chaos.application import SERVICE, Application, fault_permissions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure.preparation import NODE_POD_PERMISSIONS, common_permissions
-from evenkeel.clusters.cluster import Capability, ClusterError
-from evenkeel.clusters.namespace import check_name
-from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.safety import blast_radius
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety import blast_radius
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.kube.clusters.cluster import Capability, ClusterError
+from evenkeel.kube.clusters.namespace import check_name
 
 NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")

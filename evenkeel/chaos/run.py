@@ -6,6 +6,7 @@ import logging
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from evenkeel.base.profile import ProfileError
 from evenkeel.chaos import progress
 from evenkeel.chaos.checks.audits import Audits
 from evenkeel.chaos.conclusion.collection import collect
@@ -30,9 +31,8 @@ from evenkeel.chaos.procedure import (
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.chaos.safety_session import SafetySession
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.profile import ProfileError
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.snapshot.snapshot import Unreadable
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -17,11 +17,11 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import consent, injection, preparation
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.run import run as run_one
+from evenkeel.chaos.safety import lease, run_namespace
+from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety import lease, run_namespace
-from evenkeel.safety.journal import JournalError
 
 logger = logging.getLogger("evenkeel.experiments")
 

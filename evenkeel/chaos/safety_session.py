@@ -12,16 +12,16 @@ import secrets
 import socket
 import time
 
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.safety import lease, leftovers, run_namespace
+from evenkeel.chaos.safety.guard import Guard, GuardError
+from evenkeel.chaos.safety.heal import HealResult, heal
+from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
+from evenkeel.chaos.safety.lease import RunLease
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import StateError, journal_path, journal_paths
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.connection.credentials import CredentialsError
 from evenkeel.kube.rest import Rest
-from evenkeel.safety import lease, leftovers, run_namespace
-from evenkeel.safety.guard import Guard, GuardError
-from evenkeel.safety.heal import HealResult, heal
-from evenkeel.safety.journal import RUNNER_ROLE, Journal
-from evenkeel.safety.lease import RunLease
-from evenkeel.safety.rollback import rollback
-from evenkeel.safety.state import StateError, journal_path, journal_paths
 
 logger = logging.getLogger("evenkeel.watch")
 

@@ -13,19 +13,19 @@ from typing import Any
 
 import msgspec
 
-from evenkeel import clusters
-from evenkeel import profile as profiles
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile, measurements, policy_file
 from evenkeel.chaos import application
 from evenkeel.chaos.application import Application
 from evenkeel.chaos.edges import NamedEdge
 from evenkeel.chaos.edges import parse as parse_edges
-from evenkeel.clusters import detection, discovery
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.clusters.namespace import select_namespace
+from evenkeel.kube import clusters
 from evenkeel.kube.client import connect
-from evenkeel.profile import Profile, measurements, policy_file
-from evenkeel.snapshot import live
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.clusters import detection, discovery
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.namespace import select_namespace
+from evenkeel.kube.snapshot import live
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 TRUE_VALUES = ("1", "yes", "true", "on")
 _FIELDS_BY_OPTION = {"run_dir": "run_directory", "data": "data_url"}  # all others have the name of their option
@@ -136,7 +136,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
     def samples_directory(self) -> Path:
         """Return the absolute path of the directory for probe samples."""
-        from evenkeel.safety.state import state_directory
+        from evenkeel.chaos.safety.state import state_directory
 
         # The prober that writes them works in another directory.
         return Path(self.run_directory).absolute() if self.run_directory else state_directory() / "samples"

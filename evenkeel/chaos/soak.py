@@ -14,7 +14,7 @@ import msgspec
 from evenkeel.chaos import experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.cluster import Capability
+from evenkeel.kube.clusters.cluster import Capability
 
 TIME_IS_UP = "time is up"
 INTERRUPTED = "interrupted"

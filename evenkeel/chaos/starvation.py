@@ -14,7 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
-from evenkeel.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
+from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
 MIN_OTHER_CPU_FRACTION = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
 MIN_CPU_WAIT_FRACTION = 0.3

@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 from chaoslib.exceptions import InterruptExecution
 
-from evenkeel import clusters
+from evenkeel.base.confidentiality import redact
 from evenkeel.chaos import experiment, hypothesis
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.faults.catalogue import fault as find
@@ -23,7 +23,7 @@ from evenkeel.chaos.result import FAIL, PASS
 from evenkeel.chaos.run import run
 from evenkeel.chaos.runner import DISRUPTION_NOT_ALLOWED
 from evenkeel.chaos.settings import Settings, from_environment
-from evenkeel.confidentiality import redact
+from evenkeel.kube import clusters
 
 USAGE_EXIT_CODE = 4
 

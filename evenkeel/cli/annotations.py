@@ -8,8 +8,8 @@ import secrets
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from evenkeel.base.result.model import Control, Finding, Run, Verdict
 from evenkeel.report import coverage, environments, wording
-from evenkeel.result.model import Control, Finding, Run, Verdict
 
 _GITHUB_LEVELS = {"critical": "error", "high": "error", "medium": "warning", "low": "notice"}
 _GITLAB_SEVERITIES = {"critical": "critical", "high": "major", "medium": "minor", "low": "info"}

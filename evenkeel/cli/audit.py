@@ -11,10 +11,10 @@ from typing import Annotated
 
 import typer
 
-from evenkeel import clusters
 from evenkeel.cli import environments, options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr
-from evenkeel.snapshot import gc_pause
+from evenkeel.kube import clusters
+from evenkeel.kube.snapshot import gc_pause
 
 app = typer.Typer(no_args_is_help=True, help="Audit clusters, manifests and snapshots.")
 snapshots = typer.Typer(no_args_is_help=True, help="Save the state of a cluster to a file.")
@@ -121,7 +121,7 @@ def audit(
 def explain(control: Annotated[str, typer.Argument(metavar="ID", help="Control id, such as APP-13.")]) -> None:
     """Explain a control: its requirement, rationale, check and remedy."""
     from evenkeel.audit import catalogue
-    from evenkeel.wording import did_you_mean
+    from evenkeel.base.wording import did_you_mean
 
     controls = catalogue.all_controls()
     definition = controls.get(control.upper())
@@ -184,9 +184,9 @@ def save(
     """
     from evenkeel.audit import keywords
     from evenkeel.audit.opening import InputError, InputOptions, connect
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.dependencies.graph import detect_graph
-    from evenkeel.snapshot import evidence, saved
+    from evenkeel.kube.clusters.cluster import ClusterError
+    from evenkeel.kube.snapshot import evidence, saved
+    from evenkeel.model.dependencies.graph import detect_graph
 
     with exit_on_error(InputError, ClusterError, OSError, ValueError):
         connection = connect(InputOptions(cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace))
@@ -204,6 +204,6 @@ def save(
 @snapshots.command("role")
 def role() -> None:
     """Print RBAC manifests with the read-only permissions for an audit."""
-    from evenkeel.snapshot.role import render
+    from evenkeel.kube.snapshot.role import render
 
     typer.echo(render(), nl=False)

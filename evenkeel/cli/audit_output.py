@@ -9,16 +9,16 @@ from textwrap import fill
 
 import typer
 
+from evenkeel.base.result.model import Run, encode
+from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
+from evenkeel.base.wording import join_truncated, one_line
 from evenkeel.cli import environment_audits
 from evenkeel.cli.annotations import github, gitlab
 from evenkeel.cli.output import print_json, print_stderr
 from evenkeel.cli.suite_runner import AuditResult
 from evenkeel.report import repository_run
-from evenkeel.result.model import Run, encode
-from evenkeel.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.sources.model import Environment
 from evenkeel.sources.proposals import propose_report_only
-from evenkeel.wording import join_truncated, one_line
 
 MAX_WIDTH = 120
 MAX_ERRORS = 4
@@ -63,7 +63,8 @@ def print_init_hint(environments: Sequence[Environment], results: Sequence[Audit
 
 
 def _summary(runs: Sequence[Run], *, brief: bool, advice: bool, show_all: bool) -> str:
-    from evenkeel.report import environment_headline, environments, short_text, text
+    from evenkeel.report import environment_headline, environments
+    from evenkeel.report.terminal import short_text, text
 
     width = min(shutil.get_terminal_size().columns, MAX_WIDTH)
     color = sys.stdout.isatty()

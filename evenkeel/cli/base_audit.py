@@ -11,35 +11,36 @@ from pathlib import Path
 import msgspec
 import typer
 
-from evenkeel.cli import environment_audits
-from evenkeel.cli.annotations import Annotation, code_quality_report, workflow_commands
-from evenkeel.cli.audit_output import MAX_WIDTH
-from evenkeel.cli.environments import EnvironmentReader
-from evenkeel.cli.output import exit_on_error, print_json, print_stderr
-from evenkeel.inputs.limits import LimitError
-from evenkeel.profile import ProfileError
-from evenkeel.regressions import comparison, settings
-from evenkeel.regressions.base_tree import export_merge_base
-from evenkeel.regressions.changed_lines import find_changed_lines
-from evenkeel.regressions.pairing import Audited, pair_environments
-from evenkeel.regressions.redirects import find_redirects
-from evenkeel.regressions.unaudited import Change
-from evenkeel.report import base_text, runs
-from evenkeel.result.base_comparison import BaseComparison, EnvironmentComparison
-from evenkeel.result.cell_comparison import Direction
-from evenkeel.result.model import Verdict
-from evenkeel.result.verdict import (
+from evenkeel.audit.regressions import comparison, settings
+from evenkeel.audit.regressions.base_tree import export_merge_base
+from evenkeel.audit.regressions.changed_lines import find_changed_lines
+from evenkeel.audit.regressions.pairing import Audited, pair_environments
+from evenkeel.audit.regressions.redirects import find_redirects
+from evenkeel.audit.regressions.unaudited import Change
+from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.profile import ProfileError
+from evenkeel.base.result.base_comparison import BaseComparison, EnvironmentComparison
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.verdict import (
     EXIT_BAD_INPUT,
     EXIT_FAILED,
     EXIT_INTERNAL_ERROR,
     EXIT_INTERRUPTED,
     EXIT_NOTHING_EVALUATED,
 )
+from evenkeel.base.wording import one_line, strip_backticks
+from evenkeel.cli import environment_audits
+from evenkeel.cli.annotations import Annotation, code_quality_report, workflow_commands
+from evenkeel.cli.audit_output import MAX_WIDTH
+from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.cli.output import exit_on_error, print_json, print_stderr
+from evenkeel.report import runs
+from evenkeel.report.terminal import base_text
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.sources.root import check_links
 from evenkeel.sources.selection import SelectionError, select_environments
-from evenkeel.wording import one_line, strip_backticks
 
 
 def run(

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 import msgspec
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 from evenkeel.cli import options
 from evenkeel.cli.disruption import (
     EDGE_OPTIONS,
@@ -22,7 +23,6 @@ from evenkeel.cli.disruption import (
     with_settings,
 )
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_result, print_stderr, wrap_to_terminal
-from evenkeel.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
@@ -201,7 +201,7 @@ def role(
     from evenkeel.chaos.application import parse
     from evenkeel.chaos.faults.catalogue import fault
     from evenkeel.chaos.role import api_only_faults, manifests, namespace_manifests, node_faults
-    from evenkeel.clusters.cluster import ClusterError
+    from evenkeel.kube.clusters.cluster import ClusterError
 
     ids = [entry.upper() for entry in ids or ()]
     try:
@@ -253,11 +253,11 @@ def heal(
 
     Exit code 1: a change could not be rolled back.
     """
-    from evenkeel.clusters import open_cluster, select
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.safety import leftovers
-    from evenkeel.safety.journal import JournalError
-    from evenkeel.safety.state import StateError, journal_paths
+    from evenkeel.chaos.safety import leftovers
+    from evenkeel.chaos.safety.journal import JournalError
+    from evenkeel.chaos.safety.state import StateError, journal_paths
+    from evenkeel.kube.clusters import open_cluster, select
+    from evenkeel.kube.clusters.cluster import ClusterError
 
     cluster_named = bool(cluster or kubeconfig or context)
     with exit_on_error(StateError, JournalError, ClusterError, ValueError):

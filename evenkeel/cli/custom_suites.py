@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit.control import get_control
-from evenkeel.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file
 
 _CONTROL_DECORATOR = re.compile(r"^\s*@(\w+\.)*control\(", re.MULTILINE)
 

@@ -10,10 +10,10 @@ from typing import Annotated
 import msgspec
 import typer
 
+from evenkeel.base.wording import printable
 from evenkeel.cli import options
 from evenkeel.cli.disruption import exit_for_verdicts
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr
-from evenkeel.wording import printable
 
 app = typer.Typer(
     name="data",
@@ -42,11 +42,11 @@ def check(
 
     Exit codes: 1 a problem was found, 5 the result could not be evaluated.
     """
-    from evenkeel.data import readback
-    from evenkeel.data.history import HistoryError
-    from evenkeel.data.system import DataError, display_url
-    from evenkeel.data.writer import Writer
-    from evenkeel.safety.state import state_directory
+    from evenkeel.chaos.data import readback
+    from evenkeel.chaos.data.history import HistoryError
+    from evenkeel.chaos.data.system import DataError, display_url
+    from evenkeel.chaos.data.writer import Writer
+    from evenkeel.chaos.safety.state import state_directory
 
     if not (match := re.fullmatch(r"(\d+)([smh])", duration)):
         exit_with_error(f"--for {duration}: give a number with s, m or h, such as 30s")
@@ -75,8 +75,8 @@ def evaluate(
 
     The exit codes are those of `evenkeel data check`.
     """
-    from evenkeel.data import evaluation
-    from evenkeel.data.history import HistoryError
+    from evenkeel.chaos.data import evaluation
+    from evenkeel.chaos.data.history import HistoryError
 
     with exit_on_error(HistoryError, OSError):
         account = evaluation.evaluate(file)

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
-from evenkeel.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
@@ -57,8 +57,8 @@ def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Comma
 
 def _build_settings(**values: Any) -> Settings:
     """Build the settings from the values of a command's options. Without a kubeconfig, they select the lab."""
-    from evenkeel import clusters
     from evenkeel.chaos.settings import from_options
+    from evenkeel.kube import clusters
 
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
     logging.getLogger("urllib3").setLevel(logging.ERROR)  # its warnings quote responses, which may echo credentials
@@ -75,12 +75,12 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
     """
     from evenkeel.chaos import monitoring, progress, runner
     from evenkeel.chaos.custom import Custom
+    from evenkeel.chaos.data.catalogue import find
+    from evenkeel.chaos.data.system import DataError
+    from evenkeel.chaos.safety.lease import LeaseBusyError
     from evenkeel.chaos.traffic import preflight as traffic_preflight
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.data.catalogue import find
-    from evenkeel.data.system import DataError
-    from evenkeel.prometheus import config_check
-    from evenkeel.safety.lease import LeaseBusyError
+    from evenkeel.kube.clusters.cluster import ClusterError
+    from evenkeel.kube.prometheus import config_check
 
     connected = False
     try:
@@ -114,7 +114,7 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
 
 def record_dependencies(settings: Settings, result: Result) -> None:
     """Merge the result's hard and soft dependencies into the file to commit, and say so. Raises `ProfileError`."""
-    from evenkeel.profile import measurements
+    from evenkeel.base.profile import measurements
 
     path = settings.dependencies_path
     if measurements.record(path, result.dependencies):

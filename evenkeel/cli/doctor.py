@@ -39,7 +39,7 @@ def doctor(
         return
     from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.chaos import doctor
-    from evenkeel.clusters.cluster import ClusterError
+    from evenkeel.kube.clusters.cluster import ClusterError
 
     source = InputOptions(
         cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, profile=profile, policy=policy

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from evenkeel.base.profile import Power
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import printable
 from evenkeel.chaos.doctor import Ability, Diagnosis
 from evenkeel.chaos.faults import catalogue
-from evenkeel.clusters.cluster import Capability
-from evenkeel.clusters.nodes.access import NO_SWITCH_REASON, NodeAccess
-from evenkeel.clusters.nodes.engine import Engine
-from evenkeel.clusters.nodes.operations import missing_capability_reason
-from evenkeel.clusters.nodes.shells.container import ContainerShell
-from evenkeel.clusters.nodes.shells.pod import PodShell
-from evenkeel.clusters.nodes.shells.ssh import Ssh
-from evenkeel.clusters.nodes.switches.command import CommandSwitch
-from evenkeel.clusters.nodes.switches.container import ContainerSwitch
-from evenkeel.profile import Power
+from evenkeel.kube.clusters.cluster import Capability
+from evenkeel.kube.clusters.nodes.access import NO_SWITCH_REASON, NodeAccess
+from evenkeel.kube.clusters.nodes.engine import Engine
+from evenkeel.kube.clusters.nodes.operations import missing_capability_reason
+from evenkeel.kube.clusters.nodes.shells.container import ContainerShell
+from evenkeel.kube.clusters.nodes.shells.pod import PodShell
+from evenkeel.kube.clusters.nodes.shells.ssh import Ssh
+from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
+from evenkeel.kube.clusters.nodes.switches.container import ContainerSwitch
 from evenkeel.report import table
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.wording import printable
 
 
 def diagnosis_text(diagnosis: Diagnosis) -> str:

@@ -54,7 +54,7 @@ class EnvironmentReader:
 
     def read(self, paths: Sequence[str | Path]) -> list[Environment]:
         """Render the paths and return the selected environments, at least one, or end the command with an error."""
-        from evenkeel.inputs.limits import LimitError
+        from evenkeel.base.inputs.limits import LimitError
         from evenkeel.sources.environments import read_environments
         from evenkeel.sources.model import SourceError
         from evenkeel.sources.selection import SelectionError, select_environments

@@ -10,9 +10,9 @@ from typing import Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED
+from evenkeel.base.wording import printable
 from evenkeel.cli.output import exit_on_error, exit_with_error
-from evenkeel.result.verdict import EXIT_FAILED
-from evenkeel.wording import printable
 
 app = typer.Typer(name="evidence", no_args_is_help=True, help="Create and verify signed bundles of runs for auditors.")
 
@@ -30,9 +30,9 @@ def make(
 
     The summary lists the waivers, and each failure with the later test that passed.
     """
-    from evenkeel.evidence import bundle
+    from evenkeel.base.result.model import timestamp
+    from evenkeel.report.evidence import bundle
     from evenkeel.report.runs import NoRunError, find_run_file, write_atomically
-    from evenkeel.result.model import timestamp
 
     with exit_on_error(bundle.EvidenceError, NoRunError, OSError, about=f"--out {out}"):
         archive = bundle.create([find_run_file(run) for run in runs], key, by=by, now=timestamp())
@@ -48,7 +48,7 @@ def verify(
     ] = None,
 ) -> None:
     """Verify a bundle offline, and show who signed it."""
-    from evenkeel.evidence import bundle
+    from evenkeel.report.evidence import bundle
 
     for path in filter(None, (file, signers)):
         if not path.is_file():

@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 from evenkeel.cli import environments, options
 from evenkeel.cli.output import DelayedProgress, exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
-from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
-    from evenkeel.result.model import Run
+    from evenkeel.base.result.model import Run
     from evenkeel.sources.model import Environment
 
 app = typer.Typer()
@@ -38,11 +38,11 @@ def fix(
 
     Exit codes: 0 done, even if causes remain, 4 invalid input or nothing was written, 5 no workload was seen.
     """
+    from evenkeel.audit.fixing import diff, writing
+    from evenkeel.audit.fixing.model import FixError
+    from evenkeel.audit.fixing.proposal import find_root, propose
+    from evenkeel.base.inputs.limits import LimitError
     from evenkeel.cli import fix_text
-    from evenkeel.fixing import diff, writing
-    from evenkeel.fixing.model import FixError
-    from evenkeel.fixing.proposal import find_root, propose
-    from evenkeel.inputs.limits import LimitError
     from evenkeel.sources.model import SourceError
     from evenkeel.sources.selection import SelectionError
 
@@ -64,8 +64,8 @@ def fix(
 
 def run_audit(environment: Environment, arguments: Sequence[str] = (), suites: Sequence[Path] = ()) -> Run:
     """Return the audit of an environment. End the command if it is incomplete, because it then verifies nothing."""
+    from evenkeel.base.result.model import State
     from evenkeel.cli import suite_runner
-    from evenkeel.result.model import State
 
     result = suite_runner.audit_environment(
         replace(environment, ignores_baseline=True), arguments, custom_suites=suites

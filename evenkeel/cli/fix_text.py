@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from evenkeel.fixing import candidates, verification
-from evenkeel.fixing.model import FixKey, Subject
-from evenkeel.fixing.proposal import Proposal
-from evenkeel.fixing.writing import KilledWrite
-from evenkeel.inputs.limits import FIX_SEARCH_S
+from evenkeel.audit.fixing import candidates, verification
+from evenkeel.audit.fixing.model import FixKey, Subject
+from evenkeel.audit.fixing.proposal import Proposal
+from evenkeel.audit.fixing.writing import KilledWrite
+from evenkeel.base.inputs.limits import FIX_SEARCH_S
+from evenkeel.base.wording import join_truncated
 from evenkeel.report.matrix import format_cell
-from evenkeel.wording import join_truncated
 
 MAX_ENTRIES = 12
 """The number of entries that a section shows."""

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr
-from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 if TYPE_CHECKING:
     from evenkeel.cli.fleet_audits import ClusterResult, Member

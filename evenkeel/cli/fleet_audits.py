@@ -20,16 +20,16 @@ from urllib.parse import unquote
 import msgspec
 import psutil
 
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs.limits import CLUSTER_AUDIT_TIMEOUT_S, MIB
+from evenkeel.base.result.matrix import Matrix, Scenario
+from evenkeel.base.result.model import State, Verdict
+from evenkeel.base.wording import one_line
 from evenkeel.chaos import interrupt
 from evenkeel.cli.options import to_arguments
 from evenkeel.cli.output import print_stderr
-from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import CLUSTER_AUDIT_TIMEOUT_S, MIB
 from evenkeel.report import runs
 from evenkeel.report.service_counts import ServiceCounts, count_by_scenario
-from evenkeel.result.matrix import Matrix, Scenario
-from evenkeel.result.model import State, Verdict
-from evenkeel.wording import one_line
 
 FLEET_FOLDER = "fleet"
 POLL_INTERVAL_S = 0.05

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Scenario
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.wording import one_line
 from evenkeel.cli.fleet_audits import ClusterResult
 from evenkeel.report import table
 from evenkeel.report.service_counts import format_counts
-from evenkeel.result.matrix import MATRIX_CONTROL, Scenario
-from evenkeel.result.model import Verdict
-from evenkeel.wording import one_line
 
 
 def render(results: Sequence[ClusterResult]) -> str:

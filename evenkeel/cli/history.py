@@ -8,10 +8,10 @@ from typing import Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED
+from evenkeel.base.wording import join_truncated
 from evenkeel.cli.options import one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.result.verdict import EXIT_FAILED
-from evenkeel.wording import join_truncated
 
 app = typer.Typer()
 
@@ -51,7 +51,7 @@ def history(
     """
     from rich.console import Console
 
-    from evenkeel.history import index, page, stores, text, trends, wording
+    from evenkeel.report.history import index, page, stores, text, trends, wording
     from evenkeel.report.runs import NoRunError, base_directory, write_atomically
 
     try:

@@ -9,7 +9,7 @@ import typer
 
 from evenkeel.cli import environments, options
 from evenkeel.cli.output import exit_on_error, exit_with_error, wrap_to_terminal
-from evenkeel.snapshot import gc_pause
+from evenkeel.kube.snapshot import gc_pause
 
 app = typer.Typer()
 
@@ -40,8 +40,8 @@ def init(
     Without PATH, the cluster of the kubeconfig's current context is read.
     """
     from evenkeel.audit.opening import InputError, InputOptions
+    from evenkeel.base.profile import ProfileError
     from evenkeel.cli import init_runner
-    from evenkeel.profile import ProfileError
 
     if reader.has_options and not paths:
         exit_with_error("--environment, --values, --set, --fetch and --root need a PATH")

@@ -14,24 +14,24 @@ from pathlib import Path
 
 import typer
 
-from evenkeel import profile as profiles
 from evenkeel.audit import first_policy
 from evenkeel.audit.opening import NO_CLUSTER, InputOptions, open_input, unreadable_files
 from evenkeel.audit.waivers import today
+from evenkeel.base import profile as profiles
+from evenkeel.base.inputs import work_tree
+from evenkeel.base.profile import baseline, baseline_runs, policy_file
+from evenkeel.base.profile.baseline import Baseline
+from evenkeel.base.result.model import TESTS_LAYER, State
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
+from evenkeel.base.wording import relative_path
 from evenkeel.chaos import interrupt
 from evenkeel.cli import environment_audits, options, suite_runner
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_with_error, print_stderr
-from evenkeel.inputs import work_tree
-from evenkeel.profile import baseline, baseline_runs, policy_file
-from evenkeel.profile.baseline import Baseline
 from evenkeel.report import runs
 from evenkeel.report.wording import count
-from evenkeel.result.model import TESTS_LAYER, State
-from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
 from evenkeel.sources.model import Environment
 from evenkeel.sources.proposals import propose_report_only
-from evenkeel.wording import relative_path
 
 DEBT_DAYS = 90
 """How long the entries of a new baseline are valid."""

@@ -32,8 +32,8 @@ CUSTOM_SERVICE_OPTIONS: options.OptionGroup = {
 @app.command("list")
 def list_(output: options.Output = "text") -> None:
     """List every load test with its controls, variants and duration."""
-    from evenkeel.load import catalogue
-    from evenkeel.load.scenario import OWN_SERVICE_VARIANT
+    from evenkeel.chaos.load import catalogue
+    from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT
 
     rows = []
     for scenario in catalogue.all_scenarios().values():
@@ -85,11 +85,11 @@ def run(
 
     Exit codes: 1 a test failed, 5 none was evaluated.
     """
+    from evenkeel.chaos.load import catalogue, runner
+    from evenkeel.chaos.load.evaluation import result_text
+    from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT
     from evenkeel.chaos.runner import clean_up
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.load import catalogue, runner
-    from evenkeel.load.evaluation import result_text
-    from evenkeel.load.scenario import OWN_SERVICE_VARIANT
+    from evenkeel.kube.clusters.cluster import ClusterError
 
     results = []
     try:

@@ -10,8 +10,8 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.installation.version import own_version
-from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED
+from evenkeel.base.installation.version import own_version
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED
 
 COMMAND_MODULES = (
     *("run", "prove", "doctor", "history", "fleet", "metrics", "audit", "init", "fix", "simulate", "rehearse"),
@@ -90,7 +90,7 @@ def _upload_runs(code: int) -> int:
         return code
     from evenkeel.chaos import interrupt
     from evenkeel.cli import upload
-    from evenkeel.history.stores import StoreError
+    from evenkeel.report.history.stores import StoreError
     from evenkeel.report.runs import base_directory
 
     base = base_directory()

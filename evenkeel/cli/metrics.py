@@ -10,10 +10,10 @@ from typing import Annotated, Any
 import msgspec
 import typer
 
+from evenkeel.base.result.model import Run
 from evenkeel.cli import fleet_audits, options
 from evenkeel.report.exchange import openmetrics
 from evenkeel.report.runs import LATEST_LINK_NAME, RUN_FILE, NoRunError, base_directory, read_run
-from evenkeel.result.model import Run
 
 CLIENT_TIMEOUT_S = 10.0
 

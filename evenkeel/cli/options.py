@@ -10,9 +10,9 @@ from typing import Annotated, Any
 
 import typer
 
-from evenkeel import clusters
 from evenkeel.audit.options import LOCUST_OPTIONS, OPTIONS
 from evenkeel.cli.output import exit_with_error
+from evenkeel.kube import clusters
 
 Command = Callable[..., None]
 OptionGroup = dict[str, tuple[Any, Any]]

@@ -12,14 +12,14 @@ from typing import NoReturn
 import msgspec
 import typer
 
-from evenkeel.result.verdict import (
+from evenkeel.base.result.verdict import (
     EXIT_BAD_INPUT,
     EXIT_FAILED,
     EXIT_INTERNAL_ERROR,
     EXIT_INTERRUPTED,
     EXIT_NOTHING_EVALUATED,
 )
-from evenkeel.wording import printable, without_ci_commands
+from evenkeel.base.wording import printable, without_ci_commands
 
 _WORST_FIRST = (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR, EXIT_BAD_INPUT, EXIT_FAILED, EXIT_NOTHING_EVALUATED)
 

@@ -56,11 +56,11 @@ def prove(
     Exit codes: 1 a weakness was found, a fault failed or an estimate was refuted, 2 interrupted, 4 invalid input,
     5 something was refused or not measured.
     """
+    from evenkeel.chaos.prove.durations import parse_duration
+    from evenkeel.chaos.prove.plan_run import PlanRun
+    from evenkeel.chaos.prove.scope import Scope, with_widest_access
     from evenkeel.cli import prove_runner
-    from evenkeel.clusters.cluster import ClusterError
-    from evenkeel.planning.durations import parse_duration
-    from evenkeel.proving.plan_run import PlanRun
-    from evenkeel.proving.scope import Scope, with_widest_access
+    from evenkeel.kube.clusters.cluster import ClusterError
 
     if not service and not settings.namespace:
         exit_with_error("name a service as NAMESPACE/SERVICE, or all services of a namespace with -n NAMESPACE")

@@ -8,22 +8,22 @@ from functools import partial
 import typer
 from msgspec.structs import replace
 
+from evenkeel.base.profile import ProfileError, measurements
+from evenkeel.base.result import model
+from evenkeel.base.result.plan import Omission, PlanResult, Untested
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 from evenkeel.chaos import interrupt
+from evenkeel.chaos.prove import recording
+from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.model import PlannedFault
+from evenkeel.chaos.prove.plan_run import PlanRun
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.runner import UsageError
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.planning.model import PlannedFault
-from evenkeel.profile import ProfileError, measurements
-from evenkeel.proving import recording
-from evenkeel.proving.findings import Findings
-from evenkeel.proving.plan_run import PlanRun
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report.matrix import format_estimate
 from evenkeel.report.writer import RunWriter
-from evenkeel.result import model
-from evenkeel.result.plan import Omission, PlanResult, Untested
-from evenkeel.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED
 
 WRITE_HINT = "; the report could not be written"
 

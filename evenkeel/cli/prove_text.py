@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
+from evenkeel.base.result.dependency_outcomes import Recovery
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.measurement import Agreement, Measurement
+from evenkeel.base.result.plan import Subject, Untested, WeaknessKind
+from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.prove.comparison import CellOutcome
+from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.model import Plan, PlannedFault
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
 from evenkeel.chaos.traffic import outages
-from evenkeel.planning.model import Plan, PlannedFault
-from evenkeel.proving.comparison import CellOutcome
-from evenkeel.proving.findings import Findings
 from evenkeel.report import matrix
 from evenkeel.report.plan import describe_weakness, remedy, untested_lines
 from evenkeel.report.wording import count
-from evenkeel.result.dependency_outcomes import Recovery
-from evenkeel.result.matrix import Scenario
-from evenkeel.result.measurement import Agreement, Measurement
-from evenkeel.result.plan import Subject, Untested, WeaknessKind
-from evenkeel.result.probe_summary import bare_reason
-from evenkeel.wording import join_truncated
 
 ROW_FORMAT = "{:<13} {:<16} {:<22} {}"
 REACHABILITY_NOTE = (

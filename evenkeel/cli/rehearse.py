@@ -11,10 +11,10 @@ from typing import Annotated, Any
 
 import typer
 
-from evenkeel import clusters
+from evenkeel.audit.rehearsal import DEFAULT_LIMIT
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
-from evenkeel.rehearsal import DEFAULT_LIMIT
+from evenkeel.kube import clusters
 
 app = typer.Typer()
 
@@ -69,11 +69,12 @@ def rehearse(
 
     Exit codes: 0 nothing failed, 1 a control failed, 4 invalid input or a disruption could not be rehearsed.
     """
+    from evenkeel.audit.rehearsal.plan import SCENARIOS, Selection
+    from evenkeel.audit.rehearsal.plugin import RehearsalPlugin
+    from evenkeel.base.result.model import encode
     from evenkeel.cli import rehearse_text, suite_runner
-    from evenkeel.rehearsal.plan import SCENARIOS, Selection
-    from evenkeel.rehearsal.plugin import RehearsalPlugin
-    from evenkeel.report import runs, text
-    from evenkeel.result.model import encode
+    from evenkeel.report import runs
+    from evenkeel.report.terminal import text
 
     known_scenarios = {scenario.value: scenario for scenario in SCENARIOS}
     for name in scenarios or ():

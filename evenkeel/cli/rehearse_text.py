@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
-from evenkeel.rehearsal.matrix import Comparison, Difference
-from evenkeel.rehearsal.outcome import Outcome, Result
-from evenkeel.rehearsal.runner import Rehearsal
+from evenkeel.audit.rehearsal.matrix import Comparison, Difference
+from evenkeel.audit.rehearsal.outcome import Outcome, Result
+from evenkeel.audit.rehearsal.runner import Rehearsal
+from evenkeel.base.result.matrix import Basis, Effect
 from evenkeel.report.matrix import format_effect
 from evenkeel.report.wording import count
-from evenkeel.result.matrix import Basis, Effect
 
 MAX_ITEMS = 8  # of each list; run.json has all cells
 

@@ -9,10 +9,10 @@ from typing import Annotated
 
 import typer
 
+from evenkeel.base.confidentiality import private_files
+from evenkeel.base.inputs import work_tree
 from evenkeel.cli.options import one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.confidentiality import private_files
-from evenkeel.inputs import work_tree
 from evenkeel.report import runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Render and find the reports of runs.")
@@ -76,7 +76,7 @@ def show(run: RunArgument = None) -> None:
     """Print the summary of a run."""
     from rich.console import Console
 
-    from evenkeel.report import text
+    from evenkeel.report.terminal import text
 
     console = Console()
     with exit_on_error(runs.NoRunError):
@@ -103,7 +103,7 @@ def compare(
     Shows changed controls and findings, and the outages, leader takeovers and recovery steps of each fault.
     """
     from evenkeel.report.comparison import compare
-    from evenkeel.report.comparison_text import FORMATS
+    from evenkeel.report.terminal.comparison_text import FORMATS
 
     with exit_on_error(runs.NoRunError):
         file = runs.find_run_file(first)
@@ -137,8 +137,9 @@ def join(
 
     The exit code is the worst of the runs, or 1 if one did not end.
     """
-    from evenkeel.report import merge, text
+    from evenkeel.report import merge
     from evenkeel.report.formats import FORMATS
+    from evenkeel.report.terminal import text
 
     with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUTPUT_PATH_HINT):
         files = [runs.find_run_file(part) for part in parts]

@@ -11,17 +11,18 @@ from typing import Annotated
 import pytest
 import typer
 
-from evenkeel import clusters, plugin
+from evenkeel import plugin
 from evenkeel.audit import suites
 from evenkeel.audit.plugin import CONTROL_PROPERTY
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.verdict import EXIT_FAILED
+from evenkeel.base.wording import one_line
 from evenkeel.chaos import interrupt
 from evenkeel.cli import options, suite_runner
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.provider import ProviderUnavailableError
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.result.verdict import EXIT_FAILED
-from evenkeel.wording import one_line
+from evenkeel.kube import clusters
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.provider import ProviderUnavailableError
 
 MAX_REASON_LENGTH = 300  # characters; the report has the full reason
 _VERDICT_LABELS = {"pass": "ok", "fail": "FAIL", "unknown": "??", "waived": "waived", "advice": "advice"}

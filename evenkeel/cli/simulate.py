@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
-from evenkeel.result.verdict import EXIT_FAILED
-from evenkeel.snapshot import gc_pause
+from evenkeel.kube.snapshot import gc_pause
 
 if TYPE_CHECKING:
-    from evenkeel.impact.prediction.targets import Request
+    from evenkeel.model.impact.prediction.targets import Request
     from evenkeel.sources.model import Environment
 
 app = typer.Typer()
@@ -63,12 +63,12 @@ def simulate(
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.audit.violations import accept_rows
-    from evenkeel.cli import simulate_text
+    from evenkeel.base.result.base_types import Verdict
     from evenkeel.cli.environments import EnvironmentReader
-    from evenkeel.impact.prediction.predict import predict
-    from evenkeel.impact.prediction.targets import RequestError
-    from evenkeel.result.base_types import Verdict
-    from evenkeel.snapshot.snapshot import Unreadable
+    from evenkeel.kube.snapshot.snapshot import Unreadable
+    from evenkeel.model.impact.prediction.predict import predict
+    from evenkeel.model.impact.prediction.targets import RequestError
+    from evenkeel.report.terminal import simulate_text
 
     request = _request(drains or (), nodes or (), zones or (), more_names or (), selector, fail=fail, spot=spot)
     source = InputOptions(
@@ -112,8 +112,8 @@ def _request(
     spot: bool,
 ) -> Request:
     """Return the one disruption that the options describe, or end the command with an error."""
-    from evenkeel.impact.prediction.targets import Request
-    from evenkeel.result.matrix import Scenario
+    from evenkeel.base.result.matrix import Scenario
+    from evenkeel.model.impact.prediction.targets import Request
 
     choices = {"--drain": drains, "--node": nodes, "--zone": zones, "--selector": selector, "--spot": spot}
     given = [option for option, value in choices.items() if value]
@@ -140,8 +140,8 @@ def _request(
 
 def _only_dump(environments: Sequence[Environment]) -> Environment:
     """Return the one cluster dump. Raises `RequestError` if there is none, and `SelectionError` for several."""
-    from evenkeel.impact.prediction.predict import NEEDS_REAL_NODES
-    from evenkeel.impact.prediction.targets import RequestError
+    from evenkeel.model.impact.prediction.predict import NEEDS_REAL_NODES
+    from evenkeel.model.impact.prediction.targets import RequestError
     from evenkeel.sources.selection import only_environment
 
     dumps = [candidate for candidate in environments if candidate.snapshot.live]

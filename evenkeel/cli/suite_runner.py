@@ -15,12 +15,12 @@ import pytest
 
 from evenkeel.audit import suites
 from evenkeel.audit.session import ENVIRONMENT_KEY
+from evenkeel.base.installation import content
+from evenkeel.base.result.model import Run
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.chaos import interrupt
 from evenkeel.cli.custom_suites import CustomSuitesCheck
-from evenkeel.installation import content
 from evenkeel.report import recorder
-from evenkeel.result.model import Run
-from evenkeel.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.sources.model import Environment
 
 UNUSED_PLUGINS = (
@@ -99,7 +99,7 @@ def audit(
         "-q",
         *(f"-pno:{name}" for name in UNUSED_PLUGINS if not custom_suites),
         "-pevenkeel.audit.plugin",
-        "-pevenkeel.impact.plugin",
+        "-pevenkeel.audit.matrix_plugin",
         "-pevenkeel.report.recorder",
         *options,
         *([f"--run-dir={run_dir}"] if run_dir is not None else []),

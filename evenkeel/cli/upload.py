@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from evenkeel.history.stores import Bucket, StoreError
+from evenkeel.base.result.model import State
 from evenkeel.report import runs
-from evenkeel.result.model import State
+from evenkeel.report.history.stores import Bucket, StoreError
 
 UPLOADED_MARKER_FILE = ".stored"
 ABANDONED_AFTER_S = 2 * 3600.0

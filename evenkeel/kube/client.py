@@ -13,7 +13,7 @@ from urllib.parse import unquote, urlsplit
 import msgspec
 import urllib3
 
-from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB, LimitError
+from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB, LimitError
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.connection import exec_plugin, fields, proxy

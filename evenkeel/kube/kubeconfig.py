@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel.inputs import bounded_yaml
+from evenkeel.base.inputs import bounded_yaml
 from evenkeel.kube.access import ClusterError
 
 SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")

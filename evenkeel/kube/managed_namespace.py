@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.rest import Rest, RestError, quote_name
-from evenkeel.timing.waiting import attempts
 
 CREATED_BY_RUN_LABEL = "evenkeel.dev/made-by-run"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.confidentiality import redact
+from evenkeel.base.confidentiality import redact
 
 OWNER_KEYS = ("owner", "team")
 

@@ -13,8 +13,8 @@ from urllib.parse import urlencode
 import msgspec
 from urllib3.exceptions import HTTPError
 
-from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import MAX_PARTIAL_PAGES, RESPONSE_TIMEOUT_S, LimitError, call_with_timeout
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs.limits import MAX_PARTIAL_PAGES, RESPONSE_TIMEOUT_S, LimitError, call_with_timeout
 from evenkeel.kube.client import Client, Response
 from evenkeel.kube.objects.base import ListMetadata
 

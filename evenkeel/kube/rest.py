@@ -13,7 +13,7 @@ from urllib.parse import quote, urlencode
 import msgspec
 from urllib3.exceptions import HTTPError, ProtocolError, SSLError
 
-from evenkeel.inputs.limits import LimitError
+from evenkeel.base.inputs.limits import LimitError
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import Client, Response, connect
 from evenkeel.kube.objects.base import ObjectList

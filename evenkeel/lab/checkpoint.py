@@ -11,8 +11,8 @@ import shutil
 import time
 from pathlib import Path
 
-from evenkeel.artifacts.cache import atomic_directory, key
-from evenkeel.clusters import addons
+from evenkeel.kube.artifacts.cache import atomic_directory, key
+from evenkeel.kube.clusters import addons
 from evenkeel.lab.layout import NAME
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines.processes import run_on_host

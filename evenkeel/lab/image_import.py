@@ -6,14 +6,14 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.artifacts.tools import Progress
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts.extras.extra import ExtraImage, archive
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines import power
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.spec import LabSpec
-from evenkeel.timing.waiting import run_concurrently
 
 _CTR = ("ctr", "--namespace", "k8s.io", "images")
 _IMPORT_TIMEOUT_S = 120.0

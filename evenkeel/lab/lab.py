@@ -5,9 +5,9 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping, Sequence
 
-from evenkeel.artifacts.tools import architecture
-from evenkeel.clusters import pressure
-from evenkeel.clusters.cluster import (
+from evenkeel.kube.artifacts.tools import architecture
+from evenkeel.kube.clusters import pressure
+from evenkeel.kube.clusters.cluster import (
     Balancer,
     Capability,
     Cluster,
@@ -19,10 +19,10 @@ from evenkeel.clusters.cluster import (
     Netem,
     Node,
 )
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.clusters.nodes import clock, processes, timer
-from evenkeel.clusters.nodes.machine import Machine
-from evenkeel.clusters.nodes.shells.shell import Shell
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.nodes import clock, processes, timer
+from evenkeel.kube.clusters.nodes.machine import Machine
+from evenkeel.kube.clusters.nodes.shells.shell import Shell
 from evenkeel.lab import image_import, kubeadm, layout, monitoring, rebuild
 from evenkeel.lab import state as states
 from evenkeel.lab.artifacts.extras import catalogue

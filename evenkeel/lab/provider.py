@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from evenkeel import lab
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.provider import Addon, ProgressCallback, Provider, ProviderUnavailableError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.provider import Addon, ProgressCallback, Provider, ProviderUnavailableError
 
 if TYPE_CHECKING:
-    from evenkeel.clusters.systems import LeaderBasedSystem
+    from evenkeel.kube.clusters.systems import LeaderBasedSystem
 
 
 def _open(kubeconfig: Path | None, context: str | None) -> Cluster:

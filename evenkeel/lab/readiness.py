@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.layout import Node
 from evenkeel.lab.spec import LabSpec
-from evenkeel.timing.waiting import attempts
 
 _POLL_S = 0.1
 

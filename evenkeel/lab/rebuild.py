@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import kubeadm
 from evenkeel.lab.layout import Node
 from evenkeel.lab.machines import node as machine

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypeVar
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import STATIC_PODS, LabHome, Machine, Node, Topology
 from evenkeel.lab.timings import TIMINGS

@@ -8,9 +8,10 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from evenkeel.artifacts.tools import Progress
-from evenkeel.clusters import addons
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.kube.clusters import addons
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab import checkpoint, external_etcd, host, kubeadm, monitoring, readiness
 from evenkeel.lab import state as states
@@ -23,7 +24,6 @@ from evenkeel.lab.machines.processes import running_daemon
 from evenkeel.lab.network import balancers, host_proxy
 from evenkeel.lab.spec import LabSpec
 from evenkeel.lab.stop import existing_parts, tear_down
-from evenkeel.timing.waiting import run_concurrently
 
 _STEP_TIMEOUT_S = 180.0
 _WORKLOADS = "/apis/apps/v1/namespaces"

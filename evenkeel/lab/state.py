@@ -9,8 +9,8 @@ from pathlib import Path
 import msgspec
 from filelock import FileLock, Timeout
 
-from evenkeel.artifacts.cache import cache_root
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.artifacts.cache import cache_root
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import NAME, LabHome, Topology
 from evenkeel.lab.machines import cgroups, fabric

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import shutil
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import host, state
 from evenkeel.lab.layout import LabHome
 from evenkeel.lab.machines import cgroups, fabric, power
 from evenkeel.lab.machines.processes import running_daemon, stop_daemon
-from evenkeel.timing.waiting import run_concurrently
 
 
 def down(lab: LabHome) -> list[str]:

@@ -18,10 +18,10 @@ import msgspec
 from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestResult, TestStepResult
 from attr import asdict
 
+from evenkeel.base.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
 from evenkeel.report import wording
 from evenkeel.report.html import expand_source
 from evenkeel.report.markdown import prose
-from evenkeel.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
 
 STATUS = {
     Verdict.PASS: Status.PASSED,

@@ -19,10 +19,10 @@ import msgspec
 import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
-from evenkeel.confidentiality import private_files, redact
+from evenkeel.base.confidentiality import private_files, redact
+from evenkeel.base.result.model import Control, Experiment, Load
 from evenkeel.report import allure, failed_tests, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
-from evenkeel.result.model import Control, Experiment, Load
 
 _URL = re.compile(r"https?://[^\s;,()<>]*[^\s;,()<>.]")
 _REPLACED_LABELS = ("parentSuite", "subSuite")  # allure-pytest derives them from the test's module

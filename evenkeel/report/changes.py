@@ -11,10 +11,10 @@ from math import inf
 
 from msgspec import Struct
 
-from evenkeel.result.cell_comparison import Direction, compare
-from evenkeel.result.matrix import Cell, Row
-from evenkeel.result.measurement import is_node_or_zone
-from evenkeel.result.model import Change, Control, Finding, Run, RunDiff, Verdict
+from evenkeel.base.result.cell_comparison import Direction, compare
+from evenkeel.base.result.matrix import Cell, Row
+from evenkeel.base.result.measurement import is_node_or_zone
+from evenkeel.base.result.model import Change, Control, Finding, Run, RunDiff, Verdict
 
 CHANGE_KINDS = ("worse", "better", "new", "gone")
 VERDICT_RANK = {Verdict.WAIVED: 1, Verdict.UNKNOWN: 2, Verdict.FAIL: 3}  # all other verdicts rank 0

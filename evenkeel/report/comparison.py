@@ -13,9 +13,9 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct, field
 
+from evenkeel.base.result.model import Change, Check, Experiment, Run, Verdict
 from evenkeel.report import changes
 from evenkeel.report.changes import ControlChange, FindingChange
-from evenkeel.result.model import Change, Check, Experiment, Run, Verdict
 
 DURATION_KINDS = ("outage", "time", "step")
 NOT_RUN = "not run"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from textwrap import shorten
 
+from evenkeel.base.result.coverage import Coverage, CoverageGap
+from evenkeel.base.result.model import Run
+from evenkeel.base.wording import join_truncated, one_line
 from evenkeel.report import wording
-from evenkeel.result.coverage import Coverage, CoverageGap
-from evenkeel.result.model import Run
-from evenkeel.wording import join_truncated, one_line
 
 MAX_REASON_LENGTH = 400  # characters
 

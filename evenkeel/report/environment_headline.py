@@ -10,10 +10,10 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from enum import IntEnum
 
+from evenkeel.base.result.matrix import Effect
+from evenkeel.base.result.model import Run, Verdict
+from evenkeel.base.wording import one_line
 from evenkeel.report import environments, matrix
-from evenkeel.result.matrix import Effect
-from evenkeel.result.model import Run, Verdict
-from evenkeel.wording import one_line
 
 MAX_CLAIMS = 3
 _ALSO_WITHOUT_DESTINATION = "Gating, although nothing that was read shows whether or where it is deployed"

@@ -6,10 +6,10 @@ import re
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 
+from evenkeel.base.result.matrix import Row
+from evenkeel.base.result.model import Control, Finding, Run, State, Verdict
+from evenkeel.base.wording import join_truncated, one_line
 from evenkeel.report import matrix, service_counts, wording
-from evenkeel.result.matrix import Row
-from evenkeel.result.model import Control, Finding, Run, State, Verdict
-from evenkeel.wording import join_truncated, one_line
 
 _PRODUCTION = re.compile(r"(?<![a-z])(?<!pre-)(?<!non-)(prod(uction)?|prd)(?![a-z])")
 

@@ -11,10 +11,10 @@ from traceback import extract_tb
 
 import pytest
 
-from evenkeel.confidentiality import redact
-from evenkeel.installation import content
-from evenkeel.result.model import TESTS_LAYER, Control, Finding, Verdict
-from evenkeel.wording import relative_path
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.installation import content
+from evenkeel.base.result.model import TESTS_LAYER, Control, Finding, Verdict
+from evenkeel.base.wording import relative_path
 
 MAX_MESSAGE_LENGTH = 300  # characters
 _BUILT_IN_SUITES = content.folder("suites")

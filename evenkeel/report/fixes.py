@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
+from evenkeel.base.result.matrix import Cause, Cell, Row, Scenario, Strength
+from evenkeel.base.result.model import Control, Verdict
 from evenkeel.report.matrix import format_names
 from evenkeel.report.wording import count
-from evenkeel.result.matrix import Cause, Cell, Row, Scenario, Strength
-from evenkeel.result.model import Control, Verdict
 
 
 class FailingCell(NamedTuple):

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from evenkeel.confidentiality import private_files
+from evenkeel.base.confidentiality import private_files
+from evenkeel.base.result.model import Run
 from evenkeel.report import allure, html, junit, markdown, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
 from evenkeel.report.runs import write_atomically
-from evenkeel.result.model import Run
 
 Writer = Callable[[Run, Path, str], Path]
 """A function that writes a run's report into a directory. Its last argument is the SHA-256 of run.json."""

@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
+from evenkeel.base.result.measurement import estimate_for_target
 from evenkeel.report import matrix
 from evenkeel.report.graph_layout import Layout, Link, lay_out
-from evenkeel.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
-from evenkeel.result.measurement import estimate_for_target
 
 MAX_SERVICES = 120
 MAX_EDGES = 400

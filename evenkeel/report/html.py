@@ -16,9 +16,9 @@ from typing import Any
 import msgspec
 from markupsafe import Markup
 
+from evenkeel.base.result.model import Control, Proof, Run, Verdict, VerdictCounts, parse_timestamp
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.report import graph, graph_layout, load_chart, overview, page, plan, timeline, wording
-from evenkeel.result.model import Control, Proof, Run, Verdict, VerdictCounts, parse_timestamp
-from evenkeel.result.plan import PlanResult
 
 STYLES = ("colours.css", "timeline.css", "curves.css", "report.css", "matrix.css", "graph.css")
 SCRIPTS = ("matrix.js", "graph.js", "report.js")

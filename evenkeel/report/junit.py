@@ -13,9 +13,9 @@ from collections.abc import Sequence
 
 from msgspec import Struct
 
+from evenkeel.base.result.coverage import Coverage
+from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
 from evenkeel.report import coverage, page, wording
-from evenkeel.result.coverage import Coverage
-from evenkeel.result.model import Control, Experiment, Run, State, Verdict
 
 MAX_FINDINGS = 200
 

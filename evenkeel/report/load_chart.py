@@ -8,10 +8,10 @@ from collections.abc import Callable, Sequence
 import msgspec
 from markupsafe import Markup
 
+from evenkeel.base.result.loads import Load, Point, Series
 from evenkeel.report import wording
 from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction, ticks
 from evenkeel.report.page import render_fragment
-from evenkeel.result.loads import Load, Point, Series
 
 PLOT_LEFT_X = 118.0
 PLOT_RIGHT_X = 880.0  # edges of the plot area; the scale is on its left, the totals on its right

@@ -8,9 +8,9 @@ from functools import cache
 import jinja2
 from markupsafe import Markup
 
+from evenkeel.base.result.model import Run, Verdict, VerdictCounts
 from evenkeel.report import matrix, matrix_notes, page, wording
 from evenkeel.report.fixes import rank_fixes
-from evenkeel.result.model import Run, Verdict, VerdictCounts
 
 ICONS = {
     Verdict.PASS: "✅",

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Basis, Cell, Effect, Matrix, Row, Scenario
+from evenkeel.base.result.model import Run, Verdict
+from evenkeel.base.wording import join_truncated
 from evenkeel.report import wording
 from evenkeel.report.service_counts import application_services, count_services, evaluated_services
-from evenkeel.result.matrix import MATRIX_CONTROL, Basis, Cell, Effect, Matrix, Row, Scenario
-from evenkeel.result.model import Run, Verdict
-from evenkeel.wording import join_truncated
 
 _EFFECT_TEMPLATES = {
     Effect.OK: ("ok", "no impact {when}"),

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from textwrap import shorten
 
+from evenkeel.base.result.matrix import Basis, Cell, Effect, Row
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import join_truncated
 from evenkeel.report import matrix, wording
-from evenkeel.result.matrix import Basis, Cell, Effect, Row
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.wording import join_truncated
 
 MAX_NOTES = 4  # of each kind
 MAX_REASON_LENGTH = 150  # characters

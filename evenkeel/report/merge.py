@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
+from evenkeel.base.result.matrix import Matrix
+from evenkeel.base.result.measurement import with_measurements
+from evenkeel.base.result.model import Control, Experiment, Run, State
+from evenkeel.base.result.verdict import decide
 from evenkeel.report.wording import VERDICTS
-from evenkeel.result.matrix import Matrix
-from evenkeel.result.measurement import with_measurements
-from evenkeel.result.model import Control, Experiment, Run, State
-from evenkeel.result.verdict import decide
 
 
 class JoinError(Exception):

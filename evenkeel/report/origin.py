@@ -13,10 +13,10 @@ from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path
 
-from evenkeel.confidentiality import redact
-from evenkeel.inputs import bounded_file, git_history
-from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
-from evenkeel.result.model import Origin
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs import bounded_file, git_history
+from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
+from evenkeel.base.result.model import Origin
 
 CI_USER_VARIABLES = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
 """Environment variables that name who started a CI job. The job's system user is the same for everyone."""

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 import yaml
 
+from evenkeel.base.result.matrix import FAULT_KINDS, ROLLOUT_KINDS, Cell, Matrix, Patch, Row, Scenario
+from evenkeel.base.result.measurement import Measurement, worst_measurement
+from evenkeel.base.result.model import Finding, Run
 from evenkeel.report import matrix, timeline, wording
 from evenkeel.report.fixes import Fix, rank_fixes, remedy_of
-from evenkeel.result.matrix import FAULT_KINDS, ROLLOUT_KINDS, Cell, Matrix, Patch, Row, Scenario
-from evenkeel.result.measurement import Measurement, worst_measurement
-from evenkeel.result.model import Finding, Run
 
 MAX_SERVICES = 40  # the worst first
 MAX_FIXES = 6

@@ -10,10 +10,10 @@ from functools import cache
 import jinja2
 from markupsafe import Markup, escape
 
-from evenkeel.installation import content
+from evenkeel.base.installation import content
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.report import axis, coverage, matrix, matrix_notes, wording
-from evenkeel.result.matrix import Scenario
-from evenkeel.result.probe_summary import describe_probes
 
 TEMPLATES = content.folder("reports") / "templates"
 FILTERS = (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 
-from evenkeel.result.plan import Untested, Weakness, WeaknessKind
-from evenkeel.wording import join_truncated
+from evenkeel.base.result.plan import Untested, Weakness, WeaknessKind
+from evenkeel.base.wording import join_truncated
 
 MAX_NAMES = 8
 _WEAKNESSES = {

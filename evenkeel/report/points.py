@@ -9,10 +9,10 @@ from statistics import mean
 
 from msgspec import Struct, structs
 
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from evenkeel.base.result.model import Control, Experiment, Finding, Run, Verdict
 from evenkeel.report import comparison, matrix
 from evenkeel.report.wording import VERDICTS
-from evenkeel.result.matrix import Cell, Effect, Scenario
-from evenkeel.result.model import Control, Experiment, Finding, Run, Verdict
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 

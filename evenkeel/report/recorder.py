@@ -3,9 +3,9 @@
 Without `--run-dir` nothing is written, and `get_recorder` gives access to the run. Results arrive as the
 `user_properties` of test reports:
 
-    record_property("evenkeel.control", {...})       as `evenkeel.result.model.Control`
-    record_property("evenkeel.experiment", {...})    as `evenkeel.result.model.Experiment`
-    record_property("evenkeel.load", {...})          as `evenkeel.result.model.Load`
+    record_property("evenkeel.control", {...})       as `evenkeel.base.result.model.Control`
+    record_property("evenkeel.experiment", {...})    as `evenkeel.base.result.model.Experiment`
+    record_property("evenkeel.load", {...})          as `evenkeel.base.result.model.Load`
 
 Other plugins leave the run's header, failure matrix and coverage at the keys of `evenkeel.report.stash`.
 
@@ -23,10 +23,7 @@ from typing import Any, TypeVar, cast
 import msgspec
 import pytest
 
-from evenkeel.report import failed_tests, origin, runs
-from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
-from evenkeel.report.writer import Header, RunWriter
-from evenkeel.result.model import (
+from evenkeel.base.result.model import (
     TESTS_LAYER,
     Control,
     Experiment,
@@ -34,9 +31,12 @@ from evenkeel.result.model import (
     State,
     Verdict,
 )
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.result.verdict import decide
-from evenkeel.wording import relative_path
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.verdict import decide
+from evenkeel.base.wording import relative_path
+from evenkeel.report import failed_tests, origin, runs
+from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
+from evenkeel.report.writer import Header, RunWriter
 
 CONTROL_PROPERTY = "evenkeel.control"
 MEASUREMENT_PROPERTIES: dict[str, type[Experiment] | type[Load]] = {
@@ -252,7 +252,7 @@ class Recorder:
         """Print the summary and the path of the report."""
         if self.writer.directory is None:
             return
-        from evenkeel.report import text
+        from evenkeel.report.terminal import text
 
         terminal = terminalreporter._tw
         terminalreporter.write_line("")

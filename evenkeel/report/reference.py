@@ -10,8 +10,8 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.result import loads, model
 from evenkeel.report import table
-from evenkeel.result import loads, model
 
 INTRODUCTION = """\
 # run.json
@@ -28,7 +28,7 @@ so it is never half written. A selected control that has not been evaluated yet 
   removed.
 - `samples` names a file beside run.json with one record per probe; it is large, and no report needs it.
 
-`evenkeel report schema` prints the JSON Schema. The tables below are generated from `evenkeel/result/model.py`.
+`evenkeel report schema` prints the JSON Schema. The tables below are generated from `evenkeel/base/result/model.py`.
 """
 JSON_TYPE_LABELS = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
 

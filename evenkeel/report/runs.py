@@ -20,11 +20,11 @@ from urllib.parse import quote
 
 import msgspec
 
-from evenkeel.confidentiality.private_files import DIRECTORY_MODE, FILE_MODE
-from evenkeel.inputs import bounded_file, work_tree
-from evenkeel.inputs.limits import MAX_RESPONSE_MIB, MIB
-from evenkeel.result.model import Cluster, Matrix, Run, State, Summary, encode
-from evenkeel.result.plan import PlanResult
+from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE, FILE_MODE
+from evenkeel.base.inputs import bounded_file, work_tree
+from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
+from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode
+from evenkeel.base.result.plan import PlanResult
 
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
 LATEST_LINK_NAME = "latest"

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 
 import msgspec
 
-from evenkeel.result.matrix import Cell, Effect, Row, Scenario
+from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
 
 
 class ServiceCounts(msgspec.Struct):

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel.base.result.coverage import Coverage
+from evenkeel.base.result.matrix import Matrix
+from evenkeel.base.result.model import Origin
 from evenkeel.report.writer import Header
-from evenkeel.result.coverage import Coverage
-from evenkeel.result.matrix import Matrix
-from evenkeel.result.model import Origin
 
 HEADER_KEY = pytest.StashKey[Header]()
 MATRIX_KEY = pytest.StashKey[Matrix]()

@@ -7,10 +7,10 @@ import re
 import msgspec
 from markupsafe import Markup
 
+from evenkeel.base.result.model import Experiment, Run, Target
 from evenkeel.report import wording
 from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction
 from evenkeel.report.page import concatenate_assets, render_fragment
-from evenkeel.result.model import Experiment, Run, Target
 
 PLOT_LEFT_X = 150.0
 PLOT_RIGHT_X = 862.0  # edges of the plot area; names are on its left, results on its right

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC
 from typing import Any
 
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.result.loads import LoadMetric
-from evenkeel.result.model import (
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.result.loads import LoadMetric
+from evenkeel.base.result.model import (
     TESTS_LAYER,
     Control,
     Experiment,
@@ -23,13 +23,13 @@ from evenkeel.result.model import (
     map_strings,
     parse_timestamp,
 )
-from evenkeel.result.probe_summary import bare_reason
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.wording import INLINE_CODE as INLINE_CODE
-from evenkeel.wording import join_truncated
-from evenkeel.wording import one_line as one_line
-from evenkeel.wording import printable as printable
-from evenkeel.wording import strip_backticks as strip_backticks
+from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import INLINE_CODE as INLINE_CODE
+from evenkeel.base.wording import join_truncated
+from evenkeel.base.wording import one_line as one_line
+from evenkeel.base.wording import printable as printable
+from evenkeel.base.wording import strip_backticks as strip_backticks
 
 LAYERS = {
     "system": "System resource",

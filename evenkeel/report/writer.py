@@ -11,11 +11,11 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.confidentiality import private_files
-from evenkeel.installation.version import own_version
+from evenkeel.base.confidentiality import private_files
+from evenkeel.base.installation.version import own_version
+from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
+from evenkeel.base.result.verdict import decide
 from evenkeel.report import changes, runs
-from evenkeel.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
-from evenkeel.result.verdict import decide
 
 
 @dataclass(frozen=True)

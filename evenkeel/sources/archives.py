@@ -14,7 +14,7 @@ from contextlib import closing, contextmanager
 from pathlib import Path, PurePosixPath
 from typing import IO, Any
 
-from evenkeel.inputs.limits import MAX_ARCHIVE_ENTRIES, MAX_UNPACKED_BUNDLE_MIB, MIB
+from evenkeel.base.inputs.limits import MAX_ARCHIVE_ENTRIES, MAX_UNPACKED_BUNDLE_MIB, MIB
 
 TAR_SUFFIXES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tbz2")
 MAX_TAR_HEADER_BYTES = MIB

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from evenkeel.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
-from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import plain, unresolved
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError

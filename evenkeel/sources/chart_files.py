@@ -16,8 +16,8 @@ from typing import Any
 
 import yaml
 
-from evenkeel.inputs import bounded_yaml
-from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB
+from evenkeel.base.inputs import bounded_yaml
+from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
 from evenkeel.sources.sandbox import InputLimitError, Quota

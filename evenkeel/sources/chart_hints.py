@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from evenkeel.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file
 from evenkeel.sources import helm
 from evenkeel.sources.model import Document, HelmValues
 

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from evenkeel.extensions import collect
-from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MIB
-from evenkeel.snapshot.kustomize import KUSTOMIZATION_FILES
-from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.base.extensions import collect
+from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs.limits import MIB
+from evenkeel.kube.snapshot.kustomize import KUSTOMIZATION_FILES
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import beside_chart, formats, plain
 from evenkeel.sources.directory_names import is_pre_production, is_production, names_environment, side_directory
 from evenkeel.sources.formats.source import Source

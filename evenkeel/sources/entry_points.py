@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from evenkeel.result.reasons import ReasonCode
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.sources.directory_names import environment_label, stage_word
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.model import Document, Location, Rendered

@@ -21,9 +21,9 @@ from evenkeel.kube.objects.workload import (
     ReplicationController,
     StatefulSet,
 )
-from evenkeel.simulation.build.custom_resources import with_operands
-from evenkeel.snapshot import field_lines, gc_pause, manifests
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot import field_lines, gc_pause, manifests
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.model.simulation.builders.custom_resources import with_operands
 from evenkeel.sources import alternatives, archives, description, discovery, naming, plain, stages
 from evenkeel.sources.commented_out import commented_out_paths
 from evenkeel.sources.dumps import several

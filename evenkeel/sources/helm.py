@@ -10,12 +10,12 @@ from pathlib import Path
 
 import yaml
 
-from evenkeel.inputs import bounded_yaml
+from evenkeel.base.inputs import bounded_yaml
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.kubernetes_yaml import duplicate_keys, load_documents, split_documents
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.kube.unstructured import get_nested
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import (
     capabilities,
     chart_files,

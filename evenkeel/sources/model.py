@@ -8,10 +8,10 @@ from enum import IntEnum
 from pathlib import Path
 from typing import Any
 
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import get_nested
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.result.reasons import ReasonCode
-from evenkeel.snapshot.snapshot import Snapshot
 from evenkeel.sources import reach
 
 Manifest = dict[str, Any]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from evenkeel.inputs.git_history import git_directories, read_git_file
+from evenkeel.base.inputs.git_history import git_directories, read_git_file
 from evenkeel.sources.repository import Repository
 
 # So many projects publish their manifests in these directories that having one says nothing about a repository.

@@ -11,14 +11,14 @@ from functools import cached_property
 from pathlib import Path
 from typing import TypeVar
 
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import CronJob, DaemonSet, Deployment, StatefulSet
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.snapshot import manifests
-from evenkeel.snapshot.kustomize import remove_patches
-from evenkeel.snapshot.owned_objects import without_owned
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot import manifests
+from evenkeel.kube.snapshot.kustomize import remove_patches
+from evenkeel.kube.snapshot.owned_objects import without_owned
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.sources import chart_hints, plain, workload_gaps
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.kustomize import has_kustomization

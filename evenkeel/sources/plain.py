@@ -9,12 +9,12 @@ from typing import Any
 
 import yaml
 
-from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
+from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES, yaml_problem
 from evenkeel.kube.validation.type_fields import is_untyped_object
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.snapshot.manifests import FILE_SUFFIXES, yaml_problem
 from evenkeel.sources.model import Document, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 

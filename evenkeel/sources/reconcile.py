@@ -8,10 +8,10 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
-from evenkeel.extensions import collect_by_key
-from evenkeel.inputs.limits import MAX_GITOPS_RESOURCES
+from evenkeel.base.extensions import collect_by_key
+from evenkeel.base.inputs.limits import MAX_GITOPS_RESOURCES
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.kube.unstructured import mappings, text
-from evenkeel.result.reasons import ReasonCode
 from evenkeel.sources import gitops, reach
 from evenkeel.sources.gitops.flux_kustomization import with_bootstrap_variables
 from evenkeel.sources.gitops.installer import Context, Installer, MissingReferenceError

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from evenkeel.inputs import work_tree
-from evenkeel.inputs.limits import RENDER_TOTAL_S
+from evenkeel.base.inputs import work_tree
+from evenkeel.base.inputs.limits import RENDER_TOTAL_S
 from evenkeel.sources.model import SourceError
 
 

@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from evenkeel.inputs import work_tree
+from evenkeel.base.inputs import work_tree
 from evenkeel.sources import kustomize
 from evenkeel.sources.repository import RenderOptions, Repository
 

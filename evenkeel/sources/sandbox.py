@@ -14,14 +14,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from evenkeel.artifacts import renderers
-from evenkeel.inputs import bounded_file, programs
-from evenkeel.inputs.limits import (
+from evenkeel.base.inputs import bounded_file, programs
+from evenkeel.base.inputs.limits import (
     MAX_RENDER_FILES,
     MAX_RENDER_MIB,
     MIB,
     LimitError,
 )
+from evenkeel.kube.artifacts import renderers
 from evenkeel.sources.model import SourceError
 
 _MAX_CACHED_CHARACTERS = 64 * MIB
@@ -141,7 +141,7 @@ def run(program: str, arguments: Sequence[str], directory: Path, *, network: boo
     """
     executable = renderers.find(program)
     if executable is None:
-        alternative = ", or run `python -m evenkeel.artifacts.renderers`" if program in renderers.PACKAGES else ""
+        alternative = ", or run `python -m evenkeel.kube.artifacts.renderers`" if program in renderers.PACKAGES else ""
         raise SourceError(f"{program} is not installed; put it on PATH{alternative}")
     try:
         return programs.run(executable, arguments, directory, network=network).read_text("utf-8", errors="replace")

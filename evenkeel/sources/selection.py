@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
+from evenkeel.base.wording import join_truncated
 from evenkeel.sources.model import Environment
-from evenkeel.wording import join_truncated
 
 MAX_LISTED_NAMES = 20
 

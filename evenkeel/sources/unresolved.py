@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.inputs.limits import MIB
+from evenkeel.base.inputs.limits import MIB
 from evenkeel.kube import decode
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.placeholders import is_placeholder

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from evenkeel.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
-from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import plain, unresolved
 from evenkeel.sources.directory_names import environment_label
 from evenkeel.sources.formats import helm_chart

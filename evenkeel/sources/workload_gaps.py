@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
-from evenkeel.result.coverage import CoverageGap
 
 _KINDS = ("deployment", "statefulset", "daemonset", "replicaset", "replicationcontroller", "cronjob")
 _REPEATED = "it is defined twice, differently, and only the last was evaluated; remove one definition"

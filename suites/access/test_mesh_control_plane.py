@@ -6,7 +6,7 @@ from evenkeel.audit import redundancy
 from evenkeel.audit.access.mesh_installation import IstioComponent, installed_components
 from evenkeel.audit.fixtures import Expect, Mesh, Profile, Snapshot, control
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.snapshot.views import indexes
+from evenkeel.kube.snapshot.views import indexes
 
 
 @control(

@@ -10,8 +10,8 @@ from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.cluster import ConfigMap, Namespace
 from evenkeel.kube.objects.istio import AuthorizationPolicy, PeerAuthentication
 from evenkeel.kube.objects.rbac import ServiceAccount
-from evenkeel.snapshot.namespace_coverage import covers_namespace
-from evenkeel.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.namespace_coverage import covers_namespace
+from evenkeel.kube.snapshot.unread import POD_SOURCES
 
 _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
 

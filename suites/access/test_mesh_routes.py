@@ -20,10 +20,10 @@ from evenkeel.kube.objects.istio import (
 )
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.networking import Service
-from evenkeel.snapshot.namespace_coverage import covers_kind, covers_namespace
-from evenkeel.snapshot.views.control_plane import duration_s
-from evenkeel.snapshot.views.operators import possible_owner
-from evenkeel.snapshot.views.routes import is_mesh_route
+from evenkeel.kube.snapshot.namespace_coverage import covers_kind, covers_namespace
+from evenkeel.kube.snapshot.views.control_plane import duration_s
+from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.routes import is_mesh_route
 
 HOST_KINDS = (Service, KnativeService, ServiceEntry)
 

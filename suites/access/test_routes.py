@@ -10,9 +10,9 @@ from evenkeel.kube.objects.gateway_api import GROUP, Gateway, ReferenceGrant, Ro
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
-from evenkeel.snapshot.namespace_coverage import covers_namespace
-from evenkeel.snapshot.views.operators import possible_owner
-from evenkeel.snapshot.views.routes import RouteTarget
+from evenkeel.kube.snapshot.namespace_coverage import covers_namespace
+from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.routes import RouteTarget
 
 
 @control(

@@ -5,10 +5,10 @@ from __future__ import annotations
 from evenkeel.audit import redundancy
 from evenkeel.audit.access.serverless import REQUIRED_COMPONENTS
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Serverless, Snapshot, control
+from evenkeel.base.profile import matches_any_glob
 from evenkeel.kube.objects.knative import KnativeService, KnativeServing
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.unstructured import get_nested
-from evenkeel.profile import matches_any_glob
 
 
 @control(

@@ -9,8 +9,8 @@ from evenkeel.audit.fixtures import ClusterDNS, Expect, Profile, Registries, Ser
 from evenkeel.kube.objects.istio import ServiceEntry
 from evenkeel.kube.objects.networking import Endpoints, Service
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.snapshot.views.operators import possible_owner, workload_allowed_to_update
-from evenkeel.snapshot.views.software import Software
+from evenkeel.kube.snapshot.views.operators import possible_owner, workload_allowed_to_update
+from evenkeel.kube.snapshot.views.software import Software
 
 DNS_RESPONSE_CODES = {1: "FORMERR", 2: "SERVFAIL", 3: "NXDOMAIN", 5: "REFUSED"}
 

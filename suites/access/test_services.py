@@ -9,12 +9,12 @@ from evenkeel.audit.fixtures import Expect, Nodes, Profile, Services, Snapshot, 
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import DaemonSet, StatefulSet
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.operators import possible_owner, workload_allowed_to_update
+from evenkeel.kube.snapshot.views.ports import check_target_port
+from evenkeel.kube.snapshot.views.services import namespaces_with_unexposed_workloads
+from evenkeel.kube.snapshot.views.sidecars import may_be_injected_port
 from evenkeel.kube.unstructured import parse_time
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.operators import possible_owner, workload_allowed_to_update
-from evenkeel.snapshot.views.ports import check_target_port
-from evenkeel.snapshot.views.services import namespaces_with_unexposed_workloads
-from evenkeel.snapshot.views.sidecars import may_be_injected_port
 
 LAST_CHANGE_ANNOTATION = "endpoints.kubernetes.io/last-change-trigger-time"
 

@@ -8,10 +8,10 @@ from evenkeel.audit.application import resources
 from evenkeel.audit.application.autoscaling import Autoscaler
 from evenkeel.audit.fixtures import Autoscalers, Expect, Profile, Snapshot, Workload, control
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.workloads import REPLICATED_KINDS
 from evenkeel.kube.unstructured import text
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.operators import possible_owner
-from evenkeel.snapshot.views.workloads import REPLICATED_KINDS
 
 
 @control(

@@ -8,9 +8,9 @@ from evenkeel.audit import redundancy
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.scheduling.spread import is_kept_on_one_node
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.model.scheduling.spread import is_kept_on_one_node
 
 
 @control(

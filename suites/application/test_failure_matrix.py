@@ -7,11 +7,11 @@ from collections import defaultdict
 from evenkeel.audit.fixtures import Expect, MatrixAudit, control
 from evenkeel.audit.violations import Violation
 from evenkeel.audit.waivers import as_acceptance
+from evenkeel.base.result.matrix import Cause, Effect, Matrix
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.report.matrix import describe_cell
 from evenkeel.report.wording import count
-from evenkeel.result.matrix import Cause, Effect, Matrix
-from evenkeel.result.model import Verdict
-from evenkeel.result.reasons import Reason, ReasonCode
 
 MAX_UNKNOWN_REASONS = 5
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from evenkeel.audit.fixtures import Expect, Profile, Routes, Services, Snapshot, Workload, Workloads, control
+from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.wording import join_truncated
 from evenkeel.kube.objects.policy import PriorityClass
-from evenkeel.profile import matches_any_glob
-from evenkeel.snapshot.views.eviction import INDEFINITE_S, NODE_FAILURE_TAINTS, eviction_delay_s
-from evenkeel.wording import join_truncated
+from evenkeel.kube.snapshot.views.eviction import INDEFINITE_S, NODE_FAILURE_TAINTS, eviction_delay_s
 
 BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 

@@ -8,11 +8,11 @@ from typing import Any
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, View, Workload, Workloads, control
 from evenkeel.kube.objects.pod import ContainerStatus, Pod
 from evenkeel.kube.objects.workload import DaemonSet, DaemonSetStatus, WorkloadStatus
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.workloads import is_hook
 from evenkeel.kube.unstructured import parse_time
-from evenkeel.scheduling.placement import placement
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views import indexes
-from evenkeel.snapshot.views.workloads import is_hook
+from evenkeel.model.scheduling.placement import placement
 
 LONGEST_BACKOFF_S = 300  # the kubelet's maximum delay before it restarts a failed container
 

@@ -6,9 +6,9 @@ from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Expect, Profile, Workload, Workloads, control
 from evenkeel.kube.objects.pod import Container, PodSpec
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.snapshot.views.ports import serving_containers
-from evenkeel.snapshot.views.rollout import rollout_bounds
-from evenkeel.software import controllers
+from evenkeel.kube.snapshot.views.ports import serving_containers
+from evenkeel.kube.snapshot.views.rollout import rollout_bounds
+from evenkeel.model.software import controllers
 
 
 @control(

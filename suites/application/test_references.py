@@ -12,8 +12,8 @@ from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.placeholders import is_placeholder
-from evenkeel.snapshot.views.ports import ISTIO_AUTO_IMAGE
-from evenkeel.snapshot.views.workloads import is_hook
+from evenkeel.kube.snapshot.views.ports import ISTIO_AUTO_IMAGE
+from evenkeel.kube.snapshot.views.workloads import is_hook
 
 OFFICIAL_IMAGES = {
     *("alpine", "bash", "busybox", "curl"),

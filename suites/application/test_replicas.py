@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.software import controllers, singletons
+from evenkeel.model.software import controllers, singletons
 
 
 @control(

@@ -15,7 +15,7 @@ from evenkeel.audit.application.resource_settings import (
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.pod import Container
-from evenkeel.snapshot.views.references import config_maps
+from evenkeel.kube.snapshot.views.references import config_maps
 
 
 @control(

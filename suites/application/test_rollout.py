@@ -6,12 +6,12 @@ from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.snapshot.views.ports import containers_behind, serving_containers
-from evenkeel.snapshot.views.rollout import find_budget_violation, rollout_bounds
-from evenkeel.snapshot.views.routes import routed_ports
-from evenkeel.snapshot.views.shutdown import shutdown_config
-from evenkeel.snapshot.views.workloads import Workload
-from evenkeel.software import singletons
+from evenkeel.kube.snapshot.views.ports import containers_behind, serving_containers
+from evenkeel.kube.snapshot.views.rollout import find_budget_violation, rollout_bounds
+from evenkeel.kube.snapshot.views.routes import routed_ports
+from evenkeel.kube.snapshot.views.shutdown import shutdown_config
+from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.software import singletons
 
 
 @control(

@@ -5,12 +5,12 @@ from __future__ import annotations
 from evenkeel.audit import redundancy
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.scheduling.placement import Placement, placement
-from evenkeel.scheduling.spread import SpreadRule, is_kept_on_one_node, spread_rules
-from evenkeel.snapshot.admission_policies import Addition, policy_that_may_add
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.ports import uses_host_port
-from evenkeel.snapshot.views.rollout import rollout_bounds
+from evenkeel.kube.snapshot.admission_policies import Addition, policy_that_may_add
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.ports import uses_host_port
+from evenkeel.kube.snapshot.views.rollout import rollout_bounds
+from evenkeel.model.scheduling.placement import Placement, placement
+from evenkeel.model.scheduling.spread import SpreadRule, is_kept_on_one_node, spread_rules
 
 
 @control(

@@ -6,11 +6,11 @@ from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, contr
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import StatefulSet
-from evenkeel.snapshot.views import indexes, mounts
-from evenkeel.snapshot.views.operators import possible_owner
-from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.storage import MULTI_NODE_ACCESS_MODES
-from evenkeel.software import state
+from evenkeel.kube.snapshot.views import indexes, mounts
+from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.storage import MULTI_NODE_ACCESS_MODES
+from evenkeel.model.software import state
 
 
 @control(

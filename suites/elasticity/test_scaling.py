@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.audit.expect import NotApplicable
 from evenkeel.audit.fixtures import Expect, control
-from evenkeel.load.plugin import Load
+from evenkeel.chaos.load.plugin import Load
 
 
 @control(

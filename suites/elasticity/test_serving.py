@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import control
-from evenkeel.load.plugin import Load
+from evenkeel.chaos.load.plugin import Load
 
 
 @control(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, control
 from evenkeel.kube.objects.extension import APIService, CustomResourceDefinition
 from evenkeel.kube.objects.networking import Service
-from evenkeel.snapshot.views.webhooks import all_webhooks
+from evenkeel.kube.snapshot.views.webhooks import all_webhooks
 
 
 @control(

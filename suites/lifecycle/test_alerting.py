@@ -7,7 +7,7 @@ from collections.abc import Set
 from evenkeel.audit.fixtures import Expect, View, control
 from evenkeel.audit.lifecycle import alerting, monitoring, watched_metrics
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.snapshot import Unreadable
 
 SUBJECT_DESCRIPTIONS = {
     "node": "a node that is not Ready",

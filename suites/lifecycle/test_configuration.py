@@ -8,16 +8,16 @@ from fnmatch import fnmatchcase
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.credentials import Certificate, ExternalSecret, SealedSecret
-from evenkeel.kube.unstructured import text
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.references import (
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.references import (
     AUTO_CREATED_CONFIG_MAPS,
     Reference,
     env_references,
     mounted_references,
     references,
 )
-from evenkeel.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.unstructured import text
 
 HOT_RELOAD_ANNOTATION = "evenkeel.dev/hot-reload"
 RELOADER_IMAGES = frozenset({"configmap-reload", "prometheus-config-reloader", "config-reloader", "k8s-sidecar"})

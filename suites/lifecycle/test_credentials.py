@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, View, Workloads, control
 from evenkeel.audit.lifecycle import access_keys, access_rights
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.snapshot import Unreadable
 
 
 @control(

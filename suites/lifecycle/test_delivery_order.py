@@ -11,10 +11,10 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.rbac import ServiceAccount
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.snapshot.namespace_coverage import covers_namespace
+from evenkeel.kube.snapshot.views import operators
+from evenkeel.kube.snapshot.views.references import references
 from evenkeel.kube.unstructured import mappings, text
-from evenkeel.snapshot.namespace_coverage import covers_namespace
-from evenkeel.snapshot.views import operators
-from evenkeel.snapshot.views.references import references
 
 DEPENDENCY_KINDS: tuple[type[Object], ...] = (ConfigMap, PersistentVolumeClaim, ServiceAccount)
 """Kinds that must not be applied after the workloads that refer to them."""

@@ -8,8 +8,8 @@ from evenkeel.audit.fixtures import Expect, Snapshot, View, control
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace, Secret
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views import indexes
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views import indexes
 
 REPLICAS_PATH = "spec.replicas"
 

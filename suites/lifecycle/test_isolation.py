@@ -7,7 +7,7 @@ from collections import defaultdict
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.audit.lifecycle import isolation
 from evenkeel.kube.objects.cluster import Namespace
-from evenkeel.snapshot.namespace_coverage import NO_NAMESPACE
+from evenkeel.kube.snapshot.namespace_coverage import NO_NAMESPACE
 
 
 @control(

@@ -6,8 +6,8 @@ from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, contro
 from evenkeel.audit.lifecycle import kubevela, members
 from evenkeel.kube.objects.delivery import VelaApplication
 from evenkeel.kube.quantities import InvalidValueError, quantity
+from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.kube.unstructured import mappings, text
-from evenkeel.snapshot.snapshot import Unreadable
 
 LEADER_ELECTION_FLAG = "enable-leader-election"  # off by default
 IN_PROGRESS_PHASES = ("", "starting", "rendering", "generatingPolicy", "runningWorkflow")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import logging_agents, members
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
-from evenkeel.snapshot.views.software import Software, find_by_image, find_without_operator
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
+from evenkeel.kube.snapshot.views.software import Software, find_by_image, find_without_operator
 
 
 @control(

@@ -10,12 +10,12 @@ from evenkeel.kube.objects.cluster import Namespace, Node
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.observability import Alertmanager, Prometheus, ServiceMonitor
 from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.kube.snapshot.namespace_coverage import covers_namespace
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.sidecars import may_be_injected_port
+from evenkeel.kube.snapshot.views.software import Software, find_without_operator
 from evenkeel.kube.unstructured import get_nested, integer, mappings, text
-from evenkeel.snapshot.namespace_coverage import covers_namespace
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.sidecars import may_be_injected_port
-from evenkeel.snapshot.views.software import Software, find_without_operator
 
 SCRAPE_ANNOTATION = "prometheus.io/scrape"
 

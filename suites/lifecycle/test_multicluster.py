@@ -6,9 +6,9 @@ from evenkeel.audit.fixtures import Expect, Leases, Profile, Snapshot, Workloads
 from evenkeel.audit.lifecycle import access_keys, members
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.delivery import ManagedCluster, Placement
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.leases import CLOCK_SKEW_S
 from evenkeel.kube.unstructured import condition, integer, text
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views.leases import CLOCK_SKEW_S
 
 HUB_NAMESPACES = ("open-cluster-management", "open-cluster-management-hub")
 ACCEPTED_CONDITION = "HubAcceptedManagedCluster"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
 from evenkeel.audit.lifecycle import members
-from evenkeel.snapshot.views.software import find_without_operator
-from evenkeel.software.catalogue import product_of
+from evenkeel.kube.snapshot.views.software import find_without_operator
+from evenkeel.model.software.catalogue import product_of
 
 IMAGES_BY_SERVICE_TYPE = {
     "configuration center": (

@@ -6,10 +6,10 @@ from evenkeel.audit.fixtures import Expect, View, Workloads, control
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.observability import Prometheus
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
+from evenkeel.kube.snapshot.views import storage
+from evenkeel.kube.snapshot.views.mounts import host_data_path
 from evenkeel.kube.unstructured import get_nested
-from evenkeel.snapshot.views import storage
-from evenkeel.snapshot.views.mounts import host_data_path
-from evenkeel.software.state import writable_volumes
+from evenkeel.model.software.state import writable_volumes
 
 DELAYED_BINDING = "WaitForFirstConsumer"
 

@@ -7,10 +7,10 @@ from typing import Any
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members
 from evenkeel.kube.objects.observability import Jaeger, OpenTelemetryCollector, TempoStack
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
+from evenkeel.kube.snapshot.views.software import Software, config_map_entries, find_by_image, find_without_operator
 from evenkeel.kube.unstructured import get_nested, integer, mapping, parse_embedded_yaml, text
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.mounts import PERSISTENT_TYPES, storage_type_at
-from evenkeel.snapshot.views.software import Software, config_map_entries, find_by_image, find_without_operator
 
 ALL_IN_ONE_IMAGES = frozenset({"all-in-one", "zipkin", "zipkin-slim"})
 COLLECTOR_IMAGES = frozenset({"jaeger-collector", "skywalking-oap-server"})

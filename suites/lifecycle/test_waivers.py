@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.audit.fixtures import Expect, Profile, control
 from evenkeel.audit.selectors import PolicyScope, UnmatchedSelector, selects_an_object, unmatched_selectors
 from evenkeel.audit.waivers import Waivers
-from evenkeel.profile.waivers import Waiver
+from evenkeel.base.profile.waivers import Waiver
 from evenkeel.report.wording import count
 
 

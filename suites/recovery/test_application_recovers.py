@@ -6,7 +6,7 @@ from evenkeel.audit.fixtures import Expect, control
 from evenkeel.chaos.evaluation import available_targets, evaluate_application, outage_subject
 from evenkeel.chaos.plugin import Run
 from evenkeel.chaos.result import UNKNOWN, explain
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster
 
 
 @control(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.audit.fixtures import Expect, control
 from evenkeel.chaos.evaluation import available_targets, evaluate
 from evenkeel.chaos.plugin import Run
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster
 
 
 @control(

@@ -7,7 +7,7 @@ from evenkeel.audit.fixtures import ClusterDNS, Expect, Nodes, Profile, Services
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import DaemonSet
-from evenkeel.snapshot.views.indexes import budget_selects
+from evenkeel.kube.snapshot.views.indexes import budget_selects
 
 CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
 SYSTEM_NAMESPACES = ("kube-system", "calico-system", "tigera-operator", "kube-flannel", "cilium", "kube-router")

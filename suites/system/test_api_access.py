@@ -6,10 +6,10 @@ import msgspec
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views import balancers
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, duration_s, flag_values, flags, host_of
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
-from evenkeel.snapshot.snapshot import Unreadable
-from evenkeel.snapshot.views import balancers
-from evenkeel.snapshot.views.control_plane import API_SERVER, duration_s, flag_values, flags, host_of
 
 KUBECONFIG_SOURCES = (("kube-system", "kube-proxy", "kubeconfig.conf"), ("kube-public", "cluster-info", "kubeconfig"))
 PUBLIC_PATHS = ("/healthz", "/livez", "/readyz", "/version")

@@ -6,9 +6,9 @@ from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, contro
 from evenkeel.kube.objects.cluster import ConfigMap, Node
 from evenkeel.kube.objects.operations import KarpenterNodePool
 from evenkeel.kube.objects.policy import LimitRange, ResourceQuota
-from evenkeel.simulation.build.model import build_model
-from evenkeel.simulation.capacity import unschedulable_pods
-from evenkeel.snapshot.namespace_coverage import NO_NAMESPACE
+from evenkeel.kube.snapshot.namespace_coverage import NO_NAMESPACE
+from evenkeel.model.simulation.builders.model import build_model
+from evenkeel.model.simulation.capacity import unschedulable_pods
 
 
 @control(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Services, control
-from evenkeel.snapshot.views.control_plane import API_SERVER, COMPONENTS, CONTROLLER_MANAGER, ETCD, SCHEDULER
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, COMPONENTS, CONTROLLER_MANAGER, ETCD, SCHEDULER
 
 CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
 SYSTEM_CRITICAL_PRIORITY = 2_000_000_000  # the priority of system-cluster-critical; system-node-critical has 1000 more

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from math import inf
 
 from evenkeel.audit.fixtures import Etcd, Expect, Nodes, Profile, control
-from evenkeel.snapshot.views.control_plane import host_of
+from evenkeel.kube.snapshot.views.control_plane import host_of
 
 ALARM_NAMES: dict[int | str, str] = {1: "NOSPACE", 2: "CORRUPT"}
 DEFAULT_QUOTA_BYTES = 2 * 2**30

@@ -6,7 +6,7 @@ from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, con
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.operations import VeleroSchedule
 from evenkeel.kube.objects.workload import CronJob
-from evenkeel.snapshot.views.control_plane import API_SERVER, ETCD, flag_values, flags
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, ETCD, flag_values, flags
 
 
 @control(

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from evenkeel.audit.fixtures import ControlPlane, Etcd, Expect, Leases, Nodes, Profile, Snapshot, control
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.snapshot.views.control_plane import (
+from evenkeel.kube.snapshot.views.control_plane import (
     CONTROLLER_MANAGER,
     LEADER_ELECTED_COMPONENTS,
     LOOPBACK_HOSTS,
@@ -16,7 +16,7 @@ from evenkeel.snapshot.views.control_plane import (
     flags,
     host_of,
 )
-from evenkeel.snapshot.views.leases import election_leases, holder_hostname
+from evenkeel.kube.snapshot.views.leases import election_leases, holder_hostname
 
 DAY_S = 86_400.0
 

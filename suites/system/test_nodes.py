@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Nodes, Profile, Snapshot, control
-from evenkeel.snapshot.views.control_plane import (
+from evenkeel.kube.snapshot.views.control_plane import (
     API_SERVER,
     CONTROLLER_MANAGER,
     default_node_monitor_grace_s,

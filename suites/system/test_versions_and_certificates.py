@@ -12,9 +12,9 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, SCHEDULER
+from evenkeel.kube.snapshot.views.webhooks import all_webhooks
 from evenkeel.kube.unstructured import parse_time
-from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, SCHEDULER
-from evenkeel.snapshot.views.webhooks import all_webhooks
 
 DAY_S = 86_400.0
 NO_ROTATION_TTL_S = 1e15  # a kubelet without rotation reports an infinite time

@@ -8,7 +8,7 @@ from evenkeel.audit.fixtures import Expect, Profile, Services, Snapshot, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.extension import Webhook
 from evenkeel.kube.objects.networking import Service
-from evenkeel.snapshot.views.webhooks import all_webhooks, selects_any_pod, selects_namespace
+from evenkeel.kube.snapshot.views.webhooks import all_webhooks, selects_any_pod, selects_namespace
 
 CRITICAL_API_GROUPS = frozenset({"", "apps", "batch", "coordination.k8s.io", "discovery.k8s.io", "*"})
 """The API groups that keep a cluster running. A webhook for an operator's own kinds blocks nothing else."""

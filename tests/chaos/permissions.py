@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.safety.preflight import Permission
+from evenkeel.chaos.safety.preflight import Permission
 
 VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch"}
 PUBLIC_PATHS = ("/healthz", "/readyz", "/version", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")

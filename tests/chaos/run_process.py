@@ -12,9 +12,9 @@ from pathlib import Path
 
 import psutil
 
-from evenkeel.safety import guard
-from evenkeel.safety.journal import WATCHDOG_ROLE, Journal
-from evenkeel.safety.process import await_end
+from evenkeel.chaos.safety import guard
+from evenkeel.chaos.safety.journal import WATCHDOG_ROLE, Journal
+from evenkeel.chaos.safety.process import await_end
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -22,7 +22,7 @@ PROGRAM = """
 import sys
 from pathlib import Path
 from evenkeel.chaos import experiment
-from evenkeel.safety import guard
+from evenkeel.chaos.safety import guard
 experiment.FOLDER = Path(sys.argv.pop(1))
 guard.RESPONSE_TIMEOUT_S = 5.0
 from evenkeel.cli.chaos import app
@@ -113,11 +113,11 @@ class Run:
 
     @property
     def watchdog(self) -> psutil.Process:
-        return self.child("evenkeel.safety.watchdog")
+        return self.child("evenkeel.chaos.safety.watchdog")
 
     @property
     def prober(self) -> psutil.Process:
-        return self.child("evenkeel.prober")
+        return self.child("evenkeel.chaos.prober")
 
     @property
     def journals(self) -> list[Journal]:

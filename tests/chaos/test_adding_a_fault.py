@@ -23,7 +23,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 
 
 class PodDelete(Fault):

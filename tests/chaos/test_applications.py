@@ -10,11 +10,11 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.application import Application, parse, resolve
+from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
-from evenkeel.safety.preflight import Permission
 from tests.chaos.fake_api import PODS, FakeApi
 
 pytestmark = pytest.mark.timed

@@ -8,15 +8,15 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel import profile as profiles
 from evenkeel.audit import catalogue
 from evenkeel.audit.suites import READ_ONLY_SUITES
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import audits
 from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from tests.chaos.clock import Clock
 
 APP_FINDING = FindingKey("APP-02", "Deployment reference/web", "status.readyReplicas")

@@ -9,12 +9,12 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from evenkeel.chaos import experiment
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import journal_path
 from evenkeel.cli.chaos import app
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.rollback import rollback
-from evenkeel.safety.state import journal_path
 from tests.chaos.fake_api import FakeApi
-from tests.safety.file_actions import remove, remove_if_gate_exists
+from tests.chaos.safety.file_actions import remove, remove_if_gate_exists
 
 pytestmark = pytest.mark.timed
 

@@ -14,9 +14,9 @@ from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
 from evenkeel.chaos.observing.leases import Election
 from evenkeel.chaos.observing.observer import Change, StaticPod
 from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.prober.sample import Outcome, Sample
 from evenkeel.chaos.result import Check, Result
-from evenkeel.clusters.pressure import CpuUsage
-from evenkeel.prober.sample import Outcome, Sample
+from evenkeel.kube.clusters.pressure import CpuUsage
 
 
 def write(seq: int, ok: bool = True, took: float = 0.01) -> Sample:

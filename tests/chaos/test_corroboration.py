@@ -8,15 +8,15 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.base.profile import ErrorRatio
 from evenkeel.chaos import runner
 from evenkeel.chaos.corroboration import errors, recovered
 from evenkeel.chaos.corroboration.corroborate import agreement, recovery
 from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.chaos.settings import Settings
-from evenkeel.profile import ErrorRatio
-from evenkeel.prometheus.client import Prometheus
-from evenkeel.prometheus.series import Series
+from evenkeel.kube.prometheus.client import Prometheus
+from evenkeel.kube.prometheus.series import Series
 
 pytestmark = pytest.mark.timed
 

@@ -7,16 +7,16 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.result.matrix import FAULT_KINDS
 from evenkeel.chaos import application, role
 from evenkeel.chaos.application import Application, parse, resolve
 from evenkeel.chaos.clients import routes
 from evenkeel.chaos.context import ExperimentContext, is_rolling_out
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.pods import app_pods, revisions, rolling_update
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
-from evenkeel.result.matrix import FAULT_KINDS
-from evenkeel.simulation.registry import CUSTOM_WORKLOADS
+from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 from tests.chaos.fake_api import PODS, FakeApi
 
 ROLLOUT = "/apis/argoproj.io/v1alpha1/namespaces/reference/rollouts/cart"

@@ -12,9 +12,9 @@ from evenkeel.chaos import runner
 from evenkeel.chaos.procedure import teardown
 from evenkeel.chaos.result import Check, Result
 from evenkeel.chaos.settings import Settings
+from tests.chaos.data import servers
+from tests.chaos.data.servers import Server
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.data import servers
-from tests.data.servers import Server
 
 pytestmark = pytest.mark.timed
 

@@ -12,23 +12,23 @@ import msgspec
 import pytest
 from typer.testing import CliRunner
 
+from evenkeel.base.profile import Nodes, Power
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import runner
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificate_expiry, control_plane_down
 from evenkeel.chaos.faults.network import bad_link, endpoint_failure, partition
 from evenkeel.chaos.faults.nodes import clock_skew, eviction, inodes, kubelet_stop
 from evenkeel.chaos.result import Result
+from evenkeel.chaos.safety.guard import Guard
+from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
+from evenkeel.chaos.safety.rollback import apply_rollback, rollback
+from evenkeel.chaos.safety.state import journal_path
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos import app
-from evenkeel.clusters import reopen
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.nodes import timer
-from evenkeel.profile import Nodes, Power
-from evenkeel.safety.guard import Guard
-from evenkeel.safety.journal import RUNNER_ROLE, Journal
-from evenkeel.safety.rollback import apply_rollback, rollback
-from evenkeel.safety.state import journal_path
-from evenkeel.timing.waiting import attempts
+from evenkeel.kube.clusters import reopen
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.nodes import timer
 from tests.chaos import fake_api
 from tests.chaos.fake_api import PODS, FakeApi
 

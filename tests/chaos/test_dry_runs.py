@@ -9,8 +9,8 @@ import pytest
 
 from evenkeel.chaos import experiment, runner
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.chaos.settings import Settings
-from evenkeel.safety.state import journal_paths
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.timed

@@ -16,11 +16,11 @@ from evenkeel.chaos.faults.pods import pod_kill
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.procedure import baseline
 from evenkeel.chaos.result import Result
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.state import journal_paths
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
 from tests.chaos.run_process import Run
 
@@ -270,7 +270,7 @@ def test_no_token_and_no_password_is_in_a_file_or_in_the_result(
 
 
 def test_the_result_has_the_shape_of_run_json(settings: Settings) -> None:
-    model = pytest.importorskip("evenkeel.result.model")
+    model = pytest.importorskip("evenkeel.base.result.model")
     document = msgspec.json.decode(msgspec.json.encode(runner.run("pod-kill", settings)))
     experiment = msgspec.convert(document, model.Experiment)
     assert msgspec.to_builtins(experiment).keys() >= document.keys()
@@ -283,5 +283,5 @@ def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, 
         run.wait_for_injection()
     finally:
         run.close()
-    assert "evenkeel.prober.config" in run.output, "the interpreter lists its imports"
+    assert "evenkeel.chaos.prober.config" in run.output, "the interpreter lists its imports"
     assert "kubernetes.client" not in run.output

@@ -16,9 +16,9 @@ from evenkeel.chaos import access, runner
 from evenkeel.chaos.procedure import recovery, teardown
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube import kubeconfig
-from tests.access.environment import Plugin
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, Run
+from tests.kube.access.environment import Plugin
 
 pytestmark = pytest.mark.timed
 

@@ -15,11 +15,11 @@ from typing import Any
 import msgspec
 import pytest
 
+from evenkeel.base.profile.fields import MonitoringServer, Secret
 from evenkeel.chaos import runner
 from evenkeel.chaos.corroboration import grafana
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
-from evenkeel.profile.fields import MonitoringServer, Secret
 from tests.adversarial.secrets.authority import Authority
 
 pytestmark = pytest.mark.timed

@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.prober.outage import Interval
-from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.profile import Profile
+from evenkeel.chaos.prober.outage import Interval
+from evenkeel.chaos.prober.sample import Outcome, Sample
 
 PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})
 

@@ -9,12 +9,12 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.outage import compute_outage
+from evenkeel.chaos.prober.partial import longest_partial_outage
+from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
-from evenkeel.prober.config import Target
-from evenkeel.prober.outage import compute_outage
-from evenkeel.prober.partial import longest_partial_outage
-from evenkeel.prober.sample import Outcome, Recording, Sample
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.timed

@@ -14,10 +14,10 @@ from evenkeel.chaos.application import parse
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.procedure import preparation
+from evenkeel.chaos.safety import blast_radius
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety import blast_radius
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.permissions import covers, required_permission
 

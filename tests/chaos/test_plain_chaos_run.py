@@ -17,8 +17,8 @@ from chaoslib.experiment import ensure_experiment_is_valid
 
 from evenkeel.chaos import experiment, hypothesis
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.safety.journal import Journal
 from evenkeel.kube.objects.pod import LabelSelector, Requirement
-from evenkeel.safety.journal import Journal
 from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
 
 pytestmark = pytest.mark.timed

@@ -10,22 +10,22 @@ import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
+from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
+from evenkeel.base.result.model import Experiment, State, Verdict
+from evenkeel.base.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.chaos.prove import experiments
+from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.model import Plan, PlannedFault
+from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.runner import UsageError
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.cli.prove_runner import execute, exit_status
-from evenkeel.planning.model import Plan, PlannedFault
-from evenkeel.proving import experiments
-from evenkeel.proving.findings import Findings
-from evenkeel.proving.scope import Scope
 from evenkeel.report import runs
-from evenkeel.result.matrix import Cell, Effect, Matrix, Scenario
-from evenkeel.result.model import Experiment, State, Verdict
-from evenkeel.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
 from tests.chaos.fake_api import FakeApi
-from tests.planning.applications import application, cell, service
-from tests.reports.measurements import ONE_THIRD, experiment, target
+from tests.chaos.prove.applications import application, cell, service
+from tests.report.measurements import ONE_THIRD, experiment, target
 
 UPGRADE = Cell(scenario=Scenario.UPGRADE, effect=Effect.OK)
 SHOP = application(service("shop/cart", cell(Scenario.POD), ONE_THIRD, UPGRADE))

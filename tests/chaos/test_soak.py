@@ -19,7 +19,7 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.result import Result, Target
 from evenkeel.chaos.soak import Candidate
 from evenkeel.cli.chaos import app
-from evenkeel.clusters.cluster import Capability
+from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.timed

@@ -7,12 +7,12 @@ import itertools
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.model import Bucket
 from evenkeel.chaos import runner, starvation
 from evenkeel.chaos.result import FAIL, Check, Result, Target
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.nodes.operations import NodeOperations
-from evenkeel.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
-from evenkeel.result.model import Bucket
+from evenkeel.kube.clusters.nodes.operations import NodeOperations
+from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi
 
 pytestmark = pytest.mark.timed

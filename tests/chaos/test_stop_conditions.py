@@ -13,16 +13,16 @@ from msgspec.structs import replace
 from typer.testing import CliRunner
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
 from evenkeel.chaos.stopping.monitor import Condition, Monitor
 from evenkeel.cli import chaos
 from evenkeel.cli.chaos_text import result_text
-from evenkeel.prober.config import Target
-from evenkeel.prober.sample import Outcome, Recording, Sample
 from tests.chaos.fake_api import FakeApi
-from tests.prometheus.server import serving
+from tests.kube.prometheus.server import serving
 
 pytestmark = pytest.mark.timed
 

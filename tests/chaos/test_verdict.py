@@ -9,12 +9,12 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.chaos import node_replacement, run
 from evenkeel.chaos.conclusion.record import ExperimentRecord, Stop
 from evenkeel.chaos.conclusion.summary import Conclusion
 from evenkeel.chaos.conclusion.verdict import decide
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, checked
-from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 
 APP = Target(name="app", kind="app", verdict=PASS, budget_s=5, requests=100, longest_outage_s=1)
 TOO_LONG = replace(APP, verdict=FAIL, longest_outage_s=9)

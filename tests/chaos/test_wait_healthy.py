@@ -8,16 +8,16 @@ from typing import cast
 
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.client import Client
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.node_replacement import VictimNodes
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.procedure import recovery
 from evenkeel.chaos.result import Check
-from evenkeel.prober.config import Target
-from evenkeel.prober.sample import Outcome, Recording, Sample
-from evenkeel.timing.waiting import attempts
 
 KINDS = {"api-write": "api-write", "app": "app"}
 

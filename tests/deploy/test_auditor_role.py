@@ -7,7 +7,7 @@ from pathlib import Path
 import yaml
 
 from evenkeel.kube.kinds import ALL_KINDS
-from evenkeel.snapshot.role import NAME, render
+from evenkeel.kube.snapshot.role import NAME, render
 
 FILE = Path(__file__).parents[2] / "deploy" / "rbac" / "auditor.yaml"
 

@@ -15,7 +15,7 @@ import yaml
 from deploy.helm import table
 from evenkeel.chaos import role as disruptor
 from evenkeel.chaos.application import parse
-from evenkeel.snapshot import role as auditor
+from evenkeel.kube.snapshot import role as auditor
 from tests.deploy import helm
 
 pytestmark = pytest.mark.integration

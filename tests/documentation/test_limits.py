@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from evenkeel.inputs import limits
+from evenkeel.base.inputs import limits
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "limits.md"
 

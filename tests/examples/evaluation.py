@@ -5,13 +5,13 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-from evenkeel import profile as profiles
 from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
-from evenkeel.snapshot import manifests
-from evenkeel.snapshot.snapshot import Snapshot
-from tests.controls.arguments import evaluate_alone
+from evenkeel.base import profile as profiles
+from evenkeel.kube.snapshot import manifests
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from tests.audit.controls.arguments import evaluate_alone
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 

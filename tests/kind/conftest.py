@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from evenkeel.clusters import provider
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.clusters.kind.kind import install, sample_manifests
+from evenkeel.kube.clusters import provider
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.kind.kind import install, sample_manifests
 from evenkeel.kube.rest import Rest
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import doctor
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster
 from tests.lab import condition, killing
 
 pytestmark = pytest.mark.kind

@@ -16,7 +16,7 @@ from typing import Any
 
 import psutil
 
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError, Node
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError, Node
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.machines import fabric
 from evenkeel.lab.machines.node import SERVICES

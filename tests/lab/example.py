@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from threading import Event, Thread
 
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from tests.lab.reference_systems import installed_system

@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.clusters.versions import IMAGES
+from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab

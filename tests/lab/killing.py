@@ -12,13 +12,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.safety import guard, run_namespace
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety import guard, run_namespace
-from evenkeel.safety.journal import Journal
-from evenkeel.timing.waiting import attempts
 from tests.lab import condition
 from tests.lab.condition import Condition
 

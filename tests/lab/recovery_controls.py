@@ -9,7 +9,7 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
-from tests.recovery import seen_failing
+from tests.chaos.recovery import seen_failing
 
 
 def evaluate_recovery(

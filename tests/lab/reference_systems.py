@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import deploy
 from evenkeel.lab.systems.catalogue import find

@@ -7,12 +7,12 @@ from urllib.parse import quote
 
 import pytest
 
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.alertmanager import leader
-from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]

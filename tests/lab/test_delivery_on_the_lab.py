@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.systems import NAMESPACE as REFERENCE
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.kube.clusters.systems import NAMESPACE as REFERENCE
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import readiness

@@ -19,9 +19,9 @@ import yaml
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.role import NAME
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.run_namespace import NAMESPACE
 from tests.lab import condition
 from tests.lab.waiting import wait
 

@@ -10,9 +10,9 @@ from evenkeel.chaos import experiment, runner
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.state import state_directory
 from tests.lab import condition
 from tests.lab.waiting import wait
 

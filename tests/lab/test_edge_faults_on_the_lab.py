@@ -14,12 +14,12 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.nodes import pod_filter, timer
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.kube.clusters.nodes import pod_filter, timer
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import deploy, store, store_fixed
-from evenkeel.safety.journal import Journal
 from tests.lab.waiting import wait
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]

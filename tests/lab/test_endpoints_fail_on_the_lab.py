@@ -10,9 +10,9 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
+from tests.chaos.recovery.seen_failing import reasons, seen_failing
 from tests.lab.fragile_apps import FragileApp, deployed
 from tests.lab.recovery_controls import evaluate_recovery
-from tests.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 

@@ -8,14 +8,14 @@ from collections.abc import Iterator
 
 import pytest
 
+from evenkeel.base.result import model
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab import external_etcd, start, state, stop
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import Topology
 from evenkeel.lab.machines import power
-from evenkeel.result import model
-from evenkeel.result.matrix import Effect, Scenario
-from evenkeel.timing.waiting import attempts
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 

@@ -9,15 +9,15 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from evenkeel.base.result import model
+from evenkeel.base.result.matrix import Effect
+from evenkeel.base.result.measurement import Measurement, worst_measurement
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.cli import fix, prove
-from evenkeel.clusters.versions import IMAGES
+from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.result import model
-from evenkeel.result.matrix import Effect
-from evenkeel.result.measurement import Measurement, worst_measurement
 from tests.lab import condition
 from tests.lab.example import kubectl
 from tests.lab.waiting import wait

@@ -15,16 +15,16 @@ from datetime import UTC, datetime
 import msgspec
 import pytest
 
-from evenkeel import profile as profiles
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base import profile as profiles
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.run_namespace import NAMESPACE
-from tests.recovery import seen_failing as seen
-from tests.recovery.seen_failing import reasons, seen_failing
+from tests.chaos.recovery import seen_failing as seen
+from tests.chaos.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.result.loads import Load as Result
+from evenkeel.base.result.loads import LoadMetric
 from evenkeel.chaos import runner as experiments
+from evenkeel.chaos.load import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.load import runner
-from evenkeel.result.loads import Load as Result
-from evenkeel.result.loads import LoadMetric
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 

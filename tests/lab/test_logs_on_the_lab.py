@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import runner
 from evenkeel.chaos.run import run
-from evenkeel.clusters.systems import NAMESPACE, SystemAccess
-from evenkeel.clusters.versions import IMAGES
+from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
+from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.lab.lab import Lab
-from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]

@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import runner
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.istio import NAMESPACE as CONTROL_PLANE
-from evenkeel.timing.waiting import attempts
 from tests.lab.example import continuous_requests, running, status
 from tests.lab.situations.mutations import rewritten
 

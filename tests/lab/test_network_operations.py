@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from evenkeel.clusters.cluster import Direction, Netem
+from evenkeel.kube.clusters.cluster import Direction, Netem
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.readiness import api_missing

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.timings import FAST

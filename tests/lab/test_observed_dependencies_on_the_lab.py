@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.result import model
 from evenkeel.chaos import runner
 from evenkeel.chaos.dependency_observation import observe_cluster
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
-from evenkeel.result import model
 from tests.lab.example import kubectl
 from tests.lab.reference_systems import installed_system
 

@@ -12,10 +12,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.base.result import model
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import deploy
 from evenkeel.lab.systems.catalogue import find
-from evenkeel.result import model
 from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]

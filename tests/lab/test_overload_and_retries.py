@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from evenkeel.base.result.loads import Load as Result
 from evenkeel.lab.lab import Lab
-from evenkeel.result.loads import Load as Result
 from tests.lab.test_load_on_the_lab import figures, pytestmark, run_load_scenario  # noqa: F401 - these need the lab too
 
 # Budgets are the report's to judge, on a machine that does nothing else. Beyond this much more, it is no noise; without

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.profile import measurements
+from evenkeel.base.result import model
+from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.store import POLICY
-from evenkeel.profile import measurements
-from evenkeel.result import model
-from evenkeel.result.plan import WeaknessKind
 from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]

@@ -11,11 +11,11 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
 from evenkeel.lab.lab import Lab
+from tests.chaos.recovery import seen_failing as seen
+from tests.chaos.recovery.broken import applications
+from tests.chaos.recovery.seen_failing import reasons, seen_failing
 from tests.lab import recovery_controls
 from tests.lab.fragile_apps import DeployedApp, FragileApp, deployed
-from tests.recovery import seen_failing as seen
-from tests.recovery.broken import applications
-from tests.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.result.matrix import Effect, Matrix, Scenario
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.systems import SystemAccess
-from evenkeel.impact.matrix import estimate_matrix
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import dubbo, grpc, memcached
-from evenkeel.result.matrix import Effect, Matrix, Scenario
+from evenkeel.model.impact.matrix import estimate_matrix
 from tests.lab.reference_systems import installed_system
 from tests.lab.waiting import wait
 

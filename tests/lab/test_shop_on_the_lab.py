@@ -20,12 +20,12 @@ import amqp
 import psycopg
 import pytest
 
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.catalogue import systems, with_dependencies
 from evenkeel.lab.systems.system import LeaderElectedSystem, System
-from evenkeel.timing.waiting import attempts
 from tests.lab.example import continuous_requests, status
 from tests.lab.killing import steady
 from tests.lab.reference_systems import installed_system

@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab

@@ -9,22 +9,22 @@ from types import SimpleNamespace
 import pytest
 
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos import runner
+from evenkeel.chaos.data import evaluation
 from evenkeel.chaos.procedure import teardown
 from evenkeel.chaos.result import Result
-from evenkeel.clusters.systems import LABEL
-from evenkeel.data import evaluation
 from evenkeel.kube import pod_stream
+from evenkeel.kube.clusters.systems import LABEL
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.catalogue import find, leader_based_systems
 from evenkeel.lab.systems.system import System
 from evenkeel.lab.systems.volumes import HOST_PATH_ROOT
-from evenkeel.result.base_types import Verdict
-from tests.data.checking import check, wait_for_writes
+from tests.chaos.data.checking import check, wait_for_writes
+from tests.chaos.recovery.seen_failing import reasons, seen_failing
 from tests.lab.example import kubectl
 from tests.lab.recovery_controls import evaluate_recovery
 from tests.lab.reference_systems import installed_system
-from tests.recovery.seen_failing import reasons, seen_failing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 

@@ -9,11 +9,11 @@ from threading import Event, Thread
 import msgspec
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import runner
-from evenkeel.clusters.systems import NAMESPACE, SystemAccess
+from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.lab import Lab
-from evenkeel.timing.waiting import attempts
 from tests.lab.reference_systems import installed_system
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="platform")]

@@ -15,11 +15,11 @@ import pytest
 
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.lease import LEASE_NAME
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.lease import LEASE_NAME
-from evenkeel.safety.run_namespace import NAMESPACE
 from tests.lab.waiting import wait
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from evenkeel.clusters import vdso
+from evenkeel.kube.clusters import vdso
 from tests.adversarial.input import hostile_server as server
 from tests.nightly import small_disk
 

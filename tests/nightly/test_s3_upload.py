@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.result.model import State
 from evenkeel.cli import upload
-from evenkeel.history.stores import StoreError
 from evenkeel.report import runs
-from evenkeel.result.model import State
+from evenkeel.report.history.stores import StoreError
 from tests.nightly.bucket import Bucket, serving
 from tests.nightly.test_adverse_conditions import ROOT, TIMEOUT_S, command
-from tests.reports.example_run import example
+from tests.report.example_run import example
 
 pytestmark = pytest.mark.integration
 

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
-from evenkeel.artifacts import products
-from evenkeel.prober import inside
-from evenkeel.software.catalogue import PRODUCTS
+from evenkeel.chaos.prober import inside
+from evenkeel.kube.artifacts import products
+from evenkeel.model.software.catalogue import PRODUCTS
 
 pytestmark = pytest.mark.integration
 
@@ -99,7 +99,7 @@ def test_the_source_distribution_has_no_prober_binary(wheel: Path) -> None:
 @pytest.mark.parametrize("architecture", inside.architectures())
 def test_the_installed_prober_is_identical_to_the_checkouts(program: Path, project: Path, architecture: str) -> None:
     """The wheel's binary was compiled in another directory, with another installation of the compiler."""
-    code = f"from evenkeel.prober import inside; print(inside.binary({architecture!r}))"
+    code = f"from evenkeel.chaos.prober import inside; print(inside.binary({architecture!r}))"
     installed = Path(check_output(program.with_name("python"), "-c", code, cwd=project).strip())
     assert not installed.is_relative_to(ROOT)
     assert installed.read_bytes() == inside.binary(architecture).read_bytes()
@@ -138,11 +138,11 @@ def test_wheel_includes_the_lab_data_files(program: Path, project: Path) -> None
     code = """
 import sys
 from pathlib import Path
-from evenkeel.clusters import addons
+from evenkeel.kube.clusters import addons
 from evenkeel.lab.machines import node, power
-from evenkeel.artifacts import products
+from evenkeel.kube.artifacts import products
 from evenkeel.lab.artifacts.extras import catalogue, envoy
-from evenkeel.load.manifests import manifest
+from evenkeel.chaos.load.manifests import manifest
 
 files = [node._BOOT_SCRIPT, power.APPLIANCE_SCRIPT, envoy.REQUIREMENTS_LOCK_FILE]
 for pattern in ("artifacts/**/go.sum", "artifacts/**/*.go", "lab/**/*.j2", "rehearsal/*.yaml"):

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from evenkeel.timing.waiting import attempts
+from evenkeel.base.timing.waiting import attempts
 from tests.adversarial.watchdog import conftest as watchdog_fixtures
 from tests.chaos.run_process import KILLED, ROOT, WATCHDOG_TIMEOUT_S
 
@@ -59,8 +59,8 @@ def test_a_whole_experiment_passes(run: watchdog_fixtures.Start, process_log: Pa
     assert runner.wait_for_exit() == 0, runner.output
     assert min(file_limits) > 256
     assert runner.is_cleaned_up()
-    assert "evenkeel.prober" in process_log.read_text()
-    assert "evenkeel.safety.watchdog" in process_log.read_text()
+    assert "evenkeel.chaos.prober" in process_log.read_text()
+    assert "evenkeel.chaos.safety.watchdog" in process_log.read_text()
 
 
 @pytest.mark.parametrize("action", ["kill", "suspend"])
@@ -89,14 +89,16 @@ def test_process_identity_uses_the_macos_local_host_name(tmp_path: Path, monkeyp
     (tmp_path / "scutil").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
     assert (
-        python("-c", "from evenkeel.safety.process import Process; print(Process.current().host)").stdout == "laptop\n"
+        python("-c", "from evenkeel.chaos.safety.process import Process; print(Process.current().host)").stdout
+        == "laptop\n"
     )
 
 
 def test_load_process_group_is_terminated() -> None:
     start = "subprocess.Popen(['sleep', '60'], start_new_session=True)"
     process = python(
-        "-c", f"import subprocess; from evenkeel.safety.process import terminate_group; terminate_group({start}.pid)"
+        "-c",
+        f"import subprocess; from evenkeel.chaos.safety.process import terminate_group; terminate_group({start}.pid)",
     )
     assert process.returncode == 0, process.stderr
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.inputs.limits import MIB, LimitError
+from evenkeel.base.inputs.limits import MIB, LimitError
 from evenkeel.sources.archives import is_archive, unpacked
 
 

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.result.model import Verdict
 from evenkeel.cli import environment_audits
-from evenkeel.report import environments, matrix, short_text
-from evenkeel.result.model import Verdict
+from evenkeel.report import environments, matrix
+from evenkeel.report.terminal import short_text
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.repository import RenderOptions
 

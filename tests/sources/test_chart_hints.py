@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.workloads import all_workloads
-from evenkeel.software.singletons import second_replica_risk
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.workloads import all_workloads
+from evenkeel.model.software.singletons import second_replica_risk
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.repository import RenderOptions
-from tests.fixing.repositories import application
+from tests.audit.fixing.repositories import application
 from tests.sources.files import write
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]

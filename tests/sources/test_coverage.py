@@ -9,15 +9,16 @@ import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.model import Run, Verdict
 from evenkeel.cli import annotations, audit_output, environment_audits, simulate, suite_runner
 from evenkeel.cli.audit import app
-from evenkeel.report import environment_headline, html, junit, markdown, short_text, text
+from evenkeel.report import environment_headline, html, junit, markdown
 from evenkeel.report.coverage import describe_coverage
 from evenkeel.report.environments import rows_of, worst_first
 from evenkeel.report.exchange import csv, sarif
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.result.matrix import Effect, Scenario
-from evenkeel.result.model import Run, Verdict
+from evenkeel.report.terminal import short_text, text
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment
 from evenkeel.sources.repository import RenderOptions

@@ -6,7 +6,7 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
-from evenkeel.inputs.limits import RENDER_TOTAL_S
+from evenkeel.base.inputs.limits import RENDER_TOTAL_S
 from evenkeel.sources import discovery
 from evenkeel.sources.rendering import render_repository
 from tests.sources.files import chart, deployment, write

@@ -12,18 +12,18 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.clusters.detection import select_profile
-from evenkeel.impact.matrix import estimate_matrix
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.kube.clusters.detection import select_profile
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.cluster import ConfigMap, Node, Secret
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
-from evenkeel.result.matrix import Effect, Scenario
-from evenkeel.snapshot import manifests
-from evenkeel.snapshot.field_lines import field_line
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot import manifests
+from evenkeel.kube.snapshot.field_lines import field_line
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.model.impact.matrix import estimate_matrix
 from evenkeel.sources.dumps.reading import read_dump
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.proposals import propose_report_only

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.profile.fields import Environments
+from evenkeel.base.profile.fields import Environments
 from evenkeel.sources.directory_names import is_pre_production
 from evenkeel.sources.model import Environment, Purpose
 from evenkeel.sources.proposals import propose_report_only

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel import profile
+from evenkeel.base import profile
+from evenkeel.base.result.matrix import Effect, Row, Scenario
 from evenkeel.cli import environment_audits
-from evenkeel.impact.matrix import estimate_matrix
-from evenkeel.report import short_text
-from evenkeel.result.matrix import Effect, Row, Scenario
+from evenkeel.model.impact.matrix import estimate_matrix
+from evenkeel.report.terminal import short_text
 from evenkeel.sources import discovery
 from evenkeel.sources.directory_names import is_pre_production
 from evenkeel.sources.environments import read_environments

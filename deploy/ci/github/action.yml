@@ -45,7 +45,7 @@ runs:
           python -I -m venv evenkeel-venv
           evenkeel-venv/bin/pip install --quiet "$PACKAGE"
           mkdir -p evenkeel-renderers
-          evenkeel-venv/bin/python -I -m evenkeel.artifacts.renderers evenkeel-renderers
+          evenkeel-venv/bin/python -I -m evenkeel.kube.artifacts.renderers evenkeel-renderers
         )
         PATH="$RUNNER_TEMP/evenkeel-renderers:$PATH"
         read -ra options <<< "$ARGUMENTS"

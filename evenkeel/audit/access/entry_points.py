@@ -7,16 +7,16 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
+from evenkeel.base.profile import matches_any_glob
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.istio import IstioGateway
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import DaemonSet
-from evenkeel.profile import matches_any_glob
-from evenkeel.snapshot.snapshot import View, cached_per_snapshot
-from evenkeel.snapshot.views.services import Services
-from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.workloads import Workload, Workloads
+from evenkeel.kube.snapshot.snapshot import View, cached_per_snapshot
+from evenkeel.kube.snapshot.views.services import Services
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 
 GATEWAY_IMAGE_PATTERN = re.compile(
     r"(^|/)(ingress-nginx/controller(-chroot)?|nginx-(plus-)?ingress(-controller)?|traefik|kong|kong-gateway|"

@@ -34,9 +34,9 @@ from evenkeel.kube.objects.istio import (
     VirtualService,
 )
 from evenkeel.kube.objects.networking import Ingress, Service
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.routes import Routes, is_mesh_route
 from evenkeel.kube.unstructured import mapping, mappings
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.routes import Routes, is_mesh_route
 
 AUTHENTICATION_POLICY = "authentication"
 RATE_LIMIT_POLICY = "rate-limit"

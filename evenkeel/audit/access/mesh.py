@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from evenkeel.audit.access.entry_points import is_istio_gateway
+from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.base import Metadata, with_field_paths
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.istio import (
@@ -23,11 +24,10 @@ from evenkeel.kube.objects.istio import (
 )
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.networking import Service
-from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import Snapshot, View, cached_per_snapshot
-from evenkeel.snapshot.views.services import Services
-from evenkeel.snapshot.views.software import image_name
-from evenkeel.snapshot.views.workloads import Workload, Workloads
+from evenkeel.kube.snapshot.snapshot import Snapshot, View, cached_per_snapshot
+from evenkeel.kube.snapshot.views.services import Services
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 
 SIDECAR_INJECT_KEY = "sidecar.istio.io/inject"
 SERVICE_DOMAIN = "svc.cluster.local"

@@ -8,8 +8,8 @@ from typing import Any
 
 from evenkeel.kube.objects.base import CustomResource, with_field_paths
 from evenkeel.kube.objects.istio import Istio, IstioOperator
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import get_nested, mapping, mappings
-from evenkeel.snapshot.snapshot import Snapshot
 
 PROFILES_WITHOUT_ISTIOD = ("remote", "empty")
 DEFAULT_GATEWAYS = {

@@ -11,12 +11,12 @@ from typing import Any
 
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.control_plane import duration_s
+from evenkeel.kube.snapshot.views.software import Software, find_by_image
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 from evenkeel.kube.unstructured import parse_embedded_yaml
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.control_plane import duration_s
-from evenkeel.snapshot.views.software import Software, find_by_image
-from evenkeel.snapshot.views.workloads import Workload, Workloads
-from evenkeel.software.catalogue import products_checked_by
+from evenkeel.model.software.catalogue import products_checked_by
 
 HEARTBEAT_SETTINGS = {
     "leaseexpirationdurationinseconds": ("Eureka", 1.0),

@@ -5,9 +5,9 @@ from __future__ import annotations
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.indexes import budget_selects
-from evenkeel.snapshot.views.workloads import Workload, Workloads
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.indexes import budget_selects
+from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 
 KNATIVE_NAMESPACE = "knative-serving"
 REQUIRED_COMPONENTS = ("activator", "autoscaler", "controller", "webhook")

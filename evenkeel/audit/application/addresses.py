@@ -9,7 +9,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_add
 
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 Address = IPv4Address | IPv6Address
 _V4 = r"(?:\d{1,3}\.){3}\d{1,3}"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.workloads import REPLICATED_KINDS, Workload
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.workloads import REPLICATED_KINDS, Workload
 
 Autoscaler = HorizontalPodAutoscaler | ScaledObject
 

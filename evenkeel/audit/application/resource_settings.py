@@ -9,9 +9,9 @@ from fractions import Fraction
 
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.quantities import InvalidValueError, quantity
-from evenkeel.snapshot.snapshot import Snapshot, by_namespace
-from evenkeel.snapshot.views.software import config_map_names
-from evenkeel.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.kube.snapshot.snapshot import Snapshot, by_namespace
+from evenkeel.kube.snapshot.views.software import config_map_names
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 
 _MEMORY_KEY = re.compile(r"(?:^|[._-])mem(?:ory)?(?:[._-]?(?:limit|max|size|allocation|request))?$", re.IGNORECASE)
 _CPU_KEY = re.compile(r"(?:^|[._-])cpus?(?:[._-]?(?:limit|max|request))?$", re.IGNORECASE)

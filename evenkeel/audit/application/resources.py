@@ -8,8 +8,8 @@ from typing import Any
 
 from evenkeel.kube.objects.pod import Container, PodSpec, Resources
 from evenkeel.kube.objects.policy import LimitRange
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import mapping
-from evenkeel.snapshot.snapshot import Snapshot
 
 ResourceAmounts = Mapping[str, str | int | float]
 """Resource quantities by keys such as `requests.cpu` and `limits.memory`."""

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from evenkeel.kube.objects.cluster import Secret
-from evenkeel.snapshot.snapshot import View
+from evenkeel.kube.snapshot.snapshot import View
 
 SERVICE_ACCOUNT_ANNOTATION = "kubernetes.io/service-account.name"
 TOKEN_TYPE = "kubernetes.io/service-account-token"

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from evenkeel.kube.objects.rbac import ClusterRoleBinding, PolicyRule, RoleBinding
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.permissions import WRITE_VERBS, Account, Grant, grants
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.permissions import WRITE_VERBS, Account, Grant, grants
+from evenkeel.kube.snapshot.views.workloads import Workload
 
 CLUSTER_ADMIN_ROLE = "cluster-admin"
 BUILT_IN_ROLES = frozenset({"admin", "edit", "view", "extension-apiserver-authentication-reader"})

@@ -12,8 +12,8 @@ from promql_parser import Expr
 from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, parse_expression
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.observability import PrometheusRule
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
 
 SYNTHETIC_METRICS = frozenset({"up", "ALERTS", "ALERTS_FOR_STATE"})  # Prometheus makes them itself
 

@@ -10,9 +10,9 @@ from typing import Any
 
 from evenkeel.kube.objects.delivery import ApplicationSet, ArgoApplication
 from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.kube.unstructured import mapping, mappings, text
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.workloads import Workload
 
 ArgoResource = ArgoApplication | ApplicationSet
 _VERSION_RANGE = re.compile(r"[*^~<>=|,\s]|(?:^|\.)[xX](?:\.|$)")

@@ -13,10 +13,9 @@ from evenkeel.audit.lifecycle.members import MIN_REDUNDANT_MEMBERS
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.stateful import RedisCluster, RedisFailover, RedisReplication, RedisSentinel, RedisStandalone
 from evenkeel.kube.quantities import InvalidValueError, quantity
-from evenkeel.kube.unstructured import integer, mapping, text, texts
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.unread import POD_SOURCES
-from evenkeel.snapshot.views.software import (
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.unread import POD_SOURCES
+from evenkeel.kube.snapshot.views.software import (
     Software,
     config_map_names,
     configuration_text,
@@ -24,8 +23,9 @@ from evenkeel.snapshot.views.software import (
     image_name,
     setting,
 )
-from evenkeel.snapshot.views.workloads import Workloads
-from evenkeel.software.catalogue import PRODUCTS, product_of, products_checked_by
+from evenkeel.kube.snapshot.views.workloads import Workloads
+from evenkeel.kube.unstructured import integer, mapping, text, texts
+from evenkeel.model.software.catalogue import PRODUCTS, product_of, products_checked_by
 
 REDIS = PRODUCTS["redis"]
 SENTINEL = PRODUCTS["redis-sentinel"]

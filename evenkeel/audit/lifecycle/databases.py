@@ -26,11 +26,11 @@ from evenkeel.kube.objects.stateful import (
     ZalandoPostgres,
 )
 from evenkeel.kube.objects.workload import CronJob
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable, View
+from evenkeel.kube.snapshot.views.software import configuration_text, find_without_operator
+from evenkeel.kube.snapshot.views.workloads import Workloads
 from evenkeel.kube.unstructured import get_nested, integer, mapping, mappings, parse_time, text, texts
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
-from evenkeel.snapshot.views.software import configuration_text, find_without_operator
-from evenkeel.snapshot.views.workloads import Workloads
-from evenkeel.software.catalogue import PRODUCTS, products_checked_by
+from evenkeel.model.software.catalogue import PRODUCTS, products_checked_by
 
 OPERATOR_KINDS: tuple[tuple[type[CustomResource], str, int, bool], ...] = (
     (PostgresCluster, "instances", 1, False),

@@ -9,8 +9,8 @@ from typing import Any, TypeVar
 
 from evenkeel.audit.expect import Expect
 from evenkeel.kube.objects.delivery import VelaApplication
+from evenkeel.kube.snapshot.views.workloads import ARGO_HOOK_ANNOTATION, HELM_HOOK_ANNOTATION, Workload
 from evenkeel.kube.unstructured import mapping, mappings, text, texts
-from evenkeel.snapshot.views.workloads import ARGO_HOOK_ANNOTATION, HELM_HOOK_ANNOTATION, Workload
 
 K = TypeVar("K")
 SYNC_WAVE_ANNOTATION = "argocd.argoproj.io/sync-wave"

@@ -17,9 +17,9 @@ from evenkeel.kube.objects.policy import (
     NetworkPolicy,
 )
 from evenkeel.kube.objects.rbac import ServiceAccount
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.kube.unstructured import mapping, mappings, text, texts
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.workloads import Workload
 
 DEFAULT_SERVICE_ACCOUNT = "default"
 ENVIRONMENT_ALIASES = {

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Any
 
+from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.delivery import VelaApplication
+from evenkeel.kube.snapshot.views.software import Software, find_by_image
+from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.kube.unstructured import mapping, mappings, text, texts
-from evenkeel.profile import Profile
-from evenkeel.snapshot.views.software import Software, find_by_image
-from evenkeel.snapshot.views.workloads import Workload
 
 CONTROLLER_LABEL = "controller.oam.dev/name"
 EXPOSING_TRAITS = frozenset({"gateway", "expose", "ingress", "nginx-ingress", "https-route", "http-route", "tcp-route"})

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from evenkeel.audit.lifecycle.logging_configs import Pipeline, parse_fluent_bit, parse_fluentd
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.workload import DaemonSet
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views.software import Software, config_map_entries, find_by_image, image_name, setting
-from evenkeel.snapshot.views.workloads import Workload
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.software import Software, config_map_entries, find_by_image, image_name, setting
+from evenkeel.kube.snapshot.views.workloads import Workload
 
 FLUENTD_IMAGES = frozenset({"fluentd", "fluentd-kubernetes-daemonset", "fluentd-elasticsearch"})
 FLUENT_BIT_IMAGES = frozenset({"fluent-bit", "fluentbit"})

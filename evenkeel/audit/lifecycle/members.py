@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from evenkeel.audit.expect import Expect, Subject
 from evenkeel.kube.objects.base import CustomResource
+from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.kube.unstructured import integer
-from evenkeel.snapshot.views.workloads import Workload
 
 MIN_REDUNDANT_MEMBERS = 2
 

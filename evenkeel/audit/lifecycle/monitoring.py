@@ -13,12 +13,12 @@ from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.networking import Service, ServicePort, ServiceSpec
 from evenkeel.kube.objects.observability import Alertmanager, PodMonitor, Prometheus, ServiceMonitor
 from evenkeel.kube.objects.pod import Pod, PodSpec
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable, View
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER
+from evenkeel.kube.snapshot.views.software import Software, find_without_operator
+from evenkeel.kube.snapshot.views.software import config_map_entries as config_texts
+from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text, texts
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable, View
-from evenkeel.snapshot.views.control_plane import API_SERVER, CONTROLLER_MANAGER, ETCD, SCHEDULER
-from evenkeel.snapshot.views.software import Software, find_without_operator
-from evenkeel.snapshot.views.software import config_map_entries as config_texts
-from evenkeel.snapshot.views.workloads import all_workloads
 
 Monitor = ServiceMonitor | PodMonitor
 T = TypeVar("T", bound=Object)

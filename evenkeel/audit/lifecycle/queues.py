@@ -7,18 +7,18 @@ from collections.abc import Mapping, Sequence
 
 from evenkeel.audit.expect import Expect, Subject
 from evenkeel.audit.lifecycle import members
+from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.objects.stateful import Kafka, KafkaNodePool, KafkaTopic, RabbitmqCluster
 from evenkeel.kube.quantities import InvalidValueError, quantity
+from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.mounts import has_persistent_mount
+from evenkeel.kube.snapshot.views.references import mounted_references
+from evenkeel.kube.snapshot.views.software import Software, find_without_operator, setting
+from evenkeel.kube.snapshot.views.workloads import Workloads
 from evenkeel.kube.unstructured import integer, mapping, mappings, text, texts
-from evenkeel.profile import Profile
-from evenkeel.snapshot.snapshot import View
-from evenkeel.snapshot.views.mounts import has_persistent_mount
-from evenkeel.snapshot.views.references import mounted_references
-from evenkeel.snapshot.views.software import Software, find_without_operator, setting
-from evenkeel.snapshot.views.workloads import Workloads
-from evenkeel.software.catalogue import PRODUCTS, products_checked_by
+from evenkeel.model.software.catalogue import PRODUCTS, products_checked_by
 
 STRIMZI_CLUSTER_LABEL = "strimzi.io/cluster"
 KAFKA = PRODUCTS["kafka"]

@@ -24,7 +24,7 @@ from promql_parser import (
     register_extra_functions,
 )
 
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.snapshot import Unreadable
 
 COMPARISON_OPERATORS = ("==", "!=", "<=", "<", ">=", ">")
 STATUS_CODE_LABELS = frozenset(

@@ -7,7 +7,7 @@ from typing import TypeVar
 
 import msgspec
 
-from evenkeel.snapshot.snapshot import NotApplicable, Unreadable, View
+from evenkeel.kube.snapshot.snapshot import NotApplicable, Unreadable, View
 
 T = TypeVar("T")
 

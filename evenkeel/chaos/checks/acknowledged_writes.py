@@ -13,14 +13,14 @@ from itertools import accumulate
 
 import msgspec
 
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.prober.outage import Interval
+from evenkeel.chaos.prober.sample import Sample
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety import lease
+from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.prober.outage import Interval
-from evenkeel.prober.sample import Sample
-from evenkeel.safety import lease
-from evenkeel.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL
-from evenkeel.wording import join_truncated
 
 CHECK_NAME = "acknowledged-writes"
 PAGE_SIZE = 500

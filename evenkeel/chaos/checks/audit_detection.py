@@ -11,13 +11,13 @@ import msgspec
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.result import UNKNOWN, Check, checked
-from evenkeel.clusters import discovery
-from evenkeel.clusters.cluster import Cluster
 from evenkeel.kube.client import connect
+from evenkeel.kube.clusters import discovery
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.base import Object
-from evenkeel.profile import Profile
-from evenkeel.snapshot import live
+from evenkeel.kube.snapshot import live
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -23,22 +23,22 @@ from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.fixtures import VIEW_FIXTURES, fixture_values
 from evenkeel.audit.suites import READ_ONLY_SUITES
+from evenkeel.base.profile import Profile
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
-from evenkeel.clusters import discovery
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube import raw
 from evenkeel.kube.client import connect
+from evenkeel.kube.clusters import discovery
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.profile import Profile
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.snapshot import live
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.timing.waiting import attempts
-from evenkeel.wording import join_truncated
+from evenkeel.kube.snapshot import live
+from evenkeel.kube.snapshot.snapshot import Snapshot
 
 CHECK_NAME = "audits"
 SETTLE_TIMEOUT_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes

@@ -12,7 +12,7 @@ from collections.abc import Collection, Sequence
 from evenkeel.chaos.observing.observer import Change, StaticPod
 from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
 from evenkeel.chaos.result import Check, checked
-from evenkeel.snapshot.views.leases import holder_hostname
+from evenkeel.kube.snapshot.views.leases import holder_hostname
 
 CHECK_NAME = "coupled-restarts"
 STATIC_POD_PREFIX = "static/"

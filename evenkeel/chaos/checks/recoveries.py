@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from evenkeel.chaos.faults.observation import Step
 from evenkeel.chaos.observing.poll_history import MAX_POLL_GAP_S, PollHistory
+from evenkeel.chaos.prober.outage import RESOLUTION_S
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
-from evenkeel.prober.outage import RESOLUTION_S
 
 
 def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, until: float) -> Check:

@@ -20,21 +20,21 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import routes
 from evenkeel.chaos.clients.placements import Placement
 from evenkeel.chaos.faults import helper_pods
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.prober import inside
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.inside import LogError
+from evenkeel.chaos.prober.sample import Recording, Sample, by_target
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
-from evenkeel.prober import inside
-from evenkeel.prober.config import Target
-from evenkeel.prober.inside import LogError
-from evenkeel.prober.sample import Recording, Sample, by_target
-from evenkeel.safety import run_namespace
-from evenkeel.safety.preflight import allow
-from evenkeel.safety.rollback import rollback_action
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
 
 RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
 LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them

@@ -8,8 +8,8 @@ from urllib.parse import quote, unquote
 
 import msgspec
 
+from evenkeel.chaos.prober.config import Target
 from evenkeel.kube.objects.pod import PodTemplate, Probe
-from evenkeel.prober.config import Target
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.prober.config import LONG_TIMEOUT, Target
+from evenkeel.chaos.prober.config import LONG_TIMEOUT, Target
 
 TIMEOUT_S = 10.0  # the longest that the in-cluster prober supports
 INTERVAL_S = 0.5

@@ -8,8 +8,8 @@ from __future__ import annotations
 import yaml
 
 from evenkeel.chaos.clients.client import LABELS
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety import run_namespace
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.kube.clusters.cluster import Cluster
 
 NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"
 

@@ -7,11 +7,11 @@ from collections.abc import Collection
 import msgspec
 
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.clusters.nodes.images import NodeWithImages
+from evenkeel.chaos.prober import inside
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.nodes.images import NodeWithImages
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mappings, text
-from evenkeel.prober import inside
-from evenkeel.safety.run_namespace import NAMESPACE
 
 MAX_NODES_OF_UNKNOWN_ARCHITECTURE = 4  # each wrong guess costs a pod start
 

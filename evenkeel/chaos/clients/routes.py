@@ -9,12 +9,12 @@ import msgspec
 from evenkeel.chaos import application
 from evenkeel.chaos.application import Application
 from evenkeel.chaos.clients import health
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.inside import INTERVAL_S
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches_map
-from evenkeel.prober.config import Target
-from evenkeel.prober.inside import INTERVAL_S
 
 SERVICE = "service"
 HEADLESS = "headless"

@@ -9,19 +9,19 @@ from urllib.parse import quote, urlsplit
 
 import msgspec
 
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile.fields import Probe, Profile, Secret
 from evenkeel.chaos import application
 from evenkeel.chaos.clients import health, routes
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.prober import http, inside
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.schedule import prepare
 from evenkeel.chaos.settings import Settings
-from evenkeel.confidentiality import redact
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.tls import Tls
-from evenkeel.prober import http, inside
-from evenkeel.prober.config import Target
-from evenkeel.prober.schedule import prepare
-from evenkeel.profile.fields import Probe, Profile, Secret
 
 SERVICE_PROXY = re.compile(r"/api/v1/namespaces/[^/]+/services/[^/]+/proxy(?=[/?]|$)")
 COMPUTED_HEADERS = {"content-length", "transfer-encoding"}

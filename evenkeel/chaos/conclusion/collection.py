@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos import access, starvation
 from evenkeel.chaos.conclusion import dependencies, in_cluster, leaders, observations
 from evenkeel.chaos.conclusion.record import ExperimentRecord, Stop
@@ -11,11 +12,10 @@ from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.measurement import recording_problems, targets
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.sample import SamplesError
 from evenkeel.chaos.procedure import own_traffic
 from evenkeel.chaos.procedure.preparation import needs_cluster
 from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Phase, Proof, Result, parse_timestamp
-from evenkeel.prober.sample import SamplesError
-from evenkeel.result.reasons import ReasonCode
 
 PHASE_ORDER = ("detected", "acted", "recovered")
 

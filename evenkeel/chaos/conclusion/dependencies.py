@@ -6,19 +6,19 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
+from evenkeel.base.result.matrix import Strength
 from evenkeel.chaos.checks import caller_behavior
 from evenkeel.chaos.checks.caller_behavior import Periods, Series
 from evenkeel.chaos.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.config import LONG_TIMEOUT
+from evenkeel.chaos.prober.sample import Recording, SamplesError
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
 from evenkeel.chaos.traffic import outages
-from evenkeel.prober.config import LONG_TIMEOUT
-from evenkeel.prober.sample import Recording, SamplesError
-from evenkeel.profile import matches_any_glob
-from evenkeel.result.dependency_outcomes import DependencyOutcome, Recovery, Response
-from evenkeel.result.matrix import Strength
 
 CHECK_NAME = "dependency"
 NOT_HIT = (

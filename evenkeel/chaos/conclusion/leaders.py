@@ -8,7 +8,7 @@ from itertools import groupby
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.observing.leases import Election
 from evenkeel.chaos.result import Leadership, PrometheusObservation, parse_timestamp
-from evenkeel.snapshot.views.leases import holder_hostname
+from evenkeel.kube.snapshot.views.leases import holder_hostname
 
 ETCD = "etcd"
 

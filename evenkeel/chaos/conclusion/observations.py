@@ -9,7 +9,7 @@ from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault_checks import During, by_type
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, checked
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def phases(run: ExperimentRun) -> list[Phase]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.chaos.result import Check, Target
-from evenkeel.result.dependency_outcomes import DependencyOutcome
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):

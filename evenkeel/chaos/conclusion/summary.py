@@ -5,11 +5,11 @@ from __future__ import annotations
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.result.probe_summary import with_probes
 from evenkeel.chaos import node_replacement
 from evenkeel.chaos.conclusion import verdict
 from evenkeel.chaos.conclusion.record import ExperimentRecord
 from evenkeel.chaos.result import Check, Result
-from evenkeel.result.probe_summary import with_probes
 
 
 class Conclusion(msgspec.Struct, frozen=True):

@@ -23,9 +23,9 @@ from evenkeel.chaos.result import (
     PrometheusObservation,
     Target,
 )
+from evenkeel.kube.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.kube.prometheus.series import most_frequently_scraped, scrape_interval
 from evenkeel.kube.rest import RestError
-from evenkeel.prometheus.client import ClockOffset, Prometheus, PrometheusError
-from evenkeel.prometheus.series import most_frequently_scraped, scrape_interval
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -8,12 +8,12 @@ from functools import partial
 from promql_parser import VectorSelector
 
 from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
+from evenkeel.base.profile import ErrorRatio
 from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
-from evenkeel.profile import ErrorRatio
-from evenkeel.prometheus.client import PrometheusError
-from evenkeel.prometheus.series import Series, counter_increases
-from evenkeel.snapshot.snapshot import Unreadable
+from evenkeel.kube.prometheus.client import PrometheusError
+from evenkeel.kube.prometheus.series import Series, counter_increases
+from evenkeel.kube.snapshot.snapshot import Unreadable
 
 MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
 

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.result import PrometheusObservation, Verdict
-from evenkeel.prometheus.client import Prometheus
-from evenkeel.prometheus.series import Series
+from evenkeel.kube.prometheus.client import Prometheus
+from evenkeel.kube.prometheus.series import Series
 
 RECENT_SCRAPES = 3  # a sample from one of this many latest scrapes counts as current
 QUERY_BEFORE_BASELINE_S = 10.0  # queried before the baseline, so that every counter has an initial value

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
-from evenkeel.prometheus import ready_pods
-from evenkeel.prometheus.series import Series, find_absence, scrape_interval
-from evenkeel.wording import join_truncated
+from evenkeel.kube.prometheus import ready_pods
+from evenkeel.kube.prometheus.series import Series, find_absence, scrape_interval
 
 TARGETS_STATEMENT = "targets"
 READINESS_STATEMENT = "readiness"

@@ -10,8 +10,8 @@ from itertools import pairwise
 
 from evenkeel.chaos.corroboration.query_period import RECENT_SCRAPES, QueryPeriod
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.prometheus.client import ClockOffset
-from evenkeel.prometheus.series import Series, scrape_interval
+from evenkeel.kube.prometheus.client import ClockOffset
+from evenkeel.kube.prometheus.series import Series, scrape_interval
 
 MAX_CLOCK_STEP_S = 0.5  # how much the clock offset may change between two comparisons
 MIN_CLOCK_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still

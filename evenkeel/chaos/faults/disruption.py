@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Refusal
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Refusal
 
 Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
 """A function that returns the reasons why a victim must not be hit now."""

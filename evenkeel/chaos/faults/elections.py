@@ -6,9 +6,9 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import LEASES, Change
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.safety.preflight import Permission, Refusal
-from evenkeel.snapshot.views.leases import holder_hostname
+from evenkeel.chaos.safety.preflight import Permission, Refusal
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.snapshot.views.leases import holder_hostname
 
 ELECTED_COMPONENTS = ("kube-controller-manager", "kube-scheduler")
 PERMISSION = Permission("get", "leases", "coordination.k8s.io", "kube-system")

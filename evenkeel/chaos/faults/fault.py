@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
 
 Evidence = Mapping[str, Any]
 """Values that only the fault can change, by a description of each, such as `{"boot id of worker-1": "…"}`."""

@@ -10,18 +10,18 @@ from typing import Any
 import msgspec
 import yaml
 
+from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.observer import Poller
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.confidentiality import redact
+from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.cached import CachedList
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, quote_name, resource_path
-from evenkeel.safety.preflight import allow
-from evenkeel.safety.rollback import rollback_action
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.snapshot.views.indexes import SERVICE_NAME_LABEL
+from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
 
 # These are images of Kubernetes' end-to-end tests: various test servers, and tools that consume CPU and memory.
 AGNHOST_IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.63.0"

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
@@ -16,11 +17,10 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 WORKER_TARGET = {"worker": "the worker that runs most pods of the application"}
 CONTROL_PLANE_PERMISSIONS = (etcd.PERMISSION, elections.PERMISSION)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import shlex
 from pathlib import PurePosixPath
 
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 BACKUP_DIRECTORY = "/etc/kubernetes/evenkeel"
 

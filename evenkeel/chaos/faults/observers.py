@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.observing.observer import Poller
-from evenkeel.prober.config import Target
+from evenkeel.chaos.prober.config import Target
 
 
 @dataclass(frozen=True)

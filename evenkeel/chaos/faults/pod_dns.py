@@ -11,9 +11,9 @@ from urllib.parse import urlencode
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.rest import RestError, resource_path
-from evenkeel.prober.config import Target
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
 
 DIAL_QUERY: Mapping[str, str | int] = {
     "host": "kubernetes.default.svc",  # every cluster has this name

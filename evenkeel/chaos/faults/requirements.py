@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.kube.clusters.cluster import Capability
 
 
 @dataclass(frozen=True, kw_only=True)

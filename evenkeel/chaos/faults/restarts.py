@@ -11,7 +11,7 @@ from evenkeel.chaos.faults.fault import Evidence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import PODS, STATIC_PODS, AppPod, StaticPod
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 
 PodState = AppPod | StaticPod

@@ -14,9 +14,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.timing.waiting import attempts
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 ETCD_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 KUBELET = "kubelet"

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.edges import ResolvedEdge
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 
 

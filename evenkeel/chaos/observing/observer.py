@@ -21,13 +21,13 @@ import msgspec
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.leases import Election, ElectionPoller
 from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
-from evenkeel.clusters.cluster import ClusterError
 from evenkeel.kube.cached import CachedList
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, resource_path
-from evenkeel.snapshot.views.indexes import SERVICE_NAME_LABEL
+from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
 
 logger = logging.getLogger("evenkeel.observer")
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import network_policy
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
-from evenkeel.prober.sample import FAILURE_MESSAGES, Recording, Sample
-from evenkeel.timing.waiting import attempts
+from evenkeel.chaos.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
+from evenkeel.chaos.prober.sample import FAILURE_MESSAGES, Recording, Sample
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
 POLL_S = 0.2

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import client, long_timeouts, placements, routes
 from evenkeel.chaos.clients.client import POLL_S, Client
 from evenkeel.chaos.clients.user_probes import ProbeError
@@ -11,14 +12,13 @@ from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability, ClusterError
+from evenkeel.chaos.prober import inside
+from evenkeel.chaos.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
+from evenkeel.chaos.prober.sample import Recording, write_recording
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.kube.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
-from evenkeel.prober import inside
-from evenkeel.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
-from evenkeel.prober.sample import Recording, write_recording
-from evenkeel.safety import run_namespace
-from evenkeel.safety.rollback import rollback
-from evenkeel.timing.waiting import attempts
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import msgspec
 
+from evenkeel.base.profile import Profile, matches_any_glob
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety.blast_radius import AffectedService, read_affected
+from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.profile import Profile, matches_any_glob
-from evenkeel.safety.blast_radius import AffectedService, read_affected
-from evenkeel.safety.preflight import Refusal
+from evenkeel.kube.clusters.cluster import ClusterError
 
 ADDON_SERVICE_PATTERNS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
 

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import progress
 from evenkeel.chaos.edges import Address, EdgeObservation, ResolvedEdge, ServiceName
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.network import edge_filters, edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.clusters.nodes.pod_filter import Connection, PodState
-from evenkeel.result.dependency_outcomes import Impairment
-from evenkeel.timing.waiting import attempts
+from evenkeel.kube.clusters.nodes.pod_filter import Connection, PodState
 
 REFUSAL_S = 3.0
 RECONNECT_TIMEOUT_S = 10.0

@@ -5,6 +5,8 @@ from __future__ import annotations
 import logging
 from fnmatch import fnmatchcase
 
+from evenkeel.base.result.matrix import ROLLOUT_KINDS
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import progress
 from evenkeel.chaos.checks import audit_detection
 from evenkeel.chaos.context import ExperimentContext
@@ -15,10 +17,8 @@ from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.procedure import baseline, consent
-from evenkeel.result.matrix import ROLLOUT_KINDS
-from evenkeel.safety.preflight import Refusal, RefusedError
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
+from evenkeel.chaos.safety.preflight import Refusal, RefusedError
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -11,20 +11,20 @@ import msgspec
 
 from evenkeel.chaos import access
 from evenkeel.chaos.clients import long_timeouts, user_probes
+from evenkeel.chaos.data.system import DataError
+from evenkeel.chaos.data.writer import Writer
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import pollers, probe_targets, write_url
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.config import REFERENCE, Config, Target
+from evenkeel.chaos.prober.prober import Prober, ProberError
 from evenkeel.chaos.procedure import baseline, clients
 from evenkeel.chaos.procedure.baseline import NotMeasuredError
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.data.system import DataError
-from evenkeel.data.writer import Writer
+from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import RestError, resource_path
-from evenkeel.prober.config import REFERENCE, Config, Target
-from evenkeel.prober.prober import Prober, ProberError
-from evenkeel.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
 
 MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
 DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, if --data is not given

@@ -7,6 +7,8 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.chaos import safety_session
 from evenkeel.chaos.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
 from evenkeel.chaos.clients import client, user_probes
@@ -17,20 +19,18 @@ from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
 from evenkeel.chaos.procedure import clients, measuring, stop_conditions, teardown
+from evenkeel.chaos.safety import preflight, run_namespace
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.lease import LeaseBusyError
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import StateError
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic import preflight as traffic_preflight
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.nodes.shells import pod
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.nodes.shells import pod
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.profile import Profile
-from evenkeel.result.model import NEEDS_CLUSTER
-from evenkeel.safety import preflight, run_namespace
-from evenkeel.safety.guard import GuardError
-from evenkeel.safety.journal import JournalError
-from evenkeel.safety.lease import LeaseBusyError
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission, allow
-from evenkeel.safety.rollback import rollback
-from evenkeel.safety.state import StateError
 
 LEASES = ("leases", "coordination.k8s.io")
 BASE_PERMISSIONS = (

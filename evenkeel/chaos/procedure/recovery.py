@@ -7,20 +7,20 @@ import time
 from collections.abc import Collection, Sequence
 from itertools import pairwise
 
+from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import access, progress
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.prober.sample import Recording, Sample, SamplesError
 from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.procedure.injection import refresh_evidence
-from evenkeel.prober.outage import SUCCESS_THRESHOLD
-from evenkeel.prober.sample import Recording, Sample, SamplesError
-from evenkeel.result.model import EPISODE_GAP_S
-from evenkeel.safety.heal import heal as heal_journal
-from evenkeel.safety.journal import RUNNER_ROLE
-from evenkeel.safety.rollback import RollbackError
-from evenkeel.timing.waiting import attempts
+from evenkeel.chaos.safety.heal import heal as heal_journal
+from evenkeel.chaos.safety.journal import RUNNER_ROLE
+from evenkeel.chaos.safety.rollback import RollbackError
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
+from evenkeel.base.profile.fields import Profile, Stop
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.monitoring import prometheus_for
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.procedure import clients
+from evenkeel.chaos.safety.preflight import Refusal, RefusedError
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages, promql
 from evenkeel.chaos.stopping.monitor import Condition, evaluate
-from evenkeel.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.profile.fields import Profile, Stop
-from evenkeel.prometheus.client import PrometheusError
-from evenkeel.safety.preflight import Refusal, RefusedError
+from evenkeel.kube.prometheus.client import PrometheusError
 
 
 def any_given(settings: Settings, profile: Profile) -> bool:

@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
+from evenkeel.chaos.data import evaluation, readback
+from evenkeel.chaos.data.history import HistoryError
+from evenkeel.chaos.data.system import DataError, display_url
+from evenkeel.chaos.data.writer import Writer
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.observer import LEASES, STATIC_PODS
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.prober.outage import Interval
+from evenkeel.chaos.prober.sample import SamplesError
 from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.result import UNKNOWN, Check, checked
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.data import evaluation, readback
-from evenkeel.data.history import HistoryError
-from evenkeel.data.system import DataError, display_url
-from evenkeel.data.writer import Writer
-from evenkeel.prober.outage import Interval
-from evenkeel.prober.sample import SamplesError
+from evenkeel.kube.clusters.cluster import ClusterError
 
 DATA_CHECK_NAME = "data"  # the name of the check on the --data system
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from evenkeel.prober.outage import compute_outage
-from evenkeel.prober.partial import longest_partial_outage
-from evenkeel.prober.sample import Recording
+from evenkeel.chaos.prober.outage import compute_outage
+from evenkeel.chaos.prober.partial import longest_partial_outage
+from evenkeel.chaos.prober.sample import Recording
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
 

@@ -20,8 +20,8 @@ from promql_parser import (
     walk,
 )
 
-from evenkeel.prometheus.client import Prometheus, PrometheusError
-from evenkeel.wording import join_truncated
+from evenkeel.base.wording import join_truncated
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 
 COMPARISON_OPERATORS = ("==", "!=", "<", "<=", ">", ">=")
 VALUE_IGNORING_FUNCTION_PREFIXES = (

@@ -15,13 +15,13 @@ from urllib.parse import urlsplit
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.installation import content
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.safety.process import terminate_group
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic.recording import Recording
-from evenkeel.installation import content
-from evenkeel.profile import Profile
-from evenkeel.profile.fields import MAX_LOCUST_USERS, Traffic
-from evenkeel.safety.process import terminate_group
-from evenkeel.timing.waiting import attempts
 
 SCRIPT = content.folder("loadtests") / "run_locustfile.py"
 IMPORT_TIMEOUT_S = 90.0

@@ -8,17 +8,17 @@ from collections.abc import Sequence
 
 import msgspec
 
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.fields import Objective
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import progress
 from evenkeel.chaos.monitoring import prometheus_for
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import promql
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.profile import Profile
-from evenkeel.profile.fields import Objective
-from evenkeel.prometheus.client import Prometheus, PrometheusError
-from evenkeel.prometheus.series import Series
-from evenkeel.timing.waiting import attempts
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.prometheus.series import Series
 
 CHECK_NAME = "objective"
 POLL_S = 1.0

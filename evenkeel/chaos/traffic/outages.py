@@ -14,11 +14,7 @@ from itertools import groupby, pairwise
 
 import msgspec
 
-from evenkeel.chaos.traffic.recording import Request
-from evenkeel.prober.latency import quantile
-from evenkeel.prober.outage import SUCCESS_THRESHOLD
-from evenkeel.prober.partial import MAJORITY_FAILED_FRACTION, MIN_FAILED_FRACTION, MIN_OUTAGE_WINDOWS, PartialOutage
-from evenkeel.result.model import (
+from evenkeel.base.result.model import (
     BUCKET_S,
     EPISODE_GAP_S,
     Bucket,
@@ -29,6 +25,15 @@ from evenkeel.result.model import (
     Verdict,
     Window,
 )
+from evenkeel.chaos.prober.latency import quantile
+from evenkeel.chaos.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.prober.partial import (
+    MAJORITY_FAILED_FRACTION,
+    MIN_FAILED_FRACTION,
+    MIN_OUTAGE_WINDOWS,
+    PartialOutage,
+)
+from evenkeel.chaos.traffic.recording import Request
 
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
@@ -173,7 +178,7 @@ def _total_s(runs: Sequence[Sequence[Request]]) -> float:
 
 
 def _partial_outage(requests: Sequence[Request], min_failures: int) -> PartialOutage:
-    """Return the longest time in which requests kept failing between successes, as `evenkeel.prober.partial` does.
+    """Return the longest time in which requests kept failing between successes, as `evenkeel.chaos.prober.partial` does.
 
     The requests have no fixed rate, so failures belong together if they are close in time or in the order of requests.
     Each run of failures counts once towards `min_failures`.

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic import locustfile, objectives
-from evenkeel.wording import join_truncated
 
 
 def check(settings: Settings) -> str:

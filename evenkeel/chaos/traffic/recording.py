@@ -9,7 +9,7 @@ from itertools import pairwise
 import msgspec
 from msgspec import Struct
 
-from evenkeel.confidentiality import redact
+from evenkeel.base.confidentiality import redact
 
 # One Python process uses one core at most; locust itself warns at 90 %. On a shared machine a process can be
 # starved at a much lower use, which shows as late timers.

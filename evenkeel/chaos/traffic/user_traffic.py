@@ -8,6 +8,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.profile.fields import Traffic
+from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target
 from evenkeel.chaos.traffic import outages
 from evenkeel.chaos.traffic.locustfile import Locust, LocustfileError
@@ -18,12 +24,6 @@ from evenkeel.chaos.traffic.recording import (
     is_cpu_bound,
     saturated_fraction,
 )
-from evenkeel.confidentiality import redact
-from evenkeel.profile import matches_any_glob
-from evenkeel.profile.fields import Traffic
-from evenkeel.result.model import EPISODE_GAP_S
-from evenkeel.timing.waiting import attempts
-from evenkeel.wording import join_truncated
 
 CHECK_NAME = "locustfile"
 OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py

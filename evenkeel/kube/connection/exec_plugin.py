@@ -17,8 +17,8 @@ from typing import Any, Literal
 import msgspec
 import yaml
 
-from evenkeel.confidentiality import redact
-from evenkeel.inputs import bounded_yaml
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs import bounded_yaml
 from evenkeel.kube import key_files
 from evenkeel.kube.connection.credentials import Credentials, CredentialsError
 from evenkeel.kube.connection.fields import Exec, Server, pem

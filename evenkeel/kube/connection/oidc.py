@@ -15,8 +15,8 @@ from urllib.parse import quote_plus, urlencode, urlsplit
 import msgspec
 import urllib3
 
-from evenkeel.confidentiality import redact
-from evenkeel.inputs.limits import MIB
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs.limits import MIB
 from evenkeel.kube.connection import proxy
 from evenkeel.kube.connection.credentials import REFRESH_AHEAD_S, Credentials, CredentialsError
 from evenkeel.kube.connection.endpoint import Endpoint

@@ -17,7 +17,7 @@ from functools import lru_cache
 from ipaddress import ip_address, ip_network
 from urllib.parse import unquote, urlsplit
 
-from evenkeel.confidentiality import redact
+from evenkeel.base.confidentiality import redact
 from evenkeel.kube.tls import Tls
 
 DEFAULT_PORT_BY_SCHEME = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}

@@ -14,8 +14,8 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
-from evenkeel.artifacts.cache import cache_root, ensure_entry, key
-from evenkeel.artifacts.tools import ArtifactError, Progress, run_tool
+from evenkeel.kube.artifacts.cache import cache_root, ensure_entry, key
+from evenkeel.kube.artifacts.tools import ArtifactError, Progress, run_tool
 
 PACKAGES: tuple[str, ...] = (
     "catatonit",

@@ -16,10 +16,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.lab.artifacts import dockersave
 from evenkeel.lab.artifacts.artifacts import ArtifactError, Artifacts, Progress, architecture, run_tool
 from evenkeel.lab.artifacts.dockersave import Recipe
-from evenkeel.timing.waiting import attempts
 
 _START_TIMEOUT_S = 30.0
 _CONFIG = """\

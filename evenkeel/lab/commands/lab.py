@@ -9,16 +9,16 @@ from typing import Annotated
 import msgspec
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.cli.options import Json, one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_result, print_stderr
-from evenkeel.clusters.cluster import ClusterError, Unsupported
+from evenkeel.kube.clusters.cluster import ClusterError, Unsupported
 from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import ArtifactError, prepare
 from evenkeel.lab.commands import systems
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import HOST_APP_PORT, HOST_PROMETHEUS_PORT, Topology
 from evenkeel.lab.timings import TIMINGS
-from evenkeel.result.verdict import EXIT_FAILED
 
 app = typer.Typer(
     name="lab",

@@ -7,15 +7,15 @@ from typing import Annotated
 
 import typer
 
+from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.cli.options import Json
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import deploy
 from evenkeel.lab.systems.catalogue import find, systems, with_dependencies
 from evenkeel.lab.systems.system import Component, System
-from evenkeel.result.verdict import EXIT_FAILED
 
 app = typer.Typer()
 _MIB = 1 << 20

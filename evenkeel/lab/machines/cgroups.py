@@ -11,8 +11,8 @@ import os
 import signal
 from pathlib import Path
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.lab.layout import NAME
-from evenkeel.timing.waiting import attempts
 
 MOUNT = Path("/sys/fs/cgroup")
 _V2_CONTROLLERS = ("cpu", "cpuset", "io", "memory", "pids", "hugetlb")

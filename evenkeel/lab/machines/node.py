@@ -9,8 +9,8 @@ import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.clusters.cluster import ClusterError, CommandResult
-from evenkeel.clusters.nodes import program
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult
+from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import templates
 from evenkeel.lab.layout import SERVICE_SUBNET, Node

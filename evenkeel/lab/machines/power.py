@@ -13,7 +13,7 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import FABRIC_PREFIX, Machine
 from evenkeel.lab.machines import cgroups, fabric

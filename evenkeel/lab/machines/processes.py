@@ -12,9 +12,9 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.clusters.cluster import ClusterError, CommandResult
-from evenkeel.clusters.nodes import program
-from evenkeel.timing.waiting import attempts
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult
+from evenkeel.kube.clusters.nodes import program
 
 _PROCESS_FILE = "process.json"
 

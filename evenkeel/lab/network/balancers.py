@@ -11,7 +11,7 @@ import os
 import shutil
 from pathlib import Path
 
-from evenkeel.clusters.cluster import Balancer, ClusterError
+from evenkeel.kube.clusters.cluster import Balancer, ClusterError
 from evenkeel.lab import templates
 from evenkeel.lab.layout import VIRTUAL_IP, Machine
 from evenkeel.lab.machines import power

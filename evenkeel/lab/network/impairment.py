@@ -16,7 +16,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.clusters.cluster import Netem
+from evenkeel.kube.clusters.cluster import Netem
 from evenkeel.lab import templates
 from evenkeel.lab.layout import Node
 from evenkeel.lab.machines import fabric

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.clusters.cluster import Direction
+from evenkeel.kube.clusters.cluster import Direction
 from evenkeel.lab import templates
 from evenkeel.lab.layout import Node
 from evenkeel.lab.machines import fabric

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
+from evenkeel.kube.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
 from evenkeel.lab.systems.system import LeaderElectedSystem

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from functools import cache
 from pkgutil import iter_modules
 
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.base.wording import did_you_mean
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import systems as package
 from evenkeel.lab.systems.system import Component, LeaderElectedSystem
-from evenkeel.wording import did_you_mean
 
 
 @cache

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 
-from evenkeel.artifacts.conda import Package
-from evenkeel.clusters.systems import LeaderProbe, SystemAccess
+from evenkeel.kube.artifacts.conda import Package
+from evenkeel.kube.clusters.systems import LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.systems.system import LeaderElectedSystem
 

@@ -8,10 +8,10 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from evenkeel.artifacts.tools import Progress
-from evenkeel.clusters import versions
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.systems import LABEL, NAMESPACE, SystemAccess
+from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.kube.clusters import versions
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.systems import LABEL, NAMESPACE, SystemAccess
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab import image_import, readiness
 from evenkeel.lab.lab import Lab

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from evenkeel.installation import content
+from evenkeel.base.installation import content
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from evenkeel.clusters.systems import RESPONSE_TIMEOUT_S, SystemAccess
-from evenkeel.installation.version import install_hint
+from evenkeel.base.installation.version import install_hint
+from evenkeel.kube.clusters.systems import RESPONSE_TIMEOUT_S, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages

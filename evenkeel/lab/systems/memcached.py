@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.installation import content
+from evenkeel.base.installation import content
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 

@@ -7,7 +7,7 @@ import shutil
 from base64 import b64encode
 from pathlib import Path
 
-from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
+from evenkeel.kube.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import LeaderElectedSystem
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from evenkeel.clusters.systems import LABEL, ApiPermission, LeaderProbe, SystemAccess
+from evenkeel.kube.clusters.systems import LABEL, ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import haproxy, packages
 from evenkeel.lab.systems.system import LeaderElectedSystem

@@ -6,8 +6,8 @@ machine.
 
 from __future__ import annotations
 
-from evenkeel.artifacts.conda import Package
-from evenkeel.clusters.systems import SystemAccess
+from evenkeel.kube.artifacts.conda import Package
+from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.systems.system import System

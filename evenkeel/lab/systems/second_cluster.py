@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from evenkeel.clusters.systems import NAMESPACE, SystemAccess
+from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.systems import argocd, redis
 from evenkeel.lab.systems.system import Component

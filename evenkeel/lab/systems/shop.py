@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.clusters.systems import NAMESPACE
-from evenkeel.installation import content
+from evenkeel.base.installation import content
+from evenkeel.kube.clusters.systems import NAMESPACE
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 

@@ -9,8 +9,8 @@ from typing import Any
 import msgspec
 import yaml
 
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.quantities import quantity
 from evenkeel.lab import systems
 from evenkeel.lab.artifacts.extras.extra import ExtraImage
@@ -120,7 +120,7 @@ class System(Component, frozen=True, kw_only=True):
 
 
 class LeaderElectedSystem(System, frozen=True, kw_only=True):
-    """A system whose members elect a leader. It implements `evenkeel.clusters.systems.LeaderBasedSystem`."""
+    """A system whose members elect a leader. It implements `evenkeel.kube.clusters.systems.LeaderBasedSystem`."""
 
     leader: Callable[[SystemAccess], str]
     """Return the name of the pod that the members agree is their leader, or raise `RestError`."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from evenkeel.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
+from evenkeel.kube.clusters.systems import ApiPermission, LeaderProbe, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts import java
 from evenkeel.lab.artifacts.extras import packages

@@ -5,8 +5,8 @@ from __future__ import annotations
 import csv
 from io import StringIO
 
+from evenkeel.base.result.model import Run
 from evenkeel.report import points, wording
-from evenkeel.result.model import Run
 
 HEADER = ("run", "started", "cluster", "kind", "name", "part", "verdict", "seconds", "what", "owner")
 

@@ -15,9 +15,9 @@ from prometheus_client.metrics_core import GaugeMetricFamily
 from prometheus_client.openmetrics.exposition import generate_latest
 from prometheus_client.registry import Collector
 
+from evenkeel.base.result.model import Run, Verdict, parse_timestamp
 from evenkeel.report import points, wording
 from evenkeel.report.points import Kind, SubjectResult
-from evenkeel.result.model import Run, Verdict, parse_timestamp
 
 STATE_VALUES = {Verdict.UNKNOWN: 1, Verdict.FAIL: 2}
 STATE_HELP = "0 ok, 1 unknown, 2 failed"

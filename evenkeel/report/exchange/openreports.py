@@ -11,8 +11,8 @@ from typing import Any
 
 import yaml
 
+from evenkeel.base.result.model import Finding, Run, Verdict, parse_timestamp
 from evenkeel.report import wording
-from evenkeel.result.model import Finding, Run, Verdict, parse_timestamp
 
 API_VERSION = "openreports.io/v1alpha1"
 RESULT_BY_VERDICT = {

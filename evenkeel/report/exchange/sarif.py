@@ -14,8 +14,8 @@ from urllib.parse import quote
 
 import msgspec
 
+from evenkeel.base.result.model import Control, Experiment, Finding, Run, State, Verdict
 from evenkeel.report import coverage, points, wording
-from evenkeel.result.model import Control, Experiment, Finding, Run, State, Verdict
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 LEVELS = {"critical": "error", "high": "error", "medium": "warning"}

@@ -8,9 +8,9 @@ from evenkeel.kube.decode import Problem
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.workload import WorkloadStatus
-from evenkeel.snapshot.snapshot import Snapshot
-from evenkeel.snapshot.views import indexes
-from evenkeel.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.sources.dumps.coverage import WORKLOAD_KINDS
 
 _LONG_RUNNING_KINDS = frozenset(model.__name__ for model in WORKLOAD_KINDS) - {"Job", "CronJob"}

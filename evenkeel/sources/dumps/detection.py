@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from importlib import import_module
 from pathlib import Path
 
-from evenkeel.inputs import bounded_file
-from evenkeel.inputs.limits import MAX_MANIFESTS_MIB, MIB
-from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources.dumps import layouts
 
 LAYOUTS: tuple[layouts.Layout, ...] = tuple(

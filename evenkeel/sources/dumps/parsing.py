@@ -19,7 +19,7 @@ from evenkeel.kube.kinds import ALL_KINDS, by_api
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.objects.base import Kind, Object
 from evenkeel.kube.objects.cluster import Secret
-from evenkeel.snapshot.manifests import yaml_problem
+from evenkeel.kube.snapshot.manifests import yaml_problem
 
 REDACTED = "***HIDDEN***"
 """What troubleshoot.sh puts in place of a value, also where that makes the YAML or JSON invalid."""

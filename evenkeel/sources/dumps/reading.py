@@ -8,7 +8,9 @@ from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any, NoReturn
 
-from evenkeel.inputs.limits import MAX_OBJECTS
+from evenkeel.base.inputs.limits import MAX_OBJECTS
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.wording import join_truncated
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
@@ -17,16 +19,14 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
+from evenkeel.kube.snapshot import field_lines, gc_pause
+from evenkeel.kube.snapshot.manifests import STDIN_NAME
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.unread import declared_kinds
 from evenkeel.kube.unstructured import parse_time
-from evenkeel.result.coverage import CoverageGap
-from evenkeel.simulation.build.cluster import ADMISSION_KINDS
-from evenkeel.snapshot import field_lines, gc_pause
-from evenkeel.snapshot.manifests import STDIN_NAME
-from evenkeel.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.snapshot.unread import declared_kinds
+from evenkeel.model.simulation.builders.cluster import ADMISSION_KINDS
 from evenkeel.sources.dumps import consistency, coverage, detection, parsing
 from evenkeel.sources.dumps.parsing import Listing
-from evenkeel.wording import join_truncated
 
 COMPLETE_DUMP = (
     "for a complete one, run `evenkeel snapshot save FILE` or "
@@ -191,7 +191,10 @@ def _time_of_dump(listings: Sequence[Listing], objects: coverage.Objects) -> dat
 
 def _facts(name: str, nodes: list[Node], namespaces: frozenset[str] | None) -> dict[str, Any]:
     """Return what `discovery.read_facts` would. The API server is at least as new as the newest kubelet."""
-    from evenkeel.clusters.discovery import detect_distribution, node_facts  # imported late: the clients load slowly
+    from evenkeel.kube.clusters.discovery import (  # imported late: the clients load slowly
+        detect_distribution,
+        node_facts,
+    )
 
     versions = [node.status.node_info.kubelet_version for node in nodes]
     version = max(versions, key=lambda text: [int(number) for number in re.findall(r"\d{1,9}", text)], default="")

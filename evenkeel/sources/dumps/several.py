@@ -6,7 +6,7 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.sources.dumps import detection
 from evenkeel.sources.dumps.reading import read_dump, read_files
 

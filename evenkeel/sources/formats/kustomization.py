@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from evenkeel.snapshot.kustomize import KUSTOMIZATION_FILES
+from evenkeel.kube.snapshot.kustomize import KUSTOMIZATION_FILES
 from evenkeel.sources import kustomize
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from evenkeel.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import plain
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError

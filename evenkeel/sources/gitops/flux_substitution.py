@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB
+from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text
 from evenkeel.sources import unresolved

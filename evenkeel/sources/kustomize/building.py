@@ -6,7 +6,7 @@ import re
 import time
 from contextlib import suppress
 
-from evenkeel.inputs.limits import RENDER_TIMEOUT_S
+from evenkeel.base.inputs.limits import RENDER_TIMEOUT_S
 from evenkeel.kube.unstructured import get_nested
 from evenkeel.sources import helm, plain, sandbox
 from evenkeel.sources.kustomize import failures, kustomization, schemas

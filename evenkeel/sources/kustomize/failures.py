@@ -6,8 +6,8 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.unstructured import get_nested
-from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import redaction, sandbox
 from evenkeel.sources.kustomize import kustomization, secret_values
 from evenkeel.sources.kustomize.staging import Tree

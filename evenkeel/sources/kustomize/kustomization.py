@@ -14,7 +14,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.inputs import bounded_yaml
+from evenkeel.base.inputs import bounded_yaml
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.sources import plain
 from evenkeel.sources.model import Location, Manifest, SourceError

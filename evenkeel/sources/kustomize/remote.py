@@ -17,8 +17,8 @@ from pathlib import Path
 from urllib.parse import parse_qs
 from urllib.request import urlopen
 
-from evenkeel.inputs import programs
-from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S, LimitError, call_with_timeout
+from evenkeel.base.inputs import programs
+from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S, LimitError, call_with_timeout
 from evenkeel.sources import redaction, sandbox
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository

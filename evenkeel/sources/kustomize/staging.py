@@ -13,8 +13,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.kubernetes_yaml import split_documents
-from evenkeel.result.coverage import CoverageGap
 from evenkeel.sources import plain, redaction, sandbox, unresolved
 from evenkeel.sources.kustomize import helm_charts, kustomization, remote
 from evenkeel.sources.kustomize.kustomization import Kustomization

@@ -8,10 +8,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.data.evaluation import evaluate, explain, verdict
-from evenkeel.data.history import HistoryError, Outcome, WriteRecord
-from evenkeel.result.base_types import Verdict
-from tests.data.histories import SECOND, acknowledged, history, stored, writes
+from evenkeel.base.result.base_types import Verdict
+from evenkeel.chaos.data.evaluation import evaluate, explain, verdict
+from evenkeel.chaos.data.history import HistoryError, Outcome, WriteRecord
+from tests.chaos.data.histories import SECOND, acknowledged, history, stored, writes
 
 
 def test_history_without_writes_is_unknown(tmp_path: Path) -> None:

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.data import readback
-from evenkeel.data.evaluation import DUPLICATED, LOST, evaluate, explain, verdict
-from evenkeel.data.writer import Writer
-from evenkeel.result.base_types import Verdict
-from tests.data import servers
-from tests.data.checking import RATE, wait_for_writes
-from tests.data.servers import Server
+from evenkeel.base.result.base_types import Verdict
+from evenkeel.chaos.data import readback
+from evenkeel.chaos.data.evaluation import DUPLICATED, LOST, evaluate, explain, verdict
+from evenkeel.chaos.data.writer import Writer
+from tests.chaos.data import servers
+from tests.chaos.data.checking import RATE, wait_for_writes
+from tests.chaos.data.servers import Server
 
 pytestmark = pytest.mark.integration
 

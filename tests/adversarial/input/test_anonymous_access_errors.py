@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit import catalogue, verdict
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.client import connect
-from evenkeel.snapshot import live
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.snapshot import live
 from tests.adversarial.input import hostile_server as hostile
 
 SECRETS = "/api/v1/secrets"

@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.snapshot import saved
+from evenkeel.kube.snapshot import saved
 from tests.adversarial.input.limited_cli import run
-from tests.impact.clusters import Manifest, node, pods, shop_object, snapshot, web
+from tests.model.impact.clusters import Manifest, node, pods, shop_object, snapshot, web
 
 pytestmark = pytest.mark.integration
 
 
 ENDLESS = """
-from evenkeel.impact import matrix
+from evenkeel.model.impact import matrix
 
 
 def endless(snapshot, profile):

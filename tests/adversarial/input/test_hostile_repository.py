@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from evenkeel.inputs import bounded_file, programs, work_tree
-from evenkeel.inputs.bounded_yaml import YamlLimitError
+from evenkeel.base.inputs import bounded_file, programs, work_tree
+from evenkeel.base.inputs.bounded_yaml import YamlLimitError
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.objects.base import INTERNAL_PREFIX
-from evenkeel.snapshot import manifests
-from tests.regressions.test_base import application, git
+from evenkeel.kube.snapshot import manifests
+from tests.audit.regressions.test_base import application, git
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.files import write
 from tests.sources.test_environments import CHART
@@ -78,14 +78,15 @@ def test_lint_refuses_another_way_to_start_a_program(code: str) -> None:
 def test_the_code_that_reads_repositories_opens_no_file_by_itself() -> None:
     """The exceptions read what Evenkeel ships, what it wrote to a temporary directory, or a checked archive."""
     allowed = {
-        "snapshot/role.py",
-        "snapshot/saved.py",
+        "kube/snapshot/role.py",
+        "kube/snapshot/saved.py",
         "sources/archives.py",
         "sources/chart_files.py",
         "sources/sandbox.py",
     }
     opening = set()
-    for package in ("sources", "snapshot", "regressions", "fixing", "impact"):
+    for package in ("sources", "kube/snapshot", "audit/regressions", "audit/fixing", "model/impact"):
+        assert (ROOT / "evenkeel" / package).is_dir()
         for file in (ROOT / "evenkeel" / package).rglob("*.py"):
             calls = (node.func for node in ast.walk(ast.parse(file.read_text())) if isinstance(node, ast.Call))
             for owner, _, name in (ast.unparse(call).rpartition(".") for call in calls):

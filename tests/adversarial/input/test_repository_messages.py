@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.cli.output import print_stderr
-from evenkeel.report.text import BufferedConsole
-from evenkeel.snapshot.manifests import Reader
+from evenkeel.kube.snapshot.manifests import Reader
+from evenkeel.report.terminal.text import BufferedConsole
 from evenkeel.sources import redaction
 
 

@@ -11,15 +11,15 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.chaos.prober.prober import Prober
 from evenkeel.chaos.procedure import measuring
 from evenkeel.chaos.settings import Settings
-from evenkeel.prober.prober import Prober
 from tests.chaos.conftest import api as api
 from tests.chaos.conftest import quick as quick
 from tests.chaos.conftest import settings as settings
 from tests.chaos.conftest import state as state
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.prober.local_server import LocalServer
+from tests.chaos.prober.local_server import LocalServer
 
 OnInjection = Callable[[Callable[[], None]], None]
 

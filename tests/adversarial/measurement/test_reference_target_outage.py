@@ -8,11 +8,11 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
-from evenkeel.clusters.cluster import ExternalUrls
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.cluster import ExternalUrls
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.fake_api import FakeApi
-from tests.prober.local_server import LocalServer
+from tests.chaos.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.timed
 

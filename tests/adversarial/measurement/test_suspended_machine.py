@@ -8,9 +8,9 @@ import msgspec
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.prober.prober import Prober
+from evenkeel.chaos.prober.sample import Recording, suspended_s
 from evenkeel.chaos.settings import Settings
-from evenkeel.prober.prober import Prober
-from evenkeel.prober.sample import Recording, suspended_s
 
 pytestmark = pytest.mark.timed
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.prober.config import Config, Target
+from evenkeel.chaos.prober.prober import Prober
 from evenkeel.chaos.settings import Settings
-from evenkeel.prober.config import Config, Target
-from evenkeel.prober.prober import Prober
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 

@@ -10,7 +10,7 @@ import pytest
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection
-from tests.prober.local_server import LocalServer
+from tests.chaos.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.timed
 

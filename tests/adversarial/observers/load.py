@@ -8,12 +8,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, cast
 
-from evenkeel.load import seconds
-from evenkeel.load.context import LoadContext
-from evenkeel.load.recording import ServiceRecording
-from evenkeel.load.seconds import TrafficStats
-from evenkeel.load.traffic import LocustProcess, Traffic
-from tests.prober.local_server import LocalServer
+from evenkeel.chaos.load import seconds
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.recording import ServiceRecording
+from evenkeel.chaos.load.seconds import TrafficStats
+from evenkeel.chaos.load.traffic import LocustProcess, Traffic
+from tests.chaos.prober.local_server import LocalServer
 
 
 def record_traffic(

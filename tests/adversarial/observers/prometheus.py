@@ -10,14 +10,14 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel import profile as profiles
+from evenkeel.base import profile as profiles
 from evenkeel.chaos.corroboration import corroborate
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.prometheus.client import ClockOffset
-from evenkeel.prometheus.series import Series
+from evenkeel.kube.prometheus.client import ClockOffset
+from evenkeel.kube.prometheus.series import Series
 
 # Times on the monotonic clock. The wall clock is one day ahead.
 INJECTED = 1000.0

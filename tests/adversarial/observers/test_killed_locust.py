@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.load.traffic import LocustProcess
+from evenkeel.chaos.load.traffic import LocustProcess
 from tests.adversarial.observers.load import record_traffic
 
 pytestmark = pytest.mark.timed

@@ -7,7 +7,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from evenkeel.load.traffic import LocustProcess
+from evenkeel.chaos.load.traffic import LocustProcess
 from tests.adversarial.observers.load import record_traffic
 
 pytestmark = pytest.mark.timed

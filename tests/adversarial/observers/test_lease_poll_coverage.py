@@ -14,7 +14,7 @@ from evenkeel.chaos.application import parse
 from evenkeel.chaos.checks import single_leader
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.observing.observer import LEASES, Observer
-from evenkeel.clusters import open_cluster
+from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
 from tests.adversarial.observers import elections

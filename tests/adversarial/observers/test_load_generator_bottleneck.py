@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.load import generator
+from evenkeel.chaos.load import generator
 from tests.adversarial.observers.load import traffic_second
 
 

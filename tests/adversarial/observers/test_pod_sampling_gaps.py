@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from evenkeel.clusters import open_cluster
+from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.sampler import Sampler, Workload, WorkloadSample
+from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.rest import Rest
-from evenkeel.load.recording import Recording, ServiceRecording, TimelineMark
-from evenkeel.load.sampler import Sampler, Workload, WorkloadSample
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.timed

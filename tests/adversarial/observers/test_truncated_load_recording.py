@@ -9,13 +9,13 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel import profile as profiles
+from evenkeel.base import profile as profiles
+from evenkeel.base.result.loads import Load as Result
+from evenkeel.chaos.load import catalogue, runner
+from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.result import UNKNOWN
-from evenkeel.load import catalogue, runner
-from evenkeel.load.recording import Recording
-from evenkeel.result.loads import Load as Result
 
-RECORDED = Path(__file__).parents[2] / "load" / "recordings" / "apart.json.gz"
+RECORDED = Path(__file__).parents[2] / "chaos" / "load" / "recordings" / "apart.json.gz"
 
 
 def truncate_traffic_stats(recording: Recording) -> None:

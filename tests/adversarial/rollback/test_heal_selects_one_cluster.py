@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.faults.nodes.eviction import uncordon
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.rollback import rollback
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.rollback.conftest import Heal
 from tests.chaos.fake_api import FakeApi
 

@@ -11,11 +11,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from evenkeel import clusters
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.heal import heal
-from evenkeel.safety.journal import HEAL_ROLE, Journal
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.heal import heal
+from evenkeel.chaos.safety.journal import HEAL_ROLE, Journal
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube import clusters
+from evenkeel.kube.clusters.cluster import Cluster
 
 
 def test_rollbacks_for_a_deleted_lab_are_not_applied_to_its_successor(

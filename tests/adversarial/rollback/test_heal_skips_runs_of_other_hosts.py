@@ -6,12 +6,12 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.safety import journal as journals
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.leftovers import State, find, roll_back
-from evenkeel.safety.process import Process
-from evenkeel.safety.rollback import rollback
-from tests.safety.file_actions import remove
+from evenkeel.chaos.safety import journal as journals
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.leftovers import State, find, roll_back
+from evenkeel.chaos.safety.process import Process
+from evenkeel.chaos.safety.rollback import rollback
+from tests.chaos.safety.file_actions import remove
 
 
 def test_run_on_another_host_is_not_rolled_back(tmp_path: Path) -> None:

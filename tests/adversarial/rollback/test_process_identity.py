@@ -6,7 +6,7 @@ import msgspec
 import psutil
 import pytest
 
-from evenkeel.safety.process import Process
+from evenkeel.chaos.safety.process import Process
 
 
 def test_reused_pid_is_not_mistaken_for_the_runner() -> None:

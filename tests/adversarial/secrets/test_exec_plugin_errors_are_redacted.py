@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.client import connect
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.secrets.authority import Authority, kubeconfig
 
 TOKEN = "kJ8s2Lq0pZ7v"

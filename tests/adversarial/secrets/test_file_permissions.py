@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from evenkeel.chaos.prober.config import Config, Target
+from evenkeel.chaos.prober.prober import Prober
 from evenkeel.cli.report import app
 from evenkeel.cli.suite_runner import audit
-from evenkeel.prober.config import Config, Target
-from evenkeel.prober.prober import Prober
-from evenkeel.snapshot import manifests, saved
-from tests.prober.local_server import LocalServer
+from evenkeel.kube.snapshot import manifests, saved
+from tests.chaos.prober.local_server import LocalServer
 
 MANIFEST = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: shop}\n"
 

@@ -16,7 +16,7 @@ import pytest
 import yaml
 
 from evenkeel.kube.kinds import by_api
-from evenkeel.snapshot.saved import load
+from evenkeel.kube.snapshot.saved import load
 from tests.adversarial.input import hostile_server as server
 from tests.adversarial.input.limited_cli import run
 

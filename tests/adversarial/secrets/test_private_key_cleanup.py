@@ -17,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[3]
 CLIENT_SCRIPT = """
 import sys, time
 from pathlib import Path
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.client import connect
 
 cluster = KubeconfigCluster.open(Path(sys.argv[1]), None)

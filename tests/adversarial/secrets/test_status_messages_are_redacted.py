@@ -9,9 +9,9 @@ import msgspec
 import pytest
 
 from evenkeel.audit import catalogue
-from evenkeel.confidentiality import redact
-from tests.controls.case_file import Case
-from tests.controls.test_mutants import CASES, evaluate_case
+from evenkeel.base.confidentiality import redact
+from tests.audit.controls.case_file import Case
+from tests.audit.controls.test_mutants import CASES, evaluate_case
 
 SECRETS = ("9f8a7b6c5d4e3f2a1b0c", "hunter2", "Zm9vYmFyMTIz", "eyJhbGciOi", "Kq7vTz2LmW", "letmein")
 LEAKY_MESSAGE = (

@@ -8,15 +8,15 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.load import runner
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.suite_runner import audit
-from evenkeel.confidentiality import redact
-from evenkeel.load import runner
-from tests.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
-from tests.load.simulated import SimulatedCluster
-from tests.load.test_existing_service import HPA_PATH, existing_service_settings, hpa  # noqa: F401 - a fixture
-from tests.prober.local_server import LocalServer
-from tests.prometheus.server import serving
+from tests.chaos.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
+from tests.chaos.load.simulated import SimulatedCluster
+from tests.chaos.load.test_existing_service import HPA_PATH, existing_service_settings, hpa  # noqa: F401 - a fixture
+from tests.chaos.prober.local_server import LocalServer
+from tests.kube.prometheus.server import serving
 
 pytestmark = pytest.mark.integration
 

@@ -18,7 +18,7 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
-from evenkeel.safety import leftovers
+from evenkeel.chaos.safety import leftovers
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, WATCHDOG_TIMEOUT_S, Run
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.load.operations import LedgerError, read
+from evenkeel.chaos.load.operations import LedgerError, read
 
 
 def test_corrupt_ledger_line_raises_an_error(tmp_path: Path) -> None:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.profile import Profile
+from evenkeel.chaos.prober.sample import Outcome, Sample
 
 
 def injection_record(until: float) -> InjectionRecord:

@@ -8,10 +8,10 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.checks import acknowledged_writes
+from evenkeel.chaos.prober.sample import Outcome, Sample
 from evenkeel.chaos.result import Check
+from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.prober.sample import Outcome, Sample
-from evenkeel.safety.run_namespace import RUN_LABEL
 
 RUN = "pod-kill-1"
 INJECTED, HEALED = 2.0, 4.0

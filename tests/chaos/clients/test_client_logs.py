@@ -15,10 +15,10 @@ from evenkeel.chaos.clients import client as clients
 from evenkeel.chaos.clients import placements, routes
 from evenkeel.chaos.clients.client import Client
 from evenkeel.chaos.conclusion.in_cluster import mark_incomplete, worst_result
+from evenkeel.chaos.prober.sample import read, write_recording
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
-from evenkeel.prober.sample import read, write_recording
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 

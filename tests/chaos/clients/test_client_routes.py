@@ -11,10 +11,10 @@ from evenkeel.chaos.application import parse
 from evenkeel.chaos.clients import placements, routes
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.procedure.clients import affected_nodes
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
-from evenkeel.prober.config import Target
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import CONTAINER, create_service
 

@@ -17,23 +17,23 @@ import pytest
 import yaml
 from msgspec.structs import replace
 
-from evenkeel import profile
 from evenkeel.audit.header import profile_header
+from evenkeel.base import profile
+from evenkeel.base.result.probe_summary import REACHABLE_ONLY
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import health
+from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.procedure import clients
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.run import run
 from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
-from evenkeel.prober.config import Target
 from evenkeel.report import origin
-from evenkeel.result.probe_summary import REACHABLE_ONLY
 from tests.adversarial.secrets.authority import Authority
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
-from tests.prober.servers import Request, grpc_server, http_server, response
+from tests.chaos.prober.servers import Request, grpc_server, http_server, response
 
 pytestmark = pytest.mark.timed
 

@@ -17,10 +17,10 @@ import pytest
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.clients import client
+from evenkeel.chaos.prober.sample import read
 from evenkeel.chaos.procedure import baseline, preparation
 from evenkeel.chaos.result import Check, Result, Target
 from evenkeel.chaos.settings import Settings
-from evenkeel.prober.sample import read
 from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.run_process import Run

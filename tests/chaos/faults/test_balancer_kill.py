@@ -12,8 +12,8 @@ from evenkeel.chaos.faults.network.balancer_kill import BalancerKill
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.clusters.cluster import Balancer, Cluster
-from evenkeel.safety.rollback import resolve
+from evenkeel.chaos.safety.rollback import resolve
+from evenkeel.kube.clusters.cluster import Balancer, Cluster
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, required_steps
 
 MACHINE = Victim(kind="Balancer", name="lb-1", nodes=("lb-1",))

@@ -12,8 +12,8 @@ from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.nodes.clock_skew import SKEW_BY_TARGET, ClockSkew, check_no_takeover
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.rollback import resolve
+from evenkeel.chaos.safety.rollback import resolve
+from evenkeel.kube.clusters.cluster import Cluster
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of
 
 LEADER = Victim(kind="Process", name="kube-controller-manager", nodes=("master-1",), target="leader-ahead")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel import profile
+from evenkeel.base import profile
 from evenkeel.chaos.faults.network.endpoint_failure import (
     FAILURE_DURATION_S,
     RESPONDING_PODS_OBSERVATION_KEY,
@@ -15,7 +15,7 @@ from evenkeel.chaos.faults.network.endpoint_failure import (
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.prober.sample import Outcome, Sample
+from evenkeel.chaos.prober.sample import Outcome, Sample
 from tests.chaos.faults.observations import observation_of, required_steps
 
 VICTIM = Victim(kind="Pod", name="web-1", namespace="shop", target="refuses")

@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.nodes.kubelet_stop import KubeletStop
 from evenkeel.chaos.faults.observers import probe_targets
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, observed_steps, required_steps

@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.application import Application
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.labelled_system import TARGET
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.profile import Profile
 from tests import apiserver
 
 pytestmark = pytest.mark.integration

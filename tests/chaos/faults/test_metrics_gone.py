@@ -21,9 +21,9 @@ from evenkeel.chaos.faults.pods.metrics_gone import (
 )
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
+from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety.rollback import RollbackError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, required_steps
 
 FAULT = MetricsGone()

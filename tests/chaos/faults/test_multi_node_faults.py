@@ -16,7 +16,7 @@ from evenkeel.chaos.faults.elections import ELECTED_COMPONENTS
 from evenkeel.chaos.faults.observers import has_recovered, pollers, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod, Change
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError

@@ -13,11 +13,11 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.nodes.shells import pod as node_shell
+from evenkeel.chaos.safety.preflight import ClusterState
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.nodes.shells import pod as node_shell
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety.preflight import ClusterState
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
 
 BLOCKED_BY_PDB = RestError(

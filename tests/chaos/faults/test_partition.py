@@ -16,8 +16,8 @@ from evenkeel.chaos.faults.network.partition import LINK_VICTIM_KIND, Partition
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import AppPod
-from evenkeel.clusters.cluster import Cluster, Direction, Node
-from evenkeel.safety.rollback import resolve
+from evenkeel.chaos.safety.rollback import resolve
+from evenkeel.kube.clusters.cluster import Cluster, Direction, Node
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps
 
 WORKER = Victim(kind=LINK_VICTIM_KIND, name="worker-1", nodes=("worker-1",), replicas=1)

@@ -24,8 +24,8 @@ from evenkeel.chaos.faults.nodes.resource_hog import (
 )
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability, Cluster, CommandResult
-from evenkeel.clusters.versions import IMAGES
+from evenkeel.kube.clusters.cluster import Capability, Cluster, CommandResult
+from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.objects.pod import Pod
 from tests.chaos.faults.observations import change, observation_of, required_steps
 

@@ -20,11 +20,11 @@ from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import Change
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.safety.rollback import RollbackError
-from evenkeel.snapshot.views.rollout import RolloutBounds, pods_counted_for_surge
+from evenkeel.kube.snapshot.views.rollout import RolloutBounds, pods_counted_for_surge
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, required_steps
 
 BOUNDS = RolloutBounds(replicas=4, unavailable=0, surge=1)

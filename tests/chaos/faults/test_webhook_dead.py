@@ -22,8 +22,8 @@ from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.webhook_dead import POD_CREATE_PROBE, WebhookDead
 from evenkeel.chaos.faults.observers import probe_targets
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE

@@ -15,11 +15,11 @@ from evenkeel.chaos.faults import elections
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.clusters.cluster import Cluster, ClusterError, Node
+from evenkeel.chaos.safety.preflight import ClusterState
+from evenkeel.chaos.safety.rollback import apply_rollback
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError, Node
 from evenkeel.kube.objects import cluster as model
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.safety.preflight import ClusterState
-from evenkeel.safety.rollback import apply_rollback
 
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane"

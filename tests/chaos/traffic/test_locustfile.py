@@ -12,8 +12,9 @@ import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
-from evenkeel import profile as profiles
 from evenkeel.audit.header import profile_header
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile.fields import Traffic
 from evenkeel.chaos import runner
 from evenkeel.chaos.result import Check, Target, timestamp
 from evenkeel.chaos.settings import Settings
@@ -21,7 +22,6 @@ from evenkeel.chaos.traffic import locustfile, outages
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
 from evenkeel.cli import chaos
 from evenkeel.cli.chaos_text import result_text
-from evenkeel.profile.fields import Traffic
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED
 from tests.chaos.traffic.shop import LOCUSTFILE, Shop, write_locustfile

@@ -11,16 +11,16 @@ import pytest
 from msgspec.structs import replace
 from prometheus_client import CollectorRegistry, Gauge, start_http_server
 
+from evenkeel.base.profile.fields import MonitoringServer, Objective
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic import objectives
-from evenkeel.profile.fields import MonitoringServer, Objective
-from evenkeel.prometheus.client import Prometheus
-from evenkeel.prometheus.series import Series
-from evenkeel.timing.waiting import attempts
+from evenkeel.kube.prometheus.client import Prometheus
+from evenkeel.kube.prometheus.series import Series
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED
-from tests.prometheus import real
+from tests.kube.prometheus import real
 
 pytestmark = pytest.mark.integration
 

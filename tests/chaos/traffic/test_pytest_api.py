@@ -15,8 +15,8 @@ from pathlib import Path
 import psutil
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.traffic.locustfile import SCRIPT
-from evenkeel.timing.waiting import attempts
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
 from tests.chaos.run_process import INTERRUPTIBLE, ROOT, RUN_OBJECT_PATHS
 from tests.chaos.traffic.shop import Shop, write_locustfile

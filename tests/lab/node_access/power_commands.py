@@ -18,8 +18,8 @@ from threading import Thread
 
 import yaml
 
+from evenkeel.base.profile import Power
 from evenkeel.lab.lab import Lab
-from evenkeel.profile import Power
 
 ROOT = Path(__file__).resolve().parents[3]
 GUIDE = ROOT / "docs" / "how-to" / "nodes.md"

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.machines import fabric, node
-from evenkeel.timing.waiting import attempts
 from tests import programs
 
 SERVICE = "evenkeel/services/sshd"

@@ -17,17 +17,17 @@ from typing import Any
 import msgspec
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.node_failures import busiest_worker
+from evenkeel.chaos.safety import leftovers
+from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
-from evenkeel.safety import leftovers
-from evenkeel.safety.journal import Journal
-from evenkeel.safety.state import journal_paths
-from evenkeel.timing.waiting import attempts
-from tests.cloud.ec2 import Ec2, served
+from tests.kube.cloud.ec2 import Ec2, served
 from tests.lab import killing
 from tests.lab.node_access.power_commands import examples
 from tests.lab.node_access.test_nodes_by_ssh import context

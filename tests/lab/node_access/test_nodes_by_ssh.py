@@ -13,8 +13,8 @@ import msgspec
 import pytest
 import yaml
 
+from evenkeel.base.profile import load
 from evenkeel.lab.lab import Lab
-from evenkeel.profile import load
 from tests.lab import condition, killing
 from tests.lab.node_access import power_commands, ssh
 

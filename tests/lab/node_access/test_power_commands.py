@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.clusters.cluster import ClusterError, Node
-from evenkeel.clusters.nodes.switches.command import CommandSwitch
+from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
 from evenkeel.lab.lab import Lab
 from tests import programs
 from tests.lab.node_access import power_commands

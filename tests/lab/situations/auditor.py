@@ -8,19 +8,19 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from evenkeel import profile as profiles
 from evenkeel.audit import catalogue, waivers
 from evenkeel.audit.control import Control
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import evaluate_control
-from evenkeel.clusters import discovery
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile
 from evenkeel.kube.client import connect
+from evenkeel.kube.clusters import discovery
 from evenkeel.kube.rest import Rest
+from evenkeel.kube.snapshot import live
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.provider import PROVIDER
-from evenkeel.profile import Profile
-from evenkeel.snapshot import live
-from evenkeel.snapshot.snapshot import Snapshot
 
 AUDITS = ("system", "application", "access", "lifecycle")
 ControlResult = tuple[str, frozenset[str]]  # the verdict of a control, and the objects of its findings

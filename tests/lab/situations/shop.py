@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.clusters import addons
+from evenkeel.kube.clusters import addons
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.readiness import wait_for, workload_missing
 from tests.lab.situations import mutations

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from evenkeel.clusters.versions import IMAGES
+from evenkeel.kube.clusters.versions import IMAGES
 from tests.lab.situations.mutations import Mutation, combined, created, patched, removed, rewritten
 from tests.lab.situations.shop import manifest
 

@@ -8,8 +8,8 @@ from contextlib import ExitStack
 import pytest
 
 from evenkeel.audit import catalogue
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.lab.lab import Lab
-from evenkeel.timing.waiting import attempts
 from tests.lab import test_delivery_on_the_lab as delivery
 from tests.lab import test_mesh_on_the_lab as mesh
 from tests.lab.example import running

@@ -21,12 +21,12 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import NODES
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal, require_surviving_nodes
-from evenkeel.safety.rollback import Rollback
 
 PAIR_TARGET = "pair"
 ROLLING_TARGET = "rolling"

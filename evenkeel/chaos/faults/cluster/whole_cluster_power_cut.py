@@ -19,9 +19,9 @@ from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Poller
-from evenkeel.clusters.cluster import Capability
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.rollback import Rollback
 
 POWER_OFF_DURATION_S = 2.0
 DNS_POLLER_NAME = "names"

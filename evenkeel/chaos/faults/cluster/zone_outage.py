@@ -16,8 +16,8 @@ from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class ZoneOutage(Fault):

@@ -13,8 +13,8 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.preflight import Permission
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class ApiServerKill(Fault):

@@ -20,8 +20,8 @@ from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 CERTIFICATE_PATH = f"{certificates.PKI_DIRECTORY}/apiserver.crt"
 KEY_PATH = f"{certificates.PKI_DIRECTORY}/apiserver.key"

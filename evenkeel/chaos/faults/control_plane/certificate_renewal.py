@@ -6,6 +6,7 @@ import time
 
 from cryptography import x509
 
+from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificates
@@ -19,9 +20,8 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.safety.preflight import Refusal, require_etcd_quorum
-from evenkeel.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 # The API server's clients restart first. Then the API server shuts down gracefully, and etcd while it has no client.
 RESTART_ORDER = ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd")

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.x509.oid import NameOID
 
 from evenkeel.chaos.faults.node_files import shell
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 PKI_DIRECTORY = "/etc/kubernetes/pki"
 DAY = timedelta(days=1)

@@ -5,6 +5,7 @@ Workloads keep serving, because kube-proxy keeps its rules, kubelets their conta
 
 from __future__ import annotations
 
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
@@ -16,9 +17,8 @@ from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.timing.waiting import run_concurrently
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 
 MANIFEST_PATH = f"/etc/kubernetes/manifests/{API_SERVER}.yaml"
 MOVED_MANIFEST_PATH = f"/etc/kubernetes/{API_SERVER}.yaml.aside"  # on the same disk, outside the kubelet's directory

@@ -21,10 +21,10 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster
+from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import quote_name
-from evenkeel.safety.preflight import Permission, Refusal, require_surviving_nodes
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 
 def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:

@@ -10,7 +10,7 @@ from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class ControllerManagerKill(Fault):

@@ -6,15 +6,15 @@ import base64
 from pathlib import Path
 from typing import Any
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.chaos.safety.preflight import Permission, allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
-from evenkeel.safety.preflight import Permission, allow
-from evenkeel.safety.rollback import rollback_action
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
 
 POD_ROLE = "webhook"
 PORT = 8443

@@ -19,9 +19,9 @@ from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.result import Check
-from evenkeel.prober.config import Target
-from evenkeel.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 POD_CREATE_PROBE = "pod-create"  # the name and kind of the probe target
 ENDPOINT_PROPAGATION_S = 2.0  # until every API server knows that the webhook has no endpoint

@@ -14,11 +14,11 @@ import msgspec
 from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube import pod_stream
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.pod_stream import StreamError
-from evenkeel.safety.preflight import Permission
 
 CERTIFICATE_DIRECTORY = "/etc/kubernetes/pki/etcd"
 ETCDCTL_COMMAND = (

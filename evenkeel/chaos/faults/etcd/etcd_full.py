@@ -21,8 +21,8 @@ from evenkeel.chaos.faults.static_pods import ETCD_MANIFEST
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.rollback import Rollback, RollbackError, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 FILLER_KEY_PREFIX = "/evenkeel-filler/"
 MEBIBYTE = 1 << 20

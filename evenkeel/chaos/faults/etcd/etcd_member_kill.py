@@ -13,7 +13,7 @@ from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
+from evenkeel.kube.clusters.cluster import Capability
 
 
 def election_steps(observation: Observation) -> list[Step]:

@@ -14,7 +14,7 @@ from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 
 class EtcdMemberLoss(Fault):

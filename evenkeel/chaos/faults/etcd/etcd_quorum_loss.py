@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.disruption import Disruption
@@ -15,9 +16,8 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.timing.waiting import run_concurrently
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster
 
 MIN_MEMBERS = 3
 API_PROBES = ("api-read", "api-read-reused", "api-write")

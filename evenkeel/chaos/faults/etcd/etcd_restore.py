@@ -12,6 +12,7 @@ import time
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.disruption import Disruption
@@ -25,9 +26,8 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.timing.waiting import run_concurrently
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster
 
 DATA_LOSS_WINDOW_S = 2.0  # between the snapshot and the failure, so that some writes are lost
 REVISION_BUMP = 1_000_000_000  # more revisions than any cluster writes between a snapshot and a failure

@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.system.etcd import Member
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.etcd import members
@@ -23,9 +24,8 @@ from evenkeel.chaos.faults.static_pods import API_SERVER, ETCD_MANIFEST
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.rollback import RollbackError, rollback_action
-from evenkeel.timing.waiting import attempts
+from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 JOIN_TIMEOUT_S = 60.0
 ADD_TIMEOUT_S = 20.0

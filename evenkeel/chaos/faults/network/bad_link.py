@@ -15,11 +15,11 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
+from evenkeel.chaos.prober.config import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.prober.latency import latency_quantiles
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster, Netem
-from evenkeel.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.prober.latency import latency_quantiles
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster, Netem
 
 IMPAIRMENTS: Mapping[str, Netem] = {
     "loss": Netem(loss_percent=5),

@@ -11,9 +11,9 @@ from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.observing.observer import Poller
-from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 
 VIP_OBSERVATION_KEY = "balanced-address"
 MACHINE_VICTIM_KIND = "Balancer"

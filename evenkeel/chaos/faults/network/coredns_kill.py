@@ -9,7 +9,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.safety.preflight import Refusal
+from evenkeel.chaos.safety.preflight import Refusal
 
 SELECTOR = "k8s-app=kube-dns"
 

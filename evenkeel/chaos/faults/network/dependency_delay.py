@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.nodes import pod_filter
-from evenkeel.result.dependency_outcomes import Impairment
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.nodes import pod_filter
 
 
 class DependencyDelay(Fault):

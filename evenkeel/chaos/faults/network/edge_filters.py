@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 
+from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.edges import EDGE_FORMAT, ResolvedEdge
 from evenkeel.chaos.faults.disruption import Disruption
@@ -14,14 +15,13 @@ from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.clusters.nodes import pod_filter
-from evenkeel.clusters.nodes.pod_filter import Destination, Groups, PodState
-from evenkeel.prober.config import LONG_TIMEOUT
-from evenkeel.result.dependency_outcomes import Impairment
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.prober.config import LONG_TIMEOUT
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
+from evenkeel.kube.clusters.nodes import pod_filter
+from evenkeel.kube.clusters.nodes.pod_filter import Destination, Groups, PodState
 
 TIMER_NAME = "edge"
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 import ipaddress
 from contextlib import suppress
 
+from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos import application
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.edges import Address, CallerPod, NamedEdge, ResolvedEdge, ServiceName
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.clusters.nodes.pod_filter import Destination
-from evenkeel.dependencies.workload_digest import workload_digest
+from evenkeel.chaos.safety.blast_radius import SERVICE_NAME_LABEL
 from evenkeel.kube import unstructured
+from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from evenkeel.kube.objects.networking import EndpointSlice, Service
 from evenkeel.kube.rest import resource_path
-from evenkeel.result.dependency_outcomes import Impairment
-from evenkeel.safety.blast_radius import SERVICE_NAME_LABEL
+from evenkeel.model.dependencies.workload_digest import workload_digest
 
 PROTOCOLS = ("tcp", "udp")
 

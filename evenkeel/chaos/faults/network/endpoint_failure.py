@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from urllib.parse import urljoin
 from urllib.request import urlopen
 
+from evenkeel.base.confidentiality.redact import address
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
@@ -24,12 +25,11 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.clusters.nodes.partition import nft_chain, nft_table_script
-from evenkeel.confidentiality.redact import address
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
+from evenkeel.kube.clusters.nodes.partition import nft_chain, nft_table_script
 from evenkeel.kube.rest import RestError
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 NFT_TABLE = "inet evenkeel_endpoint"
 NFT_ACTIONS: Mapping[str, str] = {

@@ -12,8 +12,8 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import ClusterError
-from evenkeel.prober.config import Target
+from evenkeel.chaos.prober.config import Target
+from evenkeel.kube.clusters.cluster import ClusterError
 
 SELECTOR = "k8s-app=kube-proxy"
 

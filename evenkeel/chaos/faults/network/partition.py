@@ -17,8 +17,8 @@ from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability, Cluster, Direction
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster, Direction
 
 LINK_VICTIM_KIND = "Link"  # the kind of victim for one node whose network link goes down
 DIRECTION_BY_VICTIM_KIND: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}

@@ -25,8 +25,8 @@ from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import LEASES
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster, ClusterError
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 OFFSET_TOLERANCE_S = 30  # a reported time is as old as the last renewal, or as a slow response
 CONTROLLER_MANAGER, SCHEDULER = elections.ELECTED_COMPONENTS

@@ -8,13 +8,13 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.clusters.nodes.shells import pod as node_shell
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.nodes.shells import pod as node_shell
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
-from evenkeel.safety.rollback import rollback_action
-from evenkeel.timing.waiting import attempts
 
 MIRROR_POD_ANNOTATION = "kubernetes.io/config.mirror"
 RETRY_INTERVAL_S = 0.5

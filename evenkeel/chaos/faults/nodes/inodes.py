@@ -6,8 +6,8 @@ the node's own tmpfs, where the container runtime must write to start a containe
 
 from __future__ import annotations
 
-from evenkeel.clusters.cluster import Cluster, ClusterError
-from evenkeel.safety.rollback import rollback_action
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 RUNTIME_DIRECTORY = "/run"
 SPARE_INODES = 32

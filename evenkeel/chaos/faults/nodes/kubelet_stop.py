@@ -15,11 +15,11 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability, Cluster
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import RestError, quote_name
-from evenkeel.safety.preflight import Permission
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.snapshot.views.leases import NODE_LEASE_NAMESPACE
+from evenkeel.kube.snapshot.views.leases import NODE_LEASE_NAMESPACE
 
 SYSTEMD_UNIT_BY_TARGET = {"kubelet": "kubelet", "runtime": "containerd"}
 KUBELET_TIMEOUT_S = 10.0

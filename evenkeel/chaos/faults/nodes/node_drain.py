@@ -15,9 +15,9 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission, Refusal
-from evenkeel.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Permission, Refusal
+from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 DRAIN_TIMEOUT_S = 180.0
 

@@ -10,7 +10,7 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.safety.preflight import Refusal
+from evenkeel.chaos.safety.preflight import Refusal
 
 
 def require_unexhausted_budgets(context: ExperimentContext, victim: Victim) -> list[Refusal]:

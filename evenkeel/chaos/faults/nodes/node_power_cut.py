@@ -8,8 +8,8 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class NodePowerCut(Fault):

@@ -9,8 +9,8 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 
 
 def node_is_back(observation: Observation) -> bool:

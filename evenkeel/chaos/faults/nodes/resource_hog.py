@@ -25,12 +25,12 @@ from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import quote_name
-from evenkeel.safety.preflight import Permission
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.safety.run_namespace import NAMESPACE
 
 CPU_TARGET = "cpu"
 MEMORY_TARGET = "memory"

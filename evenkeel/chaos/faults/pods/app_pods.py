@@ -8,12 +8,12 @@ from typing import Any
 from evenkeel.chaos.application import behind_service
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety.preflight import Refusal, budget_violations, read_budgets
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches, matches_map
-from evenkeel.safety.preflight import Refusal, budget_violations, read_budgets
-from evenkeel.simulation.registry import CUSTOM_WORKLOADS
+from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 
 
 def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:

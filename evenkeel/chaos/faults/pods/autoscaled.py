@@ -7,18 +7,18 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, quote_name, resource_path
-from evenkeel.safety.preflight import allow
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
 
 MIN_REPLICAS = 1
 SCALE_UP_TIMEOUT_S = 180.0

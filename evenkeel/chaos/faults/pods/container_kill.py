@@ -10,8 +10,8 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.clusters.cluster import Capability, ClusterError
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.kube.clusters.cluster import Capability, ClusterError
 
 # Every runtime puts the container id into the cgroup path of its processes, with either cgroup version. The script runs
 # on the node, because a process cannot kill PID 1 of its own PID namespace.

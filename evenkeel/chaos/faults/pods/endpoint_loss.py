@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.disruption import Disruption
@@ -19,13 +20,12 @@ from evenkeel.chaos.faults.pods import endpoints
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import quote_name
-from evenkeel.safety.preflight import Refusal
-from evenkeel.safety.rollback import Rollback, rollback
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
 
 DELETED_TARGET = "deleted"
 UNREADY_TARGET = "unready"

@@ -10,18 +10,18 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.chaos.safety.preflight import Permission, allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, quote_name, resource_path
-from evenkeel.safety.preflight import Permission, allow
-from evenkeel.safety.rollback import rollback_action
-from evenkeel.safety.run_namespace import NAMESPACE
-from evenkeel.timing.waiting import attempts
 
 REPLICAS = 3
 PORT = 8080

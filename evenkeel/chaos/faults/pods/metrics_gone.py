@@ -11,6 +11,8 @@ import secrets
 from urllib.error import URLError
 from urllib.request import urlopen
 
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import helper_pods
 from evenkeel.chaos.faults.disruption import Disruption
@@ -23,18 +25,16 @@ from evenkeel.chaos.faults.pods import autoscaled
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Capability, Cluster
-from evenkeel.confidentiality import redact
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import Permission
-from evenkeel.safety.rollback import Rollback, RollbackError, rollback, rollback_action
-from evenkeel.timing.waiting import attempts
 
 METRICS_SERVER_TARGET = "metrics-server"
 PROMETHEUS_TARGET = "prometheus"

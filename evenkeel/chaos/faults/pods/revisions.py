@@ -11,18 +11,18 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.application import DEPLOYMENT, Application, api_path
 from evenkeel.chaos.context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.observing.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster
+from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
-from evenkeel.safety.rollback import RollbackError, rollback_action
-from evenkeel.simulation.controllers.revisions import REVISION_LABELS
-from evenkeel.snapshot.views.rollout import RolloutBounds, deployment_bounds, pods_counted_for_surge
-from evenkeel.timing.waiting import attempts, run_concurrently
+from evenkeel.kube.snapshot.views.rollout import RolloutBounds, deployment_bounds, pods_counted_for_surge
+from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 
 TAG_ANNOTATION = "evenkeel.dev/revision"
 POLLER_NAME = "revisions"

@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import application
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
@@ -25,12 +26,11 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.observing.observer import ENDPOINTS
 from evenkeel.chaos.result import Check
-from evenkeel.clusters.cluster import ClusterError
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
+from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.quantities import InvalidValueError
-from evenkeel.safety.blast_radius import Footprint
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
-from evenkeel.safety.rollback import Rollback, rollback
-from evenkeel.timing.waiting import attempts
 
 GOOD_REVISION_TARGET = "good"
 BAD_REVISION_TARGET = "bad"

@@ -22,12 +22,12 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.observing.observer import PODS, Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters.cluster import Cluster, ClusterError
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.last_applied import LAST_APPLIED
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission, allow
-from evenkeel.safety.rollback import Rollback, rollback, rollback_action
 
 POD_OBSERVATION_KEY = "surplus"
 POD_ABSENT = "not there"

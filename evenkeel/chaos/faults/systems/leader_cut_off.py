@@ -13,8 +13,8 @@ from evenkeel.chaos.faults.network.partition import link_evidence, link_up_rollb
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class LeaderCutOff(Fault):

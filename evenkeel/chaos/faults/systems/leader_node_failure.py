@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
@@ -16,8 +17,7 @@ from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
-from evenkeel.safety.preflight import Refusal, require_surviving_nodes
-from evenkeel.timing.waiting import attempts
+from evenkeel.chaos.safety.preflight import Refusal, require_surviving_nodes
 
 
 def require_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:

@@ -9,8 +9,8 @@ from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.clusters.cluster import Capability
-from evenkeel.safety.rollback import Rollback
+from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import Capability
 
 
 class LeaderPowerCut(Fault):

@@ -8,8 +8,11 @@ from functools import partial
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import labelled_system
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.data import catalogue as clients
+from evenkeel.chaos.data.system import DataError
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.fault import Evidence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
@@ -19,16 +22,13 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.labelled_system import LabelledSystem, NoLeaderError
 from evenkeel.chaos.observing.observer import Change, Poller, pod_poller
+from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.result import Check, checked
-from evenkeel.clusters import leader_based_systems
-from evenkeel.clusters.systems import LABEL, LeaderBasedSystem, SystemAccess
-from evenkeel.data import catalogue as clients
-from evenkeel.data.system import DataError
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow, budget_violations, read_budgets
+from evenkeel.kube.clusters import leader_based_systems
+from evenkeel.kube.clusters.systems import LABEL, LeaderBasedSystem, SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.selectors import matches
-from evenkeel.prober.config import Target
-from evenkeel.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow, budget_violations, read_budgets
-from evenkeel.timing.waiting import attempts
 
 LEADER_POLLER_NAME = "leaders"
 

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.installation import content
-from evenkeel.installation.version import DISTRIBUTION, own_version
+from evenkeel.base.installation import content
+from evenkeel.base.installation.version import DISTRIBUTION, own_version
 from evenkeel.lab.artifacts.extras import python
 
 REFERENCE = f"docker.io/library/evenkeel:{own_version() or 'checkout'}"
-PACKAGE = Path(content.__file__).parents[1]
+PACKAGE = Path(content.__file__).parents[2]
 FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates")  # those of setup.py
 _NOT_COPIED = shutil.ignore_patterns("__pycache__", "files")
 

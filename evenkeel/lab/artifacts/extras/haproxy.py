@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.clusters import versions
+from evenkeel.kube.clusters import versions
 from evenkeel.lab.artifacts.extras import program
 
 REFERENCE = versions.HAPROXY_IMAGE

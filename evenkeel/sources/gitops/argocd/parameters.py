@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from evenkeel.inputs.limits import MAX_GITOPS_RESOURCES
+from evenkeel.base.inputs.limits import MAX_GITOPS_RESOURCES
 from evenkeel.kube.selectors import label_selector, matches
 from evenkeel.kube.unstructured import get_nested, mapping, text
 from evenkeel.sources.gitops.installer import Context

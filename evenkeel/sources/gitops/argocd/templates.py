@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from evenkeel.inputs.limits import MAX_RENDER_MIB, MIB
+from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB
 from evenkeel.sources import sandbox
 from evenkeel.sources.model import Manifest, SourceError
 

@@ -1,0 +1,104 @@
+"""Renders and audits the workspace. An environment that a change did not touch is not audited again."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from pathlib import Path
+
+import msgspec
+
+from evenkeel.audit.fixing.model import Audited, FixError, State
+from evenkeel.base.result.model import Run
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.sources import kustomize
+from evenkeel.sources.environments import read_environments
+from evenkeel.sources.model import Environment, Overlay
+from evenkeel.sources.repository import RenderOptions, Repository
+from evenkeel.sources.selection import select_environments
+
+Audit = Callable[[Environment], Run]
+"""Runs the controls and the simulation on an environment."""
+
+NO_SOURCE = "a cluster dump has no source to edit; name the manifests, chart or overlay that it was deployed from"
+
+
+@dataclass
+class Evaluator:
+    """Evaluates `paths` in `repository`. With `whole_repository`, the other environments are evaluated too."""
+
+    repository: Repository
+    paths: Sequence[Path]
+    patterns: Sequence[str]
+    audit: Audit
+    progress: Callable[[str], None]
+    whole_repository: bool = False
+    _runs: dict[tuple[str, bytes], Run] = field(default_factory=dict)
+
+    def evaluate(self) -> State:
+        """Return the environments as the files are now.
+
+        Raises:
+            FixError: The paths hold nothing but cluster dumps.
+        """
+        environments = [e for e in read_environments(self.paths, self.repository.options) if not e.snapshot.live]
+        if not environments:
+            raise FixError(NO_SOURCE)
+        chosen = {each.name for each in select_environments(environments, self.patterns)}
+        state = {}
+        for environment in environments:
+            run = self._run(environment)
+            is_chosen = environment.name in chosen
+            is_selected = is_chosen if self.patterns else run.cluster.gates
+            state[environment.name] = Audited(environment, run, selected=is_selected, excluded=not is_chosen)
+        if self.whole_repository:
+            for environment in read_environments([self.repository.root], self._options_for_others):
+                if not environment.snapshot.live:
+                    state[f"/{environment.name}"] = Audited(environment, self._run(environment), selected=False)
+        return state
+
+    def may_affect_others(self, state: State) -> bool:
+        """Return whether environments outside the paths may use a file that a fix could change.
+
+        That is so if a kustomization elsewhere includes something in the paths, or if they install from elsewhere.
+        """
+        if self.repository.root in self.paths:
+            return False
+        documents = (document for audited in state.values() for document in audited.environment.documents.values())
+        for document in documents:
+            outermost = document.layers[-1] if document.layers else document
+            place = outermost.directory if isinstance(outermost, Overlay) else outermost.location.file
+            if not self._is_selected(place) and place not in self.repository.options.values:
+                return True
+        others = (directory for directory in self._kustomizations() if not self._is_selected(directory))
+        return any(self._is_selected(path) for other in others for path in kustomize.inputs(self.repository, other))
+
+    @cached_property
+    def _options_for_others(self) -> RenderOptions:
+        return replace(self.repository.options, values=(), set_values=())
+
+    def _is_selected(self, path: Path) -> bool:
+        return any(path.is_relative_to(selected) for selected in self.paths)
+
+    def _kustomizations(self) -> Iterator[Path]:
+        directories = (Path(parent) for parent, _, _ in os.walk(self.repository.root))
+        return filter(kustomize.has_kustomization, directories)
+
+    def _run(self, environment: Environment) -> Run:
+        key = (environment.name, _fingerprint(environment.snapshot))  # the policy decides by name whether it gates
+        if key not in self._runs:
+            self.progress(f"auditing {environment.name}")
+            self._runs[key] = self.audit(environment)
+        return self._runs[key]
+
+
+def _fingerprint(snapshot: Snapshot) -> bytes:
+    """Return a digest of all that an audit depends on, except for line numbers."""
+    digest = hashlib.sha256(repr(([gap.name for gap in snapshot.gaps], len(snapshot.problems))).encode())
+    for objects in (*snapshot.objects.values(), snapshot.other_objects):
+        for obj in objects:
+            digest.update(repr(msgspec.structs.replace(obj, line=0)).encode(errors="backslashreplace"))
+    return digest.digest()

@@ -1,0 +1,282 @@
+"""Finds Helm values that make a fix, and proves by rendering that they change nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+from evenkeel.audit.fixing import helm_values, merging
+from evenkeel.audit.fixing.helm_values import ChartValues
+from evenkeel.audit.fixing.merging import FieldPath, value_at, with_value
+from evenkeel.audit.fixing.model import EditError, Fix
+from evenkeel.base.inputs import bounded_file
+from evenkeel.sources import helm, subcharts
+from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
+from evenkeel.sources.repository import Repository
+
+MAX_CANDIDATES = 4
+"""The number of paths in the values that are rendered for one field."""
+
+_FEWEST_NODES = 3
+_BUDGET = "PodDisruptionBudget"
+_BUDGET_NAMES = ("podDisruptionBudget", "pdb", "disruptionBudget")
+_POD_SPEC = ("spec", "template", "spec")
+SPREAD_CONSTRAINTS = (*_POD_SPEC, "topologySpreadConstraints")
+_VALUE_NAMES = {
+    "replicas": ("replicaCount", "replicas"),
+    "minReplicas": ("minReplicas",),
+    "strategy": ("strategy", "updateStrategy"),
+    "updateStrategy": ("updateStrategy", "strategy"),
+    "lifecycle": ("lifecycle", "lifecycleHooks"),
+}
+"""The usual names of the value for a field. Any other field is looked for under its own name."""
+
+_Key = tuple[str, str, str]  # the kind, namespace and name
+_Objects = dict[_Key, Manifest]
+_Documents = dict[_Key, Document]
+
+
+@dataclass
+class ValuesFinder:
+    """Finds values for the fixes of objects that charts render."""
+
+    repository: Repository
+    progress: Callable[[str], None]
+    _charts: dict[Path, dict[str, bytes]] = field(default_factory=dict)
+    _failures: dict[tuple[object, ...], str] = field(default_factory=dict)
+
+    def find(self, fix: Fix, layer: HelmValues) -> Manifest:
+        """Return the values to add to `layer`.
+
+        Raises:
+            EditError: No value has the effect of the fix and no other.
+        """
+        if not isinstance(layer.release, helm.Release):
+            raise EditError("the values of its chart can't be changed here")
+        replicas = value_at(fix.document.content, ("spec", "replicas"))  # some values have an effect only with two
+        attempt = fix.key, layer.location.file, repr(replicas)
+        if attempt in self._failures:
+            raise EditError(self._failures[attempt])
+        self.progress(f"trying values for {fix.cause.object} in {fix.environment}")
+        try:
+            if layer.chart not in self._charts:
+                self._charts[layer.chart] = subcharts.assemble(self.repository, layer.chart).files
+            release_values: Manifest = {}
+            for values in layer.release.values:
+                release_values = merging.combine(release_values, values)
+            chart = helm_values.read_chart(self._charts[layer.chart], release_values)
+            if fix.document.location.file.is_relative_to(layer.chart / "templates"):
+                chart = chart.without_subcharts()  # each hopeless candidate costs a render
+            return _Proof(self.repository, layer.release, chart, fix).find()
+        except (EditError, SourceError) as error:
+            self._failures[attempt] = str(error)
+            raise EditError(str(error)) from error
+
+
+class _Proof:
+    """Compares renders of one release for one fix."""
+
+    def __init__(self, repository: Repository, release: helm.Release, chart: ChartValues, fix: Fix) -> None:
+        self.repository = repository
+        self.release = release
+        self.chart = chart
+        self.fix = fix
+        self.original = self._render([])
+        self.before = _contents(self.original)
+        self.again = _contents(self._render([{}]))  # what differs between these two is random
+        document = fix.document
+        named = [key for key in self.before if key[0] == document.kind and key[2] in document.name]
+        if not named:
+            raise EditError("its chart gives it another name in each render")
+        self.key = max(named, key=lambda key: (len(key[2]), key[1] == document.namespace))
+        self.target = self.before[self.key]
+        template = document.location.file
+        self.template = bounded_file.read_text(template) if template.is_file() else ""
+        self.side_effect = ""
+        self.repeated_keys: Collection[FieldPath] = ()  # of the target, in the last attempt
+
+    def find(self) -> Manifest:
+        if self.fix.patch.new or self.key[0] == _BUDGET:
+            return self._first_proven(self._budget_values(), self._has_budget, "adds or changes its disruption budget")
+        values: Manifest = {}
+        wanted = merging.merge(self.target, {"spec": self.fix.patch.manifest["spec"]})
+        for path in dict.fromkeys(map(_whole_field, merging.changed_paths(self.target, wanted))):
+            values = merging.combine(values, self._find_field(path, self._portable(path, value_at(wanted, path))))
+        if not values:
+            raise EditError("a patch overrides what its chart renders")
+        return values
+
+    def _portable(self, path: FieldPath, value: Any) -> Any:
+        """Return spread constraints that hold for any name of the release, which a values file does not determine."""
+        if path != SPREAD_CONSTRAINTS or self.release.editable is None or self.release.editable.path:
+            return value
+        renamed = helm.render(self.repository, replace(self.release, name="other", namespace="other")).documents
+        selectors = [value_at(each.content, ("spec", "selector", "matchLabels")) for each in renamed]
+        constraints = []
+        for constraint in value:
+            labels = value_at(constraint, ("labelSelector", "matchLabels")) or {}
+            stable = {k: v for k, v in labels.items() if any(value_at(each, (k,)) == v for each in selectors)}
+            if labels and not stable:  # where matchLabelKeys is ignored, an empty selector would match every pod
+                raise EditError("the labels of its pods depend on the release, so no value can select them")
+            portable = with_value(constraint, ("labelSelector", "matchLabels"), stable)
+            keys = constraint.get("matchLabelKeys") or [key for key in labels if key not in stable]
+            constraints.append(constraint if stable == labels else {**portable, "matchLabelKeys": keys})
+        return constraints
+
+    def _find_field(self, path: FieldPath, value: Any) -> Manifest:
+        name = str(path[-1])
+
+        def has_effect(after: _Objects) -> bool:
+            actual = value_at(after.get(self.key), path)
+            return _contains(actual, value) and self._changes_only(after, path)
+
+        paths = self.chart.candidates(_VALUE_NAMES.get(name, (name,)), self.key[2], self.template)
+        try:
+            return self._first_proven(
+                self._field_values(paths[:MAX_CANDIDATES], path, value), has_effect, f"sets its {name}"
+            )
+        except EditError as error:
+            if path != SPREAD_CONSTRAINTS or not (affinity := self._anti_affinity(value[-1])):
+                raise
+            try:
+                return self._find_field((*_POD_SPEC, "affinity"), affinity)
+            except EditError:
+                raise error from None
+
+    def _field_values(self, candidates: Sequence[FieldPath], path: FieldPath, value: Any) -> Iterator[Manifest]:
+        """Yield `value` at each candidate. If its render repeated keys, yield it again without those keys."""
+        for candidate in candidates:
+            yield with_value({}, candidate, self._switched_on(candidate, value))
+            reduced = _without(value, path, self.repeated_keys)
+            if reduced != value:
+                yield with_value({}, candidate, self._switched_on(candidate, reduced))
+
+    def _switched_on(self, path: FieldPath, value: Any) -> Any:
+        has_switch = isinstance(value, dict) and value_at(self.chart.current, (*path, "enabled")) is False
+        return {"enabled": True, **value} if has_switch else value
+
+    def _anti_affinity(self, constraint: Manifest) -> Manifest | None:
+        """Return the affinity that replaces a required spread constraint. It ignores the pods of other revisions."""
+        if constraint.get("whenUnsatisfiable") != "DoNotSchedule" or self._may_outnumber_nodes():
+            return None
+        term = {key: constraint[key] for key in ("topologyKey", "labelSelector", "matchLabelKeys") if key in constraint}
+        rule = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+        affinity: Manifest = merging.merge(value_at(self.target, (*_POD_SPEC, "affinity")), rule)
+        return affinity
+
+    def _may_outnumber_nodes(self) -> bool:
+        """Return whether the target may have more pods than a small cluster has nodes."""
+        scaled = (value_at(each, ("spec", "scaleTargetRef", "name")) for each in self.before.values())
+        replicas = value_at(self.target, ("spec", "replicas"))
+        return self.key[2] in scaled or not isinstance(replicas, int) or replicas > _FEWEST_NODES
+
+    def _budget_values(self) -> Iterator[Manifest]:
+        """Yield the usual ways to get a budget that allows one eviction, the smallest first."""
+        spec = self.fix.patch.manifest["spec"]
+        for path in islice(self.chart.candidates(_BUDGET_NAMES, self.key[2], self.template), MAX_CANDIDATES):
+            current = value_at(self.chart.current, path)
+            if isinstance(current, bool):
+                yield with_value({}, path, True)
+                continue
+            switches = [name for name in ("enabled", "create", "enable") if (*path, name) in self.chart.declared]
+            settings: Manifest = {name: True for name in switches[:1] if not value_at(current, (name,))}
+            policy = "unhealthyPodEvictionPolicy"
+            if policy in spec and self.chart.declares((*path, policy)):
+                settings[policy] = spec[policy]
+            unset = {"minAvailable": None} if value_at(current, ("minAvailable",)) else {}
+            for limit in ({}, {"maxUnavailable": 1, **unset}, {"minAvailable": 1}):
+                if settings or limit:
+                    yield with_value({}, path, settings | limit)
+
+    def _has_budget(self, after: _Objects) -> bool:
+        labels = value_at(self.target, ("spec", "template", "metadata", "labels"))
+        new = [key for key in after if key[0] == _BUDGET and key not in self.before]
+        selecting = [key for key in new if _contains(labels, value_at(after[key], ("spec", "selector", "matchLabels")))]
+        keys = selecting if self.fix.patch.new else [self.key]
+        if len(keys) != 1 or after.get(keys[0]) == self.before.get(keys[0]) or keys[0] not in after:
+            return False
+        spec = after[keys[0]].get("spec")
+        limits = value_at(spec, ("maxUnavailable",)), value_at(spec, ("minAvailable",))
+        is_usable = limits == (1, None) or (self.fix.patch.new and limits in ((None, 1), (None, "50%"), ("50%", None)))
+        return is_usable and self._changes_only(after, ("spec",) if keys[0] == self.key else ("no field",))
+
+    def _first_proven(self, attempts: Iterator[Manifest], has_effect: Callable[[_Objects], bool], aim: str) -> Manifest:
+        renders_key_twice = False
+        for values in attempts:
+            self.repeated_keys = ()
+            try:
+                after = self._render([values])
+            except SourceError:
+                continue  # the schema or a template rejects it
+            if duplicates := self._new_duplicate_keys(after):
+                self.repeated_keys = duplicates.get(self.key, ())
+                renders_key_twice = True
+            elif has_effect(_contents(after)):
+                return values
+        if self.side_effect:
+            raise EditError(f"the value of its chart that {aim} also changes {self.side_effect}")
+        condition = " without rendering a key twice" if renders_key_twice else ""
+        raise EditError(f"no value of its chart was found that {aim}{condition}")
+
+    def _new_duplicate_keys(self, after: _Documents) -> dict[_Key, frozenset[FieldPath]]:
+        known = {key: document.duplicate_keys for key, document in self.original.items()}
+        added = {key: document.duplicate_keys - known.get(key, frozenset()) for key, document in after.items()}
+        return {key: paths for key, paths in added.items() if paths}
+
+    def _changes_only(self, after: _Objects, path: FieldPath) -> bool:
+        """Return whether only the field at `path` of the target differs. Many charts add a budget to two replicas."""
+        random_kinds = {kind for kind, _, _ in self.before.keys() ^ self.again.keys()}
+        for key in sorted(self.before.keys() | after.keys()):
+            if key in self.before and key in after:
+                random = set(merging.changed_paths(self.before[key], self.again.get(key)))
+                changed = set(merging.changed_paths(self.before[key], after[key])) - random
+                unrelated = [each for each in changed if key != self.key or each[: len(path)] != path]
+                is_expected = all(each[-1:] and str(each[-1]).startswith("checksum") for each in unrelated)
+            else:
+                is_expected = key[0] in random_kinds or (key in after and self._is_own_budget(after[key]))
+            if not is_expected:
+                self.side_effect = self.side_effect or ("other fields" if key == self.key else f"{key[0]} {key[2]}")
+                return False
+        return True
+
+    def _is_own_budget(self, manifest: Manifest) -> bool:
+        labels = value_at(self.target, ("spec", "template", "metadata", "labels"))
+        return manifest["kind"] == _BUDGET and _contains(
+            labels, value_at(manifest, ("spec", "selector", "matchLabels"))
+        )
+
+    def _render(self, values: Sequence[Manifest]) -> _Documents:
+        release = replace(self.release, values=[*self.release.values, *values])
+        return {(d.kind, d.namespace, d.name): d for d in helm.render(self.repository, release).documents}
+
+
+def _contents(documents: _Documents) -> _Objects:
+    return {key: document.content for key, document in documents.items()}
+
+
+def _without(value: Any, path: FieldPath, removed: Collection[FieldPath]) -> Any:
+    """Return a copy of `value` without the `removed` fields. Paths start at the object, which has `value` at `path`."""
+    if isinstance(value, dict):
+        return {k: _without(v, (*path, k), removed) for k, v in value.items() if (*path, k) not in removed}
+    if isinstance(value, list):
+        return [_without(item, (*path, index), removed) for index, item in enumerate(value)]
+    return value
+
+
+def _whole_field(path: FieldPath) -> FieldPath:
+    """Return the field of the spec, the pod or the container that holds `path`. A chart has one value for each."""
+    if path[: len(_POD_SPEC)] != _POD_SPEC:
+        return path[:2]
+    return path[: len(_POD_SPEC) + (3 if path[len(_POD_SPEC)] == "containers" else 1)]
+
+
+def _contains(actual: Any, expected: Any) -> bool:
+    """Return whether `actual` has all that `expected` has. A chart may add to a value, as with a label selector."""
+    if isinstance(expected, dict):
+        return isinstance(actual, dict) and all(_contains(actual.get(name), value) for name, value in expected.items())
+    if isinstance(expected, list):
+        return isinstance(actual, list) and len(actual) == len(expected) and all(map(_contains, actual, expected))
+    return expected is not None and bool(actual == expected)

@@ -1,0 +1,248 @@
+"""Decides where a fix is written: in the manifest, in one of the overlays that include it, or in Helm values.
+
+A change goes as far in as possible, so that it is made once. It never goes into a layer that an environment without
+the problem uses, nor below a layer that would override it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from evenkeel.audit.fixing import merging, yaml_edit
+from evenkeel.audit.fixing.candidates import adds_replicas
+from evenkeel.audit.fixing.draft import Draft, SourceObject, name_of
+from evenkeel.audit.fixing.helm_proof import SPREAD_CONSTRAINTS, ValuesFinder
+from evenkeel.audit.fixing.merging import FieldPath, value_at, with_value
+from evenkeel.audit.fixing.model import EditError, Fix, FixKey, State
+from evenkeel.audit.fixing.overlays import OverlayEditor, Target
+from evenkeel.sources import kustomize
+from evenkeel.sources.kustomize import kustomization
+from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Overlay, SourceError
+
+_NOT_DEPLOYED = re.compile(r"(?:^|/)(tests|testdata|fixtures|archive|deprecated|vendor|third[-_]party)/")
+
+_Use = tuple[str, tuple[Path, ...]]
+"""One deployment of a manifest: the name of the environment, and the directories of its overlays, innermost first."""
+
+
+@dataclass
+class Editor:
+    """Writes fixes into a draft. `problems` are the fixes that any environment of `state` needs.
+
+    `paths` are those that the user named. Outside them, only the outermost layer of an object is changed, because the
+    environments that share the other layers are not known. The fixes in `overridden` had no effect further in, because
+    of a component or a patch for many objects, so they become the last patch of the outermost layer.
+    """
+
+    draft: Draft
+    state: State
+    problems: Sequence[Fix]
+    paths: Sequence[Path]
+    values_finder: ValuesFinder
+    overridden: Collection[FixKey] = ()
+    _uses: dict[tuple[Location, str], set[_Use]] = field(default_factory=lambda: defaultdict(set))
+    _builds: dict[Path, list[Document]] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        for name, audited in self.state.items():
+            for document in audited.documents.values():
+                self._uses[document.location, document.kind].add(_use(name, document))
+
+    def apply(self, fix: Fix) -> list[Path]:
+        """Write a fix, and return the files that it changes.
+
+        Raises:
+            EditError: There is no place where it can be written. The draft is unchanged.
+        """
+        with self.draft.transaction() as files:
+            if layer := helm_layer(fix.document):
+                self._set_values(fix, layer)
+            elif fix.patch.new:
+                self._add_object(fix)
+            else:
+                self._patch(fix, fix.document, {"spec": fix.patch.manifest["spec"]})
+            for file in files:
+                self._check_deployed(file)
+        return files
+
+    def _check_deployed(self, file: Path) -> None:
+        for path in (path for path in self.paths if file.is_relative_to(path)):
+            if match := _NOT_DEPLOYED.search(file.relative_to(path).as_posix()):
+                raise EditError(f"it is below {match[1]}/; name that directory to have it fixed")
+
+    def _patch(self, fix: Fix, document: Document, body: Manifest) -> None:
+        source = self.draft.source_of(document)
+        editors = {layer: self._overlay(document, source, layer) for layer in _overlay_files(document)}
+        setter = next((layer for layer, editor in reversed(editors.items()) if editor.sets(body)), None)
+        layers: list[Path | None] = [None, *editors]
+        if fix.key in self.overridden and editors:
+            self._unshared(fix, document, layers[-1:])
+            *_, outermost = editors.values()
+            outermost.add_last_patch(_for_layer(body, outermost.target.content))
+            return
+        for layer in self._unshared(fix, document, layers[layers.index(setter) :]):
+            try:
+                if layer is None:
+                    self.draft.edit_object(source, lambda content: merging.merge(content, _for_layer(body, content)))
+                else:
+                    editors[layer].patch(_for_layer(body, editors[layer].target.content))
+            except EditError:
+                if layer == layers[-1] or "${" in str(value_at(source.content, ("spec", "replicas"))):
+                    raise
+            else:
+                return
+
+    def _add_object(self, fix: Fix) -> None:
+        document = fix.document
+        manifest = fix.patch.manifest
+        documents = self.state[fix.environment].documents.values()
+        if any(each.kind == manifest["kind"] and _same_name(each, document) for each in documents):
+            raise EditError(f"a {manifest['kind']} of that name exists, but does not select its pods")
+        source = self.draft.source_of(document)
+        layer = self._unshared(fix, document, [*_overlay_files(document)] or [None])[0]
+        if layer is None:
+            self.draft.add_after(source, _belonging_to(manifest, source.content))
+        else:
+            editor = self._overlay(document, source, layer)
+            editor.add_resource(_belonging_to(manifest, editor.target.content), source.file)
+
+    def _set_values(self, fix: Fix, layer: HelmValues) -> None:
+        installer = self._installer(fix, layer)
+        if installer is not None and helm_layer(installer):
+            raise EditError(f"a chart renders {installer.reference}, which holds its values")
+        values = self.values_finder.find(fix, layer)
+        if installer is None:
+            self.draft.edit_file(layer.location.file, lambda data: _with_values(data, layer.path, values))
+        elif all(isinstance(step, str) for step in layer.path) and not _is_text(installer.content, layer.path):
+            self._patch(fix, installer, with_value({}, layer.path, values))
+        else:  # a patch would replace the whole list or text
+            self._unshared(fix, installer, [None])
+            source = self.draft.source_of(installer)
+            self.draft.edit_object(source, lambda content: _with_values(content, layer.path, values))
+
+    def _installer(self, fix: Fix, layer: HelmValues) -> Document | None:
+        """Return the resource that holds the values, or None if a values file or a kustomization does."""
+        if layer.path[:1] != ("spec",):
+            return None
+        located = [
+            document
+            for audited in (self.state[fix.environment], *self.state.values())
+            for document in audited.documents.values()
+            if document.location == layer.location and helm_layer(document) != layer
+        ]
+        if not located:
+            raise EditError(f"its values are generated by {self.draft.repository.label(layer.location.file)}")
+        return located[0]
+
+    def _unshared(self, fix: Fix, document: Document, layers: Sequence[Path | None]) -> list[Path | None]:
+        """Return the layers that only environments with the same problem use. None stands for the manifest itself."""
+        same = [p for p in self.problems if _same_change(p, fix) and _same_source(p, fix)]
+        if document is fix.document:
+            affected = {_use(problem.environment, problem.document) for problem in same}
+        else:
+            environments = {problem.environment for problem in same}
+            affected = {use for use in self._uses[document.location, document.kind] if use[0] in environments}
+        unaffected = self._uses[document.location, document.kind] - affected
+        outermost = [None, *_overlay_files(document)][-1]
+        unshared = [
+            layer
+            for layer in layers
+            if not any(layer is None or layer.parent in directories for _, directories in unaffected)
+            and (layer == outermost or any((layer or document.location.file).is_relative_to(p) for p in self.paths))
+        ]
+        if not unshared:
+            name = self.draft.repository.label(layers[-1] or document.location.file)
+            raise EditError(f"{name} is also used by an environment that does not have this problem")
+        return unshared
+
+    def _overlay(self, document: Document, source: SourceObject, file: Path) -> OverlayEditor:
+        files = _overlay_files(document)
+        index = files.index(file)
+        received = self._built(files[index - 1].parent, document) if index else None
+        names = {name_of(source.content), name_of(received or source.content)}
+        return OverlayEditor(self.draft, file, Target(received or source.content, frozenset(names)))
+
+    def _built(self, directory: Path, document: Document) -> Manifest | None:
+        """Return the object as an inner kustomization emits it, or None if that can't be built by itself."""
+        if directory not in self._builds:
+            try:
+                self._builds[directory] = kustomize.build(self.draft.repository, directory).documents
+            except SourceError:
+                self._builds[directory] = []
+        same = [d for d in self._builds[directory] if (d.location, d.kind) == (document.location, document.kind)]
+        named = [each.content for each in same if len(same) == 1 or each.name in document.name]
+        return max(named, key=lambda content: len(name_of(content)), default=None)
+
+
+def helm_layer(document: Document) -> HelmValues | None:
+    """Return the values of the chart that renders an object, or None if no chart does."""
+    return next((layer for layer in document.layers if isinstance(layer, HelmValues)), None)
+
+
+def _overlay_files(document: Document) -> list[Path]:
+    """Return the kustomization files that include an object, innermost first. Flux's generated ones have no file."""
+    directories = (layer.directory for layer in document.layers if isinstance(layer, Overlay))
+    return [file for directory in directories if (file := kustomization.find_file(directory))]
+
+
+def _use(environment: str, document: Document) -> _Use:
+    return environment, tuple(layer.directory for layer in document.layers if isinstance(layer, Overlay))
+
+
+def _same_change(first: Fix, second: Fix) -> bool:
+    """The remedy for a second pod has a precondition in only those environments that lack evidence for it."""
+    is_same_patch = first.patch.manifest["spec"] == second.patch.manifest["spec"]
+    return first.cause.remedy == second.cause.remedy or (adds_replicas(first) and is_same_patch)
+
+
+def _same_source(first: Fix, second: Fix) -> bool:
+    return (first.document.location, first.document.kind) == (second.document.location, second.document.kind)
+
+
+def _same_name(first: Document, second: Document) -> bool:
+    return (first.namespace, first.name) == (second.namespace, second.name)
+
+
+def _belonging_to(manifest: Manifest, workload: Manifest) -> Manifest:
+    """Return a new object with the name, namespace and selector that its workload has in the same layer."""
+    metadata = {key: value for key, value in workload["metadata"].items() if key in ("name", "namespace")}
+    selector = _selector_for_layer(manifest["spec"]["selector"], workload)
+    return {**manifest, "metadata": metadata, "spec": {**manifest["spec"], "selector": selector}}
+
+
+def _for_layer(body: Manifest, workload: Manifest) -> Manifest:
+    """Return a patch whose spread constraints select the labels that the workload has in the same layer."""
+    constraints = value_at(body, SPREAD_CONSTRAINTS)
+    if not constraints:
+        return body
+    adapted = [{**each, "labelSelector": _selector_for_layer(each["labelSelector"], workload)} for each in constraints]
+    patched: Manifest = with_value(body, SPREAD_CONSTRAINTS, adapted)
+    return patched
+
+
+def _selector_for_layer(selector: Manifest, workload: Manifest) -> Manifest:
+    """Return a selector without the labels that outer layers add. Kustomize adds those to the selector too."""
+    if not selector.get("matchLabels"):
+        return selector
+    labels = value_at(workload, ("spec", "template", "metadata", "labels")) or {}
+    own = {key: labels[key] for key in selector["matchLabels"] if key in labels}
+    if not own:
+        raise EditError("its manifest has no labels to select its pods by")
+    return {**selector, "matchLabels": own}
+
+
+def _is_text(content: Manifest, path: FieldPath) -> bool:
+    return isinstance(value_at(content, path), str)
+
+
+def _with_values(data: Any, path: FieldPath, values: Manifest) -> Any:
+    """Return `data` with more Helm values at `path`, where Argo CD also accepts them as a text."""
+    old = value_at(data, path)
+    if isinstance(old, str):
+        return with_value(data, path, yaml_edit.rewrite(old, merging.combine(yaml_edit.load(old), values)))
+    return with_value(data, path, merging.combine(old, values))

@@ -1,0 +1,113 @@
+"""The entry point of `evenkeel fix`: from paths to verified changes, which are not written yet."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from evenkeel.audit.fixing import workspace
+from evenkeel.audit.fixing.evaluation import Audit, Evaluator
+from evenkeel.audit.fixing.model import FixError, FixKey, State
+from evenkeel.audit.fixing.search import Search
+from evenkeel.audit.fixing.workspace import FileChange
+from evenkeel.base.inputs import bounded_file
+from evenkeel.kube.snapshot import manifests
+from evenkeel.sources import archives
+from evenkeel.sources.kustomize import kustomization
+from evenkeel.sources.rendering import mentions_installer
+from evenkeel.sources.repository import RenderOptions, Repository
+from evenkeel.sources.root import check_links, open_repository
+
+
+@dataclass(frozen=True)
+class Proposal:
+    """The verified changes to the repository at `root`, with the audits of the selected environments.
+
+    `applied` has the files of each fix, relative to the root. `rejected` says why a patch was not used.
+    `report_only` names the environments that were not fixed because the policy only reports them.
+    `timed_out` says that not all fixes were tried.
+    """
+
+    root: Path
+    changes: Sequence[FileChange]
+    before: State
+    after: State
+    applied: Mapping[FixKey, Sequence[Path]]
+    rejected: Mapping[FixKey, str]
+    report_only: Sequence[str] = ()
+    timed_out: bool = False
+
+
+def find_root(paths: Sequence[Path], options: RenderOptions) -> Path:
+    """Return the directory below which the files of `paths` are edited.
+
+    Raises:
+        FixError: The input has no source that could be edited.
+        OSError: A path can't be read, or contradicts the options.
+    """
+    if manifests.STDIN_PATH in map(str, paths):
+        raise FixError("standard input has no source to edit; name the manifests, the chart or the overlay")
+    check_links(paths, options)
+    for path in paths:
+        path.stat()
+        if archives.is_archive(path) or path.name.endswith(".gz"):
+            raise FixError(f"{path} is an archive or a saved snapshot, which has no source to edit; name the manifests")
+    return Path(os.path.commonpath([open_repository(path, options).root for path in paths]))
+
+
+def propose(
+    paths: Sequence[Path],
+    options: RenderOptions,
+    audit: Audit,
+    environments: Sequence[str] = (),
+    progress: Callable[[str], None] = lambda _: None,
+) -> Proposal:
+    """Return the fixes for the environments in `paths`. They are tried on a copy, and no file is changed.
+
+    `environments` are the patterns of `--environment`. The other environments are left as they are.
+
+    Raises:
+        FixError: The input has no source that could be edited.
+        OSError: A path can't be read, or contradicts the options.
+        SelectionError: A pattern matches no environment.
+        LimitError: The input exceeds a limit.
+    """
+    root = find_root(paths, options)
+    audited = [path.resolve() for path in paths]
+    copied = audited if all(map(_stands_alone, paths)) else [root]
+    with workspace.copy_repository(root, copied, audited) as copy:
+        values = tuple(map(copy.copy_of, options.values))
+        repository = Repository(copy.root, replace(options, root=copy.root, values=values))
+        copied_paths = [copy.copy_of(_directory_if_definition(path)) for path in paths]
+        evaluator = Evaluator(repository, copied_paths, environments, audit, progress)
+        before = evaluator.evaluate()
+        report_only = [name for name, each in before.items() if not each.selected and not each.excluded]
+        if evaluator.may_affect_others(before):
+            evaluator.whole_repository = True
+            before = evaluator.evaluate()
+        search = Search(copy, evaluator, before)
+        search.run()
+        applied = {key: [file.relative_to(copy.root) for file in files] for key, files in search.applied.items()}
+        after = _selected(search.state)
+        return Proposal(
+            root, copy.changes(), _selected(before), after, applied, search.rejected, report_only, search.timed_out
+        )
+
+
+def _directory_if_definition(path: Path) -> Path:
+    return path.parent if path.name in (*kustomization.FILE_NAMES, "Chart.yaml") else path
+
+
+def _stands_alone(path: Path) -> bool:
+    """Return whether a path is a file that needs no other. Its directory, such as a home directory, may be huge."""
+    if not path.is_file() or path.is_symlink() or _directory_if_definition(path) != path:
+        return False
+    if kustomization.find_file(path.parent):
+        return False
+    return not mentions_installer(bounded_file.read_text(path.resolve()))
+
+
+def _selected(state: State) -> State:
+    return {name: audited for name, audited in state.items() if audited.selected}

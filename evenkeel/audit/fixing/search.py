@@ -1,0 +1,177 @@
+"""Finds the largest set of fixes that passes verification.
+
+All fixes are tried at once, because each evaluation renders the repository. Only if the result is worse somewhere are
+the objects under suspicion taken out, or the set is halved if there is no suspect.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from evenkeel.audit.fixing import candidates, verification
+from evenkeel.audit.fixing.draft import Draft
+from evenkeel.audit.fixing.evaluation import Evaluator
+from evenkeel.audit.fixing.helm_proof import ValuesFinder
+from evenkeel.audit.fixing.model import EditError, Fix, FixKey, State, Subject
+from evenkeel.audit.fixing.placement import Editor, helm_layer
+from evenkeel.audit.fixing.verification import Regression
+from evenkeel.audit.fixing.workspace import Workspace
+from evenkeel.base.inputs.limits import FIX_SEARCH_S
+from evenkeel.sources.model import Location, Overlay
+
+
+@dataclass
+class _Trial:
+    """The fixes that were written, with their files and the resulting state, and why others could not be written."""
+
+    state: State
+    fixes: list[Fix] = field(default_factory=list)
+    files: dict[FixKey, list[Path]] = field(default_factory=dict)
+    failures: dict[FixKey, str] = field(default_factory=dict)
+
+
+@dataclass
+class Search:
+    """Changes the workspace, starting from its evaluation `state`.
+
+    Afterwards, `applied` has the files that each accepted fix changed, and `rejected` says why another was left out.
+    `timed_out` says that the search ended at its time limit, so that a second run may find more.
+    """
+
+    workspace: Workspace
+    evaluator: Evaluator
+    state: State
+    applied: dict[FixKey, list[Path]] = field(default_factory=dict)
+    rejected: dict[FixKey, str] = field(default_factory=dict)
+    timed_out: bool = False
+    _overridden: set[FixKey] = field(default_factory=set)
+    _started_s: float = field(default_factory=time.monotonic)
+
+    def __post_init__(self) -> None:
+        self._values_finder = ValuesFinder(self.evaluator.repository, self.evaluator.progress)
+
+    def run(self) -> None:
+        """Accept fixes until a pass accepts none. A second run would repeat that pass, so it changes nothing."""
+        accepted = -1
+        while accepted < len(self.applied) and self._has_time():
+            accepted = len(self.applied)
+            self.rejected = {}
+            selected = (fix for fix in _all_fixes(self.state) if self.state[fix.environment].selected)
+            self._settle(list(dict.fromkeys(fix.key.subject for fix in selected)))
+
+    def _has_time(self) -> bool:
+        self.timed_out = time.monotonic() - self._started_s > FIX_SEARCH_S.value
+        return not self.timed_out
+
+    def _settle(self, subjects: Sequence[Subject]) -> None:
+        """Accept what can be verified for these objects, and record why the rest can't."""
+        while self._has_time():
+            checkpoint = self.workspace.edits
+            trial = self._apply_all(subjects)
+            overridden = {fix.key for fix in _all_fixes(trial.state) if fix.key in trial.files}
+            if overridden:
+                self.workspace.check_out(checkpoint)
+                twice = overridden & self._overridden
+                self.rejected |= dict.fromkeys(twice, "the edit was tried, and did not remove the cause")
+                self._overridden |= overridden
+                continue
+            objections = self._objections(trial)
+            if objections == {}:
+                self.state = trial.state
+                self.applied |= trial.files
+                self.rejected |= trial.failures
+                return
+            self.workspace.check_out(checkpoint)
+            if objections is not None:
+                self.rejected |= objections
+                continue
+            edited = list(dict.fromkeys(key.subject for key in trial.files))
+            first_half = edited[: len(edited) // 2]
+            self._settle(first_half)
+            subjects = [subject for subject in subjects if subject not in first_half]
+
+    def _objections(self, trial: _Trial) -> dict[FixKey, str] | None:
+        """Return the fixes to leave out in the next trial, with the reasons, or None if there is no suspect."""
+        edited = {key.subject for key in trial.files}
+        regressions = list(verification.regressions(self.state, trial.state))
+        blamed: dict[Subject, Regression] = {}
+        for regression in regressions:
+            for suspect in edited if len(edited) == 1 else edited & regression.suspects:
+                blamed.setdefault(suspect, regression)
+        if regressions and edited and not blamed:
+            return None
+        if not regressions:
+            improvements = verification.improvements(self.state, trial.state)
+            unimproved = edited - {subject for each in improvements for subject in each.subjects}
+            blamed = dict.fromkeys(
+                unimproved, Regression("no cell would improve until its other causes, or its dependencies, are fixed")
+            )
+        return dict(self._culprit(trial, subject, regression) for subject, regression in blamed.items())
+
+    def _culprit(self, trial: _Trial, subject: Subject, regression: Regression) -> tuple[FixKey, str]:
+        """Return the fix that added a faulty object, or else the one that the later fixes of the subject build on."""
+        fixes = [fix for fix in trial.fixes if fix.key.subject == subject]
+        culprit = next((fix for fix in fixes if fix.patch.new and regression.in_new_object), fixes[0])
+        obstacles = [failure for key, failure in trial.failures.items() if key.subject == subject]
+        obstacles.sort(key=lambda failure: "budget" in failure)  # spread pods often do without one
+        place = "" if regression.environment in ("", subject.environment) else f"in {regression.environment}, "
+        reason = place + regression.message
+        return culprit.key, f"{obstacles[0]}, and without that, {reason}" if obstacles else reason
+
+    def _apply_all(self, subjects: Collection[Subject]) -> _Trial:
+        """Write fixes and evaluate, until no new one turns up."""
+        trial = _Trial(self.state)
+        while True:
+            problems = [fix for fix in _all_fixes(trial.state) if not trial.state[fix.environment].excluded]
+            done = {*trial.files, *trial.failures, *self.rejected, *self.applied}
+            pending = [fix for fix in problems if fix.key.subject in subjects and fix.key not in done]
+            if not pending or not self._has_time():
+                return trial
+            draft = Draft(self.evaluator.repository)
+            editor = Editor(draft, trial.state, problems, self.evaluator.paths, self._values_finder, self._overridden)
+            _write(editor, list(filter(candidates.adds_replicas, pending)) or pending, trial, self._has_time)
+            if draft.texts:
+                self.evaluator.progress(f"verifying the fixes ({len(trial.fixes)})")
+                edits = {file: text.encode() for file, text in draft.texts.items()}
+                self.workspace.check_out({**self.workspace.edits, **edits})
+                trial.state = self.evaluator.evaluate()
+
+
+def _all_fixes(state: State) -> Iterator[Fix]:
+    for name, audited in state.items():
+        yield from candidates.find_fixes(name, audited)
+
+
+def _write(editor: Editor, fixes: Sequence[Fix], trial: _Trial, has_time: Callable[[], bool]) -> None:
+    """Write fixes. One for a manifest or template that was just fixed for another use of it waits for the render."""
+    written: dict[tuple[Location, str], Fix] = {}
+    for fix in sorted(fixes, key=lambda each: not _edits_chart_defaults(each)):
+        if not has_time():
+            return
+        earlier = written.get((fix.document.location, fix.cause.remedy))
+        if earlier and _may_share(earlier, fix, trial.files[earlier.key]):
+            continue
+        try:
+            candidates.check_second_pod(fix, trial.state[fix.environment])
+            trial.files[fix.key] = editor.apply(fix)
+            trial.fixes.append(fix)
+            written[fix.document.location, fix.cause.remedy] = fix
+        except EditError as error:
+            trial.failures[fix.key] = str(error)
+
+
+def _edits_chart_defaults(fix: Fix) -> bool:
+    layer = helm_layer(fix.document)
+    return layer is not None and layer.location.file == layer.chart / "values.yaml"
+
+
+def _may_share(earlier: Fix, fix: Fix, files: Sequence[Path]) -> bool:
+    """Return whether the files that were edited for one use of a manifest may also be those of the other."""
+    if (earlier.environment, earlier.document.layers) == (fix.environment, fix.document.layers):
+        return False  # two objects of one List or chart
+    directories = {layer.directory for layer in fix.document.layers if isinstance(layer, Overlay)}
+    is_shared = fix.document.location.file in files or any(file.parent in directories for file in files)
+    return is_shared or _edits_chart_defaults(earlier)

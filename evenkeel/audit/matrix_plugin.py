@@ -1,0 +1,129 @@
+"""The pytest plugin that estimates the failure matrix, and adds the run's measurements and waivers to it."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+
+import msgspec
+import pytest
+
+from evenkeel.audit.advice import FindingClassifier
+from evenkeel.audit.plugin import get_session
+from evenkeel.audit.violations import MatrixAudit
+from evenkeel.base.inputs import limits
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Matrix, WhatIf
+from evenkeel.base.result.measurement import with_measurements
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.impact import coverage, matrix, what_if
+from evenkeel.report.stash import COVERAGE_KEY, MATRIX_KEY
+
+OBJECTS_PER_CPU_LIMIT = 100_000
+"""The default limit of CPU time applies to each this many objects, because the simulation grows with them."""
+WHAT_IF_CHANGES = pytest.StashKey[Sequence[what_if.Change]]()
+ESTIMATES = pytest.StashKey[Matrix]()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register the --if option."""
+    parser.getgroup("evenkeel").addoption(
+        "--if",
+        dest="evenkeel_if",
+        metavar="CHANGE",
+        action="append",
+        default=[],
+        help="show what a change would do to the failure matrix: 'shop/web replicas=3', or a file of patches; may be "
+        "repeated",
+    )
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Parse the changes given with --if.
+
+    Raises:
+        pytest.UsageError: A change is invalid.
+    """
+    try:
+        config.stash[WHAT_IF_CHANGES] = [
+            change for text in config.getoption("evenkeel_if") for change in what_if.parse_changes(text)
+        ]
+    except what_if.WhatIfError as error:
+        raise pytest.UsageError(f"--if {error}") from error
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Estimate the matrix before the first control runs, because the matrix decides which findings count."""
+    _estimate_once(item.config)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Complete the matrix before the reports are written: add measurements, waivers and whether it was evaluated."""
+    config = session.config
+    audit = get_session(config)
+    if audit.input.loaded_snapshot is None:
+        return
+    evaluated = any(outcome.control.id == MATRIX_CONTROL for outcome in audit.outcomes)
+    final_matrix = _matrix_audit(config, audit.input.loaded_snapshot).with_waivers()
+    config.stash[MATRIX_KEY] = msgspec.structs.replace(final_matrix, evaluated=evaluated)
+
+
+@pytest.fixture
+def matrix_audit(snapshot: Snapshot, pytestconfig: pytest.Config) -> MatrixAudit:
+    """The failure matrix with the measurements, findings and waivers of the run so far."""
+    return _matrix_audit(pytestconfig, snapshot)
+
+
+def _matrix_audit(config: pytest.Config, snapshot: Snapshot) -> MatrixAudit:
+    _estimate_once(config)
+    audit = get_session(config)
+    recorder = config.pluginmanager.get_plugin("evenkeel-recorder")
+    experiments = recorder.experiments if recorder is not None else []
+    measured = with_measurements(config.stash[ESTIMATES], experiments)
+    return MatrixAudit(measured, snapshot, audit.input.waivers, audit.outcomes, experiments)
+
+
+def _estimate_once(config: pytest.Config) -> None:
+    """Estimate the matrix unless that was done already. An error becomes the matrix's `reason` and never ends the
+    run.
+    """
+    audit = get_session(config)
+    if audit.input.loaded_snapshot is None or ESTIMATES in config.stash:
+        return
+    scale = max(1, len(audit.input.loaded_snapshot) // OBJECTS_PER_CPU_LIMIT)
+    limit = dataclasses.replace(limits.MAX_CONTROL_CPU_S, default=scale * limits.MAX_CONTROL_CPU_S.default)
+    try:
+        with limits.cpu_time_limit(limit, "the estimate took more than"):
+            failure_matrix = matrix.estimate_matrix(audit.input.loaded_snapshot, audit.input.profile)
+            if changes := config.stash[WHAT_IF_CHANGES]:
+                arguments = list(config.getoption("evenkeel_if"))
+                failure_matrix = msgspec.structs.replace(
+                    failure_matrix,
+                    what_if=_estimate_what_if(audit.input.loaded_snapshot, audit.input.profile, changes, arguments),
+                )
+    except limits.LimitError as error:
+        failure_matrix = Matrix(reason=str(error))
+    except Exception as error:
+        failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
+    best_effort = {name for name in audit.input.profile.tiers if not audit.input.profile.tier(name).has_objective}
+    audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace), best_effort=best_effort)
+    if audit.input.environment is not None:
+        problems = audit.input.problems()
+        measured = coverage.measure_coverage(audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems)
+        config.stash[COVERAGE_KEY] = measured
+        failure_matrix = coverage.with_gap_rows(failure_matrix, measured.gaps)
+    config.stash[ESTIMATES] = failure_matrix
+    # This is what run.json has if the run is killed.
+    config.stash[MATRIX_KEY] = msgspec.structs.replace(failure_matrix, evaluated=False)
+
+
+def _estimate_what_if(
+    snapshot: Snapshot, profile: Profile, changes: Sequence[what_if.Change], arguments: list[str]
+) -> WhatIf:
+    try:
+        changed_matrix = matrix.estimate_matrix(what_if.apply_changes(snapshot, changes), profile)
+    except what_if.WhatIfError as error:
+        return WhatIf(changes=arguments, reason=str(error))
+    return WhatIf(changes=arguments, rows=changed_matrix.rows, reason=changed_matrix.reason)

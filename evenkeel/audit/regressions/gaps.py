@@ -1,0 +1,77 @@
+"""Compares what could not be evaluated before and after the change."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from evenkeel.audit.regressions.base_tree import BaseTree
+from evenkeel.audit.regressions.changed_lines import ChangedLine
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.result.model import Run
+from evenkeel.base.wording import relative_path
+from evenkeel.sources.model import Environment
+
+_DIRECTORY_FILES = ("Chart.yaml", "kustomization.yaml", "kustomization.yml")  # they stand for their directories
+
+
+def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[CoverageGap]:
+    """Return what was not rendered, decoded or simulated, with absolute paths in the work tree."""
+    gaps = [
+        *((gap.name, gap.reason, gap.file, gap.line) for gap in environment.snapshot.gaps),
+        *((each.object, each.message, each.file, each.line) for each in environment.snapshot.problems),
+    ]
+    if run.matrix and run.matrix.estimate_failed and not environment.snapshot.problems:
+        gaps.append(("the failure matrix", run.matrix.reason, "", 0))
+    return [
+        CoverageGap(name=name or relative_path(path), reason=reason, file=path, line=line)
+        for name, reason, file, line in gaps
+        for path in [str(tree.in_work_tree(Path(file))) if file else ""]
+    ]
+
+
+def gap_differences(
+    old_gaps: Sequence[CoverageGap], new_gaps: Sequence[CoverageGap], lines: Sequence[ChangedLine], *, strict: bool
+) -> tuple[list[Difference], list[Difference]]:
+    """Return the gaps that are new, which fail, and the known ones whose files changed, which fail if `strict`."""
+    known = Counter(map(_key, old_gaps))
+    new, edited = [], []
+    for gap in new_gaps:
+        known[_key(gap)] -= 1
+        line = next(_changed_lines(gap, lines), None)
+        if known[_key(gap)] < 0:
+            new.append(_difference(gap, line, "can't be evaluated", fails=True))
+        elif line:
+            edited.append(_difference(gap, line, "was changed, but can't be evaluated", fails=strict))
+    return new, edited
+
+
+def _key(gap: CoverageGap) -> tuple[str, str]:
+    """An error that moves to another line is the same gap."""
+    return gap.name, re.sub(r"(?<=:)\d+|(?<=line )\d+|(?<=column )\d+", "", gap.reason)
+
+
+def _changed_lines(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Iterator[ChangedLine]:
+    """Yield the changed lines in the files of a gap. Those in a file that its reason names come first."""
+    if not gap.file:
+        return
+    path = Path(gap.file)
+    scope = path.parent if path.name in _DIRECTORY_FILES else path
+    related = [line for line in lines if line.file.is_relative_to(scope)]
+    yield from sorted(related, key=lambda line: (line.file.name not in gap.reason, abs(line.number - gap.line)))
+
+
+def _difference(gap: CoverageGap, line: ChangedLine | None, predicate: str, *, fails: bool) -> Difference:
+    own_line = SourceLine(file=relative_path(gap.file), line=gap.line or 1) if gap.file else None
+    return Difference(
+        kind="gap",
+        direction=Direction.UNKNOWN,
+        fails=fails,
+        subject=gap.name,
+        message=f"{gap.name} {predicate}: {gap.reason}",
+        source=line.source if line else own_line,
+    )

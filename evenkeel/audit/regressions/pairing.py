@@ -1,0 +1,65 @@
+"""Finds the environment of the base that each environment continues."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from evenkeel.base.result.model import Run
+from evenkeel.kube.objects.base import Object
+from evenkeel.sources.model import Environment
+
+_MIN_SHARED_FRACTION = 0.5
+
+
+@dataclass(frozen=True)
+class Audited:
+    """An environment and its audit."""
+
+    environment: Environment
+    run: Run
+
+    @property
+    def gates(self) -> bool:
+        """Whether the environment decides the verdict."""
+        return self.run.cluster.gates
+
+
+def objects_by_reference(environment: Environment) -> dict[str, Object]:
+    """Return all objects of an environment."""
+    groups = (*environment.snapshot.objects.values(), environment.snapshot.other_objects)
+    return {obj.reference: obj for group in groups for obj in group}
+
+
+def pair_environments(current: Sequence[Environment], base: Sequence[Environment]) -> dict[str, Environment]:
+    """Return the environments of the base by their current names. One that is new has no entry.
+
+    Those with the same name belong together. Of the rest, so do those that share most objects and gaps: a directory may
+    be renamed, and names also depend on which other environments exist.
+    """
+    names = {environment.name for environment in current}
+    pairs = {environment.name: environment for environment in base if environment.name in names}
+    remaining = {environment.name: environment for environment in base if environment.name not in names}
+    old_contents = {name: _contents(environment) for name, environment in remaining.items()}
+    candidates = []
+    for environment in (each for each in current if each.name not in pairs):
+        new = _contents(environment)
+        for old_name, old in old_contents.items():
+            shared = len(new & old)
+            if shared and shared >= _MIN_SHARED_FRACTION * min(len(new), len(old)):
+                identical = _identical_documents(environment, remaining[old_name])
+                candidates.append((-shared / len(new | old), -identical, environment.name, old_name))
+    for *_, name, old_name in sorted(candidates):
+        if name not in pairs and old_name in remaining:
+            pairs[name] = remaining.pop(old_name)
+    return pairs
+
+
+def _contents(environment: Environment) -> set[str]:
+    return {*objects_by_reference(environment), *(gap.name for gap in environment.snapshot.gaps)}
+
+
+def _identical_documents(new: Environment, old: Environment) -> int:
+    """Overlays of one base have the same objects, and differ only in their content."""
+    shared = new.documents.keys() & old.documents.keys()
+    return sum(new.documents[reference].content == old.documents[reference].content for reference in shared)

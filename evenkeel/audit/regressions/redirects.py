@@ -1,0 +1,107 @@
+"""Finds a change that makes a GitOps controller deploy other files than those of the checkout.
+
+An audit reads the checkout for any source that resembles this repository, since forks and mirrors do. A change must not
+use that to point the cluster elsewhere.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from evenkeel.audit.regressions.base_tree import BaseTree
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.wording import relative_path
+from evenkeel.kube.unstructured import mapping, mappings, text
+from evenkeel.sources.gitops.argocd.checkout import DEFAULT_REVISIONS
+from evenkeel.sources.gitops.flux_sources import BOOTSTRAP_FILE
+from evenkeel.sources.model import Document, Environment, Manifest
+from evenkeel.sources.origins import project_path, remote_urls
+from evenkeel.sources.repository import Repository
+
+_IMPLIED_SOURCE = ("GitRepository", "flux-system", "flux-system")  # by convention, the repository itself
+
+
+class _Origin(NamedTuple):
+    """Where a controller takes files from. `revisions` lacks the default branch, and `ignore` has patterns of files."""
+
+    host: str
+    project: str
+    revisions: tuple[str, ...] = ()
+    ignore: str = ""
+
+    @classmethod
+    def parse(cls, url: str, revisions: Sequence[str] = (), ignore: str = "") -> _Origin:
+        try:
+            address = urlsplit(url.strip() if "://" in url else f"//{url.strip().replace(':', '/', 1)}")
+            host = address.netloc.rpartition("@")[2].lower().removesuffix(":22").removesuffix(":443")
+        except ValueError:
+            host = url
+        own_revisions = tuple(sorted(set(revisions) - set(DEFAULT_REVISIONS)))
+        return cls(host, project_path(url), own_revisions, ignore)
+
+    @property
+    def name(self) -> str:
+        return self.project.rpartition("/")[2]
+
+
+def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequence[Environment]) -> Iterator[Difference]:
+    """Yield each new source that may be taken for the checkout without being it, and each changed `.sourceignore`."""
+    checkout = Repository(tree.work_tree)
+    remotes = {_Origin.parse(url) for url in remote_urls(checkout)}
+    known, origins = _origins(base), _origins(current)
+    # Without a remote, only the base shows which repository this is.
+    own = {(each.host, each.project) for each in remotes or known or origins}
+    for origin in sorted(origins.keys() - known.keys()):
+        document = origins[origin]
+        may_be_read_here = not remotes or not origin.host or origin.name in {each.name for each in remotes}
+        is_checkout = (origin.host, origin.project) in own and not origin.revisions and not origin.ignore
+        if (may_be_read_here or document.location.file.name == BOOTSTRAP_FILE) and not is_checkout:
+            source = SourceLine(file=relative_path(str(document.location.file)), line=document.location.line)
+            yield _redirect(document.reference, "has a new source, URL, revision or list of ignored files", source)
+    for file in tree.changed_files if known else ():
+        if file.name == ".sourceignore":
+            name = relative_path(str(file))
+            yield _redirect(name, "was changed", SourceLine(file=name, edit="changed"))
+
+
+def _origins(environments: Sequence[Environment]) -> dict[_Origin, Document]:
+    """Return the origins of what Flux and Argo CD take from repositories. A source that is not defined has no host."""
+    origins = {}
+    for environment in environments:
+        documents = {(each.kind, each.namespace, each.name): each for each in environment.documents.values()}
+        for document in documents.values():
+            spec = mapping(document.content, "spec")
+            if document.kind == "Application":
+                for source in (mapping(spec, "source"), *mappings(spec, "sources")):
+                    if source and not source.get("chart"):
+                        origins[_Origin.parse(text(source, "repoURL"), [text(source, "targetRevision")])] = document
+                continue
+            reference = mapping(spec, "sourceRef") or mapping(spec, "chart.spec.sourceRef")
+            kind, name = text(reference, "kind"), text(reference, "name")
+            key = kind, text(reference, "namespace") or document.namespace, name
+            if kind not in ("GitRepository", "OCIRepository"):
+                continue
+            if defined := documents.get(key) or documents.get((kind, "", name)):
+                origins[_flux_origin(mapping(defined.content, "spec"))] = defined
+            elif key != _IMPLIED_SOURCE:
+                origins[_Origin("", "/".join(key))] = document
+    return origins
+
+
+def _flux_origin(spec: Manifest) -> _Origin:
+    return _Origin.parse(text(spec, "url"), list(map(text, mapping(spec, "ref").values())), text(spec, "ignore"))
+
+
+def _redirect(subject: str, predicate: str, source: SourceLine) -> Difference:
+    return Difference(
+        kind="gap",
+        direction=Direction.UNKNOWN,
+        fails=True,
+        subject=subject,
+        message=f"{subject} {predicate}, so what is deployed may differ from the files that were audited",
+        remedy="audit a checkout of what it deploys, and have a maintainer merge this change",
+        source=source,
+    )

@@ -1,0 +1,116 @@
+"""Compares the rows of two failure matrices."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+
+from evenkeel.base.result.base_comparison import CellChange, Difference
+from evenkeel.base.result.cell_comparison import Direction, compare
+from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
+from evenkeel.base.result.model import Run
+from evenkeel.report.matrix import describe_cell
+
+_COMMON_FIRST = (Scenario.DRAIN, Scenario.NODE, Scenario.POD, Scenario.ROLLOUT)
+
+
+def rows_by_name(run: Run | None) -> dict[str, Row]:
+    """Return the rows of a run's failure matrix, without those that stand for gaps."""
+    return {row.name: row for row in run.matrix.rows if not row.gap} if run and run.matrix else {}
+
+
+def service_differences(old_run: Run | None, new_run: Run, remaining: Collection[str]) -> Iterator[Difference]:
+    """Yield the services that became worse, unknown or better, and those that were removed.
+
+    `remaining` has the references of all objects after the change.
+    """
+    old_rows, new_rows = rows_by_name(old_run), rows_by_name(new_run)
+    counts = new_run.matrix is not None and new_run.matrix.evaluated
+    for name, row in new_rows.items():
+        old = old_rows.get(name)
+        was_down = old is not None and bool(old.down_reason)
+        if row.down_reason and not (old and was_down and (row.waived or not old.waived)):
+            message = f"{name} is down: {row.down_reason}"
+            yield _about_row(row, Direction.WORSE, message, fails=counts and not row.waived)
+        elif was_down and not row.down_reason and any(cell.effect is not Effect.UNKNOWN for cell in row.cells):
+            yield _about_row(row, Direction.BETTER, f"{name} is no longer down")
+        else:
+            changes_by_direction = _cell_changes(old, row)
+            if old is not None and old.probed_as and not row.probed_as:
+                changes_by_direction.pop(Direction.BETTER, None)  # no request fails, because none arrives any more
+            for direction, changes in changes_by_direction.items():
+                related = (old_rows if direction is Direction.BETTER else {}) | new_rows
+                yield _about_cells(row, direction, changes, related, counts=counts, is_new=old is None)
+    running = {workload for row in new_rows.values() for workload in row.workloads}
+    for name in sorted(old_rows.keys() - new_rows.keys()):
+        old = old_rows[name]
+        is_stopped = old.workloads and running.isdisjoint(old.workloads) and not old.down_reason
+        if is_stopped and f"Service {name}" in remaining:
+            message = f"{name} goes down: its Service remains, but no pod runs for it"
+            yield _about_row(old, Direction.WORSE, message, fails=counts)
+        else:
+            yield _about_row(old, Direction.NEUTRAL, f"{name} was removed")
+
+
+def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]]:
+    old_cells = {cell.scenario: cell for cell in old.cells} if old else {}
+    is_unknown = all(cell.effect is Effect.UNKNOWN for cell in new.cells)
+    changes: dict[Direction, list[CellChange]] = defaultdict(list)
+    for cell in new.cells:
+        before = old_cells.get(cell.scenario)
+        if before is not None:
+            lost_waiver = cell.fails and before.waived
+            direction = Direction.WORSE if lost_waiver else compare(before, cell)
+        else:
+            direction = Direction.WORSE if cell.exceeds_limit else Direction.UNKNOWN if is_unknown else None
+        if direction:
+            changes[direction].append(CellChange(before=before, after=cell))
+    return changes
+
+
+def _about_row(row: Row, direction: Direction, message: str, *, fails: bool = False) -> Difference:
+    return Difference(
+        kind="service", direction=direction, fails=fails, subject=row.name, message=message, objects=_objects(row)
+    )
+
+
+def _about_cells(
+    row: Row, direction: Direction, changes: list[CellChange], rows: dict[str, Row], *, counts: bool, is_new: bool
+) -> Difference:
+    """Return one difference for these cells, worded after the one that a reader meets first."""
+    is_better = direction is Direction.BETTER
+    cells = [change.before if is_better and change.before else change.after for change in changes]
+    worst = _worst(cells)
+    causes = [*worst.causes, *(cause for cell in cells for cause in cell.causes)]
+    chain = [name for service in reversed(worst.chain) if service in rows for name in _objects(rows[service])]
+    # A service that could be evaluated and no longer can, like a new one that can't, is a new gap.
+    fails = direction is Direction.UNKNOWN or (not is_better and any(cell.fails for cell in cells))
+    return Difference(
+        kind="service",
+        direction=direction,
+        fails=fails and counts,
+        subject=row.name,
+        message=f"{row.name} is less affected" if is_better else _describe(row, worst, is_new=is_new),
+        cells=changes,
+        objects=list(dict.fromkeys([*(cause.object for cause in causes), *chain, *_objects(row)])),
+        remedy=worst.causes[0].remedy if worst.causes and not is_better else "",
+    )
+
+
+def _describe(row: Row, cell: Cell, *, is_new: bool) -> str:
+    subject = f"{row.name} (new)" if is_new else row.name
+    separator = " " if cell.effect in (Effect.OUT, Effect.STUCK) else ": "
+    reason = cell.reason
+    if cell.causes and not reason:
+        cause = cell.causes[0]
+        reason = f"{'it' if cause.object in row.workloads else cause.object} {cause.what}"
+    return subject + separator + describe_cell(cell) + (f": {reason}" if reason else "")
+
+
+def _worst(cells: Sequence[Cell]) -> Cell:
+    order = (*_COMMON_FIRST, *Scenario)
+    return max(cells, key=lambda cell: (cell.fails, cell.is_outage, not cell.possible, -order.index(cell.scenario)))
+
+
+def _objects(row: Row) -> list[str]:
+    return [*row.workloads, f"Service {row.name}"]

@@ -1,0 +1,146 @@
+"""The policy, baseline, measured dependencies and custom controls by which a change is judged: those of the base.
+
+A change could otherwise excuse itself, or have its own controls executed. Files outside the checkout are the caller's.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from msgspec import structs
+
+from evenkeel.audit.regressions.base_tree import BaseTree
+from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
+from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object
+from evenkeel.base import profile as profiles
+from evenkeel.base.inputs import work_tree
+from evenkeel.base.profile import baseline, measurements, policy_file
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.wording import relative_path
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.sources.model import Environment
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The options of an audit, as `--name=value`, its directories of custom controls, and the audited paths."""
+
+    arguments: Sequence[str]
+    suites: Sequence[Path]
+    paths: Sequence[Path]
+
+    def of_base(self, tree: BaseTree) -> Settings:
+        """Return the settings with each file of the checkout replaced by the base's, or left out if that has none.
+
+        Raises:
+            OSError: A file of the base is a link that leaves it.
+        """
+        files = {
+            "--policy": _approved(tree, self._policy_files()) or _empty_file(tree, policy_file.FILE_NAME, ""),
+            "--dependencies": _approved(tree, self._dependency_files())
+            or _empty_file(tree, measurements.FILE_NAME, "version: 1\n"),
+        }
+        arguments = [argument for argument in self.arguments if argument.partition("=")[0] not in files]
+        arguments += [f"{name}={file}" for name, file in files.items()]
+        suites = [folder for each in self.suites if (folder := _approved(tree, [each]))]
+        return replace(self, arguments=arguments, suites=suites)
+
+    def check(self, tree: BaseTree) -> None:
+        """Check the files as the change leaves them. Once merged, an invalid one would fail every later audit.
+
+        Raises:
+            ProfileError: The policy, its baseline or the file of measured dependencies is invalid.
+            OSError: The custom controls are reached through a link that leaves the checkout.
+        """
+        policy = self._policy()
+        if policy is not None and not _was_deleted(tree, policy) and (name := profiles.load(policy=policy).baseline):
+            baseline.read(Path(name))
+        dependencies = self._option("--dependencies")
+        if not (dependencies and _was_deleted(tree, Path(dependencies))):
+            measurements.load(dependencies, policy, self.paths)
+        for folder in self.suites:
+            work_tree.resolve(folder)
+
+    def changes(self, tree: BaseTree) -> Iterator[Difference]:
+        """Yield a note for each of the files that the change edits."""
+        named = [*self._policy_files(), *self._baseline_files(), *self._dependency_files(), *self.suites]
+        places = {place for path in named for place in (work_tree.locate(path), Path(os.path.realpath(path)))}
+        for file in tree.changed_files:
+            if any(map(file.is_relative_to, places)):
+                source = SourceLine(file=relative_path(str(file)), edit="changed" if file.exists() else "file deleted")
+                yield _pending(source.file, source)
+
+    def _option(self, name: str) -> str:
+        return next((each.partition("=")[2] for each in self.arguments if each.startswith(f"{name}=")), "")
+
+    def _policy(self) -> Path | None:
+        return policy_file.find(self._option("--policy"), self.paths)
+
+    def _policy_files(self) -> list[Path]:
+        return [Path(named)] if (named := self._option("--policy")) else policy_file.candidates(self.paths)
+
+    def _baseline_files(self) -> list[Path]:
+        policy = self._policy()
+        name = profiles.load(policy=policy).baseline if policy is not None and policy.exists() else ""
+        return [Path(name)] if name else []
+
+    def _dependency_files(self) -> list[Path]:
+        directories = [path for path in self.paths if not path.is_file()]
+        return measurements.candidates(self._option("--dependencies"), self._policy(), directories)
+
+
+def under_review(environment: Environment, base: Audited | None) -> Environment:
+    """Return the environment to audit for a change. If it gates in the base, a new name does not end that."""
+    if base is None:
+        return replace(environment, base=Snapshot({}, source="manifests"))
+    return replace(environment, base=base.environment.snapshot, always_gates=environment.always_gates or base.gates)
+
+
+def named_as_in_checkout(difference: Difference, tree: BaseTree) -> Difference:
+    """Return a difference about a test of the base with the test's path in the checkout, not in the temporary copy."""
+    copy = f"{relative_path(str(tree.head))}/"
+    checkout = f"{relative_path(str(tree.work_tree))}/".removeprefix("./")
+    texts = {name: getattr(difference, name).replace(copy, checkout) for name in ("subject", "message", "control")}
+    source = difference.source and structs.replace(
+        difference.source, file=difference.source.file.replace(copy, checkout)
+    )
+    return structs.replace(difference, source=source, **texts)
+
+
+def changed_waiver_annotations(base: Environment | None, environment: Environment) -> Iterator[Difference]:
+    """Yield a note for each object to which the change adds a waiver."""
+    approved = annotations_by_object(base.snapshot) if base else {}
+    objects = objects_by_reference(environment)
+    for reference, text in annotations_by_object(environment.snapshot).items():
+        if text != approved.get(reference):
+            source = SourceLine(file=relative_path(objects[reference].file), line=objects[reference].line or 1)
+            yield _pending(f"the annotation {WAIVER_ANNOTATION} of {reference}", source)
+
+
+def _pending(subject: str, source: SourceLine) -> Difference:
+    message = f"{subject} was changed; that takes effect once it is merged, so review it"
+    return Difference(kind="setting", direction=Direction.NEUTRAL, subject=subject, message=message, source=source)
+
+
+def _approved(tree: BaseTree, candidates: Sequence[Path]) -> Path | None:
+    """Return the first of the paths that exists at the head of the base, or outside the checkout."""
+    existing = next(filter(os.path.lexists, map(tree.at_head, candidates)), None)
+    if existing is not None:
+        work_tree.resolve(existing)
+    return existing
+
+
+def _was_deleted(tree: BaseTree, file: Path) -> bool:
+    """Return whether the change deletes a file. One that the base does not have either is misspelled."""
+    return not os.path.lexists(file) and _approved(tree, [file]) is not None
+
+
+def _empty_file(tree: BaseTree, name: str, text: str) -> Path:
+    """Return a file without settings, so that none of this name is looked for in the checkout."""
+    file = tree.scratch / name
+    file.write_text(text)
+    return file

@@ -1,0 +1,287 @@
+"""Finds what a change takes out of the audit without taking it out of the repository.
+
+The search for manifests has to skip many files, and a change can make it skip one more. So it is checked from the other
+side: every workload that the base evaluated, and every changed manifest, must be accounted for.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+
+from evenkeel.audit.regressions.base_tree import BaseTree
+from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
+from evenkeel.audit.regressions.services import rows_by_name
+from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.wording import relative_path
+from evenkeel.kube.kinds import by_api
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, Job, ReplicaSet, ReplicationController, StatefulSet
+from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.kube.snapshot.views.workloads import is_hook
+from evenkeel.sources import plain
+from evenkeel.sources.dumps.detection import read_text
+from evenkeel.sources.kustomize.kustomization import find_file
+from evenkeel.sources.model import Document, Environment, HelmValues, Location, Overlay
+from evenkeel.sources.reconcile import is_installer
+from evenkeel.sources.repository import Repository
+
+_KIND_FIELD = re.compile(r"""\bkind["']?\s*:\s*["']?(\w+)""")
+
+
+@dataclass(frozen=True)
+class Change:
+    """The environments of the work tree, those of the base that they continue, and the selected ones' audits.
+
+    `earlier` and `audits` are by the name of the current environment.
+    """
+
+    tree: BaseTree
+    environments: Sequence[Environment]
+    earlier: Mapping[str, Environment]
+    audits: Mapping[str, Audited]
+    _parsed: dict[Path, list[Document]] = field(default_factory=dict)
+
+    def lost_from(self, old: Audited) -> list[Difference]:
+        """Return the services and sources that the base audited in a gating environment, and that only seem gone."""
+        if not old.gates:
+            return []
+        successor = next((each for each in self.environments if self._base_name(each) == old.environment.name), None)
+        audit = self.audits.get(successor.name) if successor else None
+        rows, evaluated = rows_by_name(audit.run if audit else None), _evaluated(audit)
+        remaining = list(objects_by_reference(successor).values()) if successor else []
+        left_out = {obj.name: obj for obj in remaining if obj.reference not in evaluated and _runs_pods(obj)}
+        objects = objects_by_reference(old.environment)
+        lost: dict[str, Difference] = {}
+        for row in rows_by_name(old.run).values():
+            for workload in (objects[reference] for reference in row.workloads if reference in objects):
+                is_gone = row.name not in rows and workload.reference not in evaluated
+                location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
+                difference = (
+                    self._still_defined(row.name, location) if location else self._displaced(old.environment, workload)
+                )
+                if difference:
+                    lost.setdefault(difference.subject, difference)
+        return list(lost.values())
+
+    def skipped_workloads(self, new: Audited) -> Iterator[Difference]:
+        """Yield the new long-running workloads that are skipped for what they claim to be. kubectl applies them too."""
+        earlier = self.earlier.get(new.environment.name)
+        before = objects_by_reference(earlier) if earlier else {}
+        objects = objects_by_reference(new.environment)
+        rows = rows_by_name(new.run)
+        rowless = [obj for obj in objects.values() if isinstance(obj, Service) and "/".join(obj.key) not in rows]
+        for name, obj in objects.items():
+            if _is_skipped(obj, rowless) and not (name in before and _is_skipped(before[name], rowless)):
+                message = f"{name} may serve requests, but is not audited: it is a hook, a job, or has an owner"
+                remedy = "run it as a Deployment or StatefulSet, without a hook annotation"
+                yield self._difference(name, message, remedy, Location(Path(obj.file), obj.line))
+
+    def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
+        """Yield the changed files below `paths` that hold manifests but were not read. A new object fails."""
+        read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
+        audited = [Path(os.path.realpath(path)) for path in paths]
+        # Where the base has plain manifests, kubectl applies every file, whatever else refers to it.
+        applied = {self.tree.in_work_tree(file).parent for file in _plain_files(base)}
+        applied = {each for each in applied if not find_file(each) and not (each / "Chart.yaml").exists()}
+        accounted = _plain_files(self.environments) | _reported_files(self.environments)
+        for file in self.tree.changed_files:
+            is_read = file in accounted if file.parent in applied else self._was_read(file)
+            if file.suffix not in FILE_SUFFIXES or is_read or not any(map(file.is_relative_to, audited)):
+                continue
+            if objects := list(filter(_affects_services, self._documents(file))):
+                known = [] if file in read_before else self._documents(self.tree.counterpart(file))
+                is_new = not {each.reference for each in objects} <= {each.reference for each in known}
+                name = relative_path(str(file))
+                message = f"{name} defines {objects[0].reference.strip()}, but is not audited as a manifest"
+                remedy = "move it where it is audited or into the overlay that uses it, or out of the audited path"
+                yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
+
+    def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
+        """Return a place that defines a workload of the base, but that no environment accounts for."""
+        if left_out is not None:
+            return Location(Path(left_out.file), left_out.line)
+        source = self.tree.in_work_tree(Path(workload.file))
+        for file in (source, *self.tree.changed_files):
+            for document in self._documents(file):
+                if document.kind != workload.kind or self._is_accounted_for(document):
+                    continue
+                # Kustomize may have added to the name, and that of a template is not known.
+                is_renamed = document.name in workload.name and file.name == source.name
+                if document.name == workload.name or is_renamed:
+                    return document.location
+        return None
+
+    def _displaced(self, environment: Environment, workload: Object) -> Difference | None:
+        """Return a difference if the file from which the base rendered a workload is no longer rendered by itself."""
+        layers = [self.tree.in_work_tree(path) for path in _layers(environment, workload)]
+        outermost = layers[-1]
+        file = _defining_file(outermost)
+        if file is None or outermost in self._outermost_layers:
+            return None
+        name = relative_path(str(outermost))
+        if outermost not in self._read:
+            if len(layers) == 1:  # a plain manifest, which may hold no object any more
+                return None
+            message = f"{name} was rendered in the base, and no longer is"
+            return self._difference(name, message, "make it render again, or delete it", Location(file))
+        is_edited = any(changed.is_relative_to(layer) for changed in self.tree.changed_files for layer in layers)
+        if not is_edited or not self._accounted[layers[0]]:
+            return None
+        message = f"{name} was changed, but is now audited only through another source, which may override the change"
+        return self._difference(name, message, "make these two changes in separate pull requests", Location(file))
+
+    def _was_read(self, file: Path) -> bool:
+        charts = (folder.parent for folder in file.parents if folder.name in ("templates", "crds"))
+        return file in self._read or any(each in self._read and (each / "Chart.yaml").exists() for each in charts)
+
+    def _difference(
+        self, subject: str, message: str, remedy: str, place: Location, *, fails: bool = True
+    ) -> Difference:
+        is_changed = place.file in self.tree.changed_files
+        name = relative_path(str(place.file))
+        source = SourceLine(file=name, line=place.line or 1, edit="changed" if is_changed else "unchanged")
+        return Difference(
+            kind="gap",
+            direction=Direction.UNKNOWN,
+            fails=fails,
+            subject=subject,
+            message=message,
+            remedy=remedy,
+            source=source,
+        )
+
+    def _still_defined(self, service: str, place: Location) -> Difference:
+        message = f"{service} is no longer audited, but {relative_path(str(place.file))} still defines its workload"
+        return self._difference(service, message, "to remove the service, delete its definition too", place)
+
+    def _is_accounted_for(self, document: Document) -> bool:
+        return any(
+            obj.kind == document.kind
+            and (document.name in ("", obj.name) or (document.name in obj.name and document.location.line == obj.line))
+            for obj in self._accounted[document.location.file]
+        )
+
+    @cached_property
+    def _accounted(self) -> Mapping[Path, list[Object]]:
+        """By file, the workloads that decide the verdict, and those that belong to another environment as before."""
+        by_file: dict[Path, list[Object]] = defaultdict(list)
+        for environment in self.environments:
+            earlier = self.earlier.get(environment.name)
+            before = objects_by_reference(earlier) if earlier else {}
+            gates = self._gates(environment)
+            evaluated = _evaluated(self.audits.get(environment.name))
+            for reference, obj in objects_by_reference(environment).items():
+                old_file = self.tree.in_work_tree(Path(before[reference].file)) if reference in before else None
+                if reference in evaluated if gates else old_file == Path(obj.file):
+                    by_file[Path(obj.file)].append(obj)
+        return by_file
+
+    @cached_property
+    def _outermost_layers(self) -> set[Path]:
+        """The sources that are rendered by themselves, in an environment that gates or that the base has too."""
+        return {
+            _layers(environment, obj)[-1]
+            for environment in self.environments
+            if self._gates(environment) or environment.name in self.earlier
+            for obj in objects_by_reference(environment).values()
+        }
+
+    @cached_property
+    def _read(self) -> set[Path]:
+        return _inputs(self.environments)
+
+    def _base_name(self, environment: Environment) -> str | None:
+        return self.earlier[environment.name].name if environment.name in self.earlier else None
+
+    def _gates(self, environment: Environment) -> bool:
+        audit = self.audits.get(environment.name)
+        return audit is not None and audit.gates
+
+    def _documents(self, file: Path) -> list[Document]:
+        if file not in self._parsed:
+            self._parsed[file] = _parse(file)
+        return self._parsed[file]
+
+
+def _parse(file: Path) -> list[Document]:
+    """Return the objects in any file. Of a template or of broken YAML, only the kinds are known."""
+    with suppress(OSError, LimitError):
+        text = read_text(file)
+        kinds = set(_KIND_FIELD.findall(text))
+        if kinds or file.suffix.lower() in FILE_SUFFIXES:
+            parsed = plain.parse_text(Repository(file.parent), file, text)
+            documents = [each for each in parsed.documents if "{{" not in each.name]
+            is_incomplete = bool(parsed.gaps) or len(documents) < len(parsed.documents)
+            return documents + [Document({"kind": kind}, Location(file)) for kind in kinds if is_incomplete]
+    return []
+
+
+def _evaluated(audit: Audited | None) -> set[str]:
+    return {workload for row in rows_by_name(audit.run if audit else None).values() for workload in row.workloads}
+
+
+def _inputs(environments: Sequence[Environment]) -> set[Path]:
+    """Return the files and directories that were read, or that are reported as a gap."""
+    paths = {path for environment in environments for path in environment.read_paths}
+    paths |= {Path(obj.file).absolute() for each in environments for obj in objects_by_reference(each).values()}
+    return paths | _reported_files(environments)
+
+
+def _reported_files(environments: Sequence[Environment]) -> set[Path]:
+    snapshots = [environment.snapshot for environment in environments]
+    files = [gap.file for each in snapshots for gap in each.gaps]
+    files += [problem.file for each in snapshots for problem in each.problems]
+    return {Path(file).absolute() for file in files}
+
+
+def _plain_files(environments: Sequence[Environment]) -> set[Path]:
+    """Return the files whose objects are evaluated as they are written."""
+    layers = (_layers(each, obj) for each in environments for obj in objects_by_reference(each).values())
+    return {file.absolute() for file, *outer in layers if not outer}
+
+
+def _layers(environment: Environment, obj: Object) -> list[Path]:
+    """Return the file of an object, and then the values files and overlays that change it, innermost first."""
+    document = environment.documents.get(obj.reference)
+    layers: Sequence[HelmValues | Overlay] = document.layers if document else ()
+    return [Path(obj.file), *(each.directory if isinstance(each, Overlay) else each.location.file for each in layers)]
+
+
+def _defining_file(layer: Path) -> Path | None:
+    """Return the file without which a layer does not exist, or None. A chart has defaults without a values.yaml."""
+    candidates = [find_file(layer), layer, layer.with_name("Chart.yaml") if layer.name == "values.yaml" else None]
+    return next((file for file in candidates if file and os.path.isfile(file)), None)
+
+
+def _is_skipped(obj: Object, services_without_row: Sequence[Service]) -> bool:
+    if isinstance(obj, Job) or (isinstance(obj, Pod) and is_hook(obj)):
+        labels = obj.spec.template.metadata.labels if isinstance(obj, Job) else obj.labels
+        selectors = (each.spec.selector for each in services_without_row if each.namespace == obj.namespace)
+        return any(selector and matches_map(selector, labels or {}) for selector in selectors)
+    if isinstance(obj, ReplicaSet | ReplicationController):
+        return obj.controller is not None or is_hook(obj)
+    return isinstance(obj, Deployment | StatefulSet | DaemonSet) and is_hook(obj)
+
+
+def _runs_pods(obj: Object) -> bool:
+    return hasattr(getattr(obj, "spec", None), "template")
+
+
+def _affects_services(document: Document) -> bool:
+    """Return whether an audit would evaluate the object."""
+    if not document.name:  # a template
+        return document.kind in ("Deployment", "StatefulSet", "DaemonSet")
+    is_modelled = by_api(str(document.content.get("apiVersion")), document.kind) is not None
+    return "spec" in document.content and (is_modelled or is_installer(document))

@@ -1,0 +1,63 @@
+"""Obtains the programs that a rehearsal runs. They share the lab's cache, but need no root."""
+
+from __future__ import annotations
+
+import platform
+from pathlib import Path
+
+from evenkeel.audit.rehearsal.api import RehearsalError
+from evenkeel.kube.artifacts import binaries, conda_kubernetes
+from evenkeel.kube.artifacts.cache import cache_root, lock
+from evenkeel.kube.artifacts.products import KWOK
+from evenkeel.kube.artifacts.tools import ArtifactError, Progress
+
+NAMES = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kwok")
+
+
+def obtain(progress: Progress) -> dict[str, Path]:
+    """Return the path of each program in the cache, after downloading or building those that are missing.
+
+    Raises:
+        RehearsalError: This is not Linux, or a program is unavailable.
+    """
+    if platform.system() != "Linux":
+        raise RehearsalError(
+            f"the programs for a rehearsal are fetched only for Linux, not {platform.system()}; "
+            f"put {', '.join(NAMES)} into a directory and name it with --binaries"
+        )
+    try:
+        required = _choose_source()
+        if binaries.missing(required):
+            with lock(cache_root(), progress):
+                binaries.obtain(required, progress)
+    except ArtifactError as error:
+        raise RehearsalError(str(error)) from error
+    return {binary.name: product.home / binary.name for product, binary in required}
+
+
+def in_directory(directory: Path) -> dict[str, Path]:
+    """Return the path of each program in a directory that the user has filled.
+
+    Raises:
+        RehearsalError: A program is missing.
+    """
+    if missing := [name for name in NAMES if not (directory / name).is_file()]:
+        raise RehearsalError(f"{directory} lacks {', '.join(missing)}; add them, or let Evenkeel fetch its own")
+    return {name: (directory / name).absolute() for name in NAMES}
+
+
+def _choose_source() -> binaries.BinaryList:
+    """Prefer the newest Kubernetes, unless it would have to be built and conda-forge's is at hand."""
+    newest, packaged = _required(packaged=False), _required(packaged=True)
+    if not _lacks_kubernetes(newest) or conda_kubernetes.newest_requested():
+        return newest
+    return packaged if not _lacks_kubernetes(packaged) or conda_kubernetes.is_preferred() else newest
+
+
+def _required(*, packaged: bool) -> binaries.BinaryList:
+    candidates = [*binaries.required(False, packaged), *((KWOK, binary) for binary in KWOK.binaries)]
+    return [(product, binary) for product, binary in candidates if binary.name in NAMES]
+
+
+def _lacks_kubernetes(required: binaries.BinaryList) -> bool:
+    return any(binary.in_kubernetes_release for _, binary in binaries.missing(required))

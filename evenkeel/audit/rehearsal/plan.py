@@ -1,0 +1,158 @@
+"""Chooses the disruptions of a rehearsal."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import chain, zip_longest
+
+from evenkeel.audit.rehearsal import DEFAULT_LIMIT
+from evenkeel.audit.rehearsal.api import RehearsalError
+from evenkeel.audit.rehearsal.exclusions import workload_reference
+from evenkeel.audit.rehearsal.outcome import Disruption
+from evenkeel.audit.rehearsal.scenarios.rollout import Restartable, rolls_out
+from evenkeel.base.result.matrix import Effect, Matrix, Scenario
+from evenkeel.base.wording import did_you_mean
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation import cloud
+
+SCENARIOS = (
+    *(Scenario.DRAIN, Scenario.NODE, Scenario.ZONE, Scenario.ROLLOUT),
+    *(Scenario.SPOT, Scenario.POD, Scenario.UPGRADE),
+)
+"""The scenarios that can be rehearsed. The copy can't lose its control plane, and has no load balancer."""
+MAX_NODES_TO_UPGRADE = 20  # unless the scenario is requested; each node takes seconds
+
+
+@dataclass(frozen=True)
+class Selection:
+    """The disruptions that the user asked for. An entry of `drains` or `nodes` may name several nodes: `a,b`.
+
+    `limit` bounds the disruptions that are chosen for `scenarios`, or for all scenarios if nothing is selected. With 0,
+    every target is rehearsed.
+    """
+
+    drains: Sequence[str] = ()
+    nodes: Sequence[str] = ()
+    zones: Sequence[str] = ()
+    rollouts: Sequence[str] = ()  # NAMESPACE/NAME
+    pods: Sequence[str] = ()  # NAMESPACE/NAME
+    scenarios: Sequence[Scenario] = ()
+    limit: int = DEFAULT_LIMIT
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The disruptions to rehearse, in order, and the number of others that the limit left out."""
+
+    disruptions: Sequence[Disruption]
+    omitted: int = 0
+
+
+def make_plan(snapshot: Snapshot, matrix: Matrix, selection: Selection, excluded: Collection[str] = ()) -> Plan:
+    """Return the named disruptions, followed by those chosen for the selected scenarios.
+
+    The scenarios take turns. Within each, the targets that are the estimate's worst case for the most services come
+    first, and then those with the most pods. Workloads in `excluded` are not chosen.
+
+    Raises:
+        RehearsalError: A named node, zone, workload or pod does not exist.
+    """
+    named = list(_named(snapshot, selection))
+    scenarios = selection.scenarios or (() if named else SCENARIOS)
+    rankings = [_ranked(snapshot, matrix, scenario, excluded) for scenario in dict.fromkeys(scenarios)]
+    chosen = [each for each in chain.from_iterable(zip_longest(*rankings)) if each is not None and each not in named]
+    count = len(chosen)
+    if selection.limit:
+        if not selection.scenarios:
+            chosen = [d for d in chosen if d.scenario is not Scenario.UPGRADE or len(d.targets) <= MAX_NODES_TO_UPGRADE]
+        chosen = chosen[: selection.limit]
+    return Plan([*named, *chosen], omitted=count - len(chosen))
+
+
+def _named(snapshot: Snapshot, selection: Selection) -> Iterator[Disruption]:
+    nodes = {node.name: node for node in snapshot.list_objects(Node)}
+    for scenario, entries in ((Scenario.DRAIN, selection.drains), (Scenario.NODE, selection.nodes)):
+        for entry in entries:
+            names = tuple(dict.fromkeys(_existing("node", name, nodes) for name in entry.split(",")))
+            yield Disruption(scenario, names, f"Node {', '.join(names)}")
+    for zone in selection.zones:
+        yield _zone_failure(snapshot, _existing("zone", zone, {node.zone for node in nodes.values() if node.zone}))
+    workloads = _restartable(snapshot)
+    for name in selection.rollouts:
+        _existing("Deployment, StatefulSet or DaemonSet", name, {"/".join(workload.key) for workload in workloads})
+        for workload in workloads:
+            if "/".join(workload.key) == name:
+                if not rolls_out(workload):
+                    raise RehearsalError(f"{workload.reference} does not roll out: it is paused, or uses OnDelete")
+                yield Disruption(Scenario.ROLLOUT, (workload.reference,), workload.reference)
+    ready_pods = {"/".join(pod.key): pod for pod in snapshot.list_objects(Pod) if pod.ready}
+    for name in selection.pods:
+        yield _pod_kill(snapshot, ready_pods[_existing("Ready pod", name, ready_pods)])
+
+
+def _existing(what: str, name: str, names: Collection[str]) -> str:
+    if name not in names:
+        raise RehearsalError(f"the cluster has no {what} {name!r}{did_you_mean(name, names)}")
+    return name
+
+
+def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Collection[str]) -> list[Disruption]:
+    worst_cases: Counter[str] = Counter()
+    for row in matrix.rows:
+        for cell in row.cells:
+            if cell.scenario is scenario and cell.effect is not Effect.OK and not cell.chain and not row.shared:
+                by_workload = scenario.traits.hits_one_workload
+                labels = row.workloads if by_workload else [cell.worst_case_target]
+                worst_cases.update(dict.fromkeys(labels, 1 if cell.effect is not Effect.STUCK else 2))
+    pods = [pod for pod in snapshot.list_objects(Pod) if pod.ready]
+    pod_counts = Counter(pod.spec.node_name for pod in pods)
+    pod_counts.update(workload_reference(snapshot, pod) for pod in pods)
+
+    def rank(disruption: Disruption) -> tuple[int, int, str]:
+        pod_count = sum(pod_counts[target] for target in disruption.targets)
+        return -worst_cases[disruption.label], -pod_count, disruption.label
+
+    candidates = _candidates(snapshot, matrix, scenario)
+    return sorted((each for each in candidates if each.label not in excluded), key=rank)
+
+
+def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[Disruption]:
+    nodes = [node for node in snapshot.list_objects(Node) if node.ready]
+    in_matrix = {reference for row in matrix.rows if row.cells for reference in row.workloads}
+    match scenario:
+        case Scenario.DRAIN | Scenario.NODE:
+            return [Disruption(scenario, (node.name,), f"Node {node.name}") for node in nodes]
+        case Scenario.ZONE:
+            zones = {node.zone for node in nodes if node.zone}
+            return [_zone_failure(snapshot, zone) for zone in zones] if len(zones) > 1 else []
+        case Scenario.SPOT:
+            spot_nodes = tuple(node.name for node in nodes if cloud.is_spot(NodeInfo(node)))
+            return [Disruption(scenario, spot_nodes, "all spot nodes")] if spot_nodes else []
+        case Scenario.UPGRADE:
+            return [Disruption(scenario, tuple(sorted(node.name for node in nodes)), "all nodes")] if nodes else []
+        case Scenario.ROLLOUT:
+            references = in_matrix & {workload.reference for workload in _restartable(snapshot) if rolls_out(workload)}
+            return [Disruption(scenario, (reference,), reference) for reference in references]
+        case Scenario.POD:
+            pods = {workload_reference(snapshot, pod): pod for pod in snapshot.list_objects(Pod) if pod.ready}
+            return [_pod_kill(snapshot, pod) for reference, pod in pods.items() if reference in in_matrix]
+    return []
+
+
+def _zone_failure(snapshot: Snapshot, zone: str) -> Disruption:
+    names = tuple(node.name for node in snapshot.list_objects(Node) if node.zone == zone)
+    return Disruption(Scenario.ZONE, names, f"Zone {zone}")
+
+
+def _pod_kill(snapshot: Snapshot, pod: Pod) -> Disruption:
+    return Disruption(Scenario.POD, ("/".join(pod.key),), workload_reference(snapshot, pod))
+
+
+def _restartable(snapshot: Snapshot) -> list[Restartable]:
+    return [*snapshot.list_objects(Deployment), *snapshot.list_objects(StatefulSet), *snapshot.list_objects(DaemonSet)]

@@ -1,0 +1,92 @@
+"""Runs a whole rehearsal: plans it, copies the snapshot, and causes each disruption."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from evenkeel.audit.rehearsal import binaries, copying, scenarios
+from evenkeel.audit.rehearsal.api import RehearsalError
+from evenkeel.audit.rehearsal.control_plane import ControlPlane
+from evenkeel.audit.rehearsal.exclusions import find_exclusions, workload_reference
+from evenkeel.audit.rehearsal.matrix import Comparison, apply_results
+from evenkeel.audit.rehearsal.outcome import Disruption, Need, Result
+from evenkeel.audit.rehearsal.plan import Selection, make_plan
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import Matrix
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.simulation import cloud
+from evenkeel.model.simulation.builders.model import build_model
+
+
+@dataclass
+class Rehearsal:
+    """The rehearsal of a snapshot, whose estimated failure matrix is `estimate`.
+
+    `run` fills the other fields as it goes, so they hold what was finished even if it is interrupted.
+    """
+
+    snapshot: Snapshot
+    profile: Profile
+    estimate: Matrix
+    results: list[Result] = field(default_factory=list)
+    refusals: dict[copying.Key, str] = field(default_factory=dict)
+    exclusions: dict[str, str] = field(default_factory=dict)
+    errors: list[str] = field(default_factory=list)  # why a disruption has no result
+    omitted: int = 0  # disruptions that the limit left out
+    version: str = ""  # of the local control plane
+
+    def run(self, selection: Selection, binaries_dir: Path | None, progress: Callable[[str], None]) -> None:
+        """Rehearse the selected disruptions, with the programs in `binaries_dir` or else those in the cache.
+
+        Raises:
+            RehearsalError: The snapshot or the selection is invalid, or the copy can't be started.
+        """
+        copying.check_complete(self.snapshot)
+        if not make_plan(self.snapshot, self.estimate, selection).disruptions:
+            return
+        programs = binaries.obtain(progress) if binaries_dir is None else binaries.in_directory(binaries_dir)
+        with ControlPlane(programs) as plane:
+            progress("starting etcd and the API server")
+            plane.start_api()
+            self.version = plane.version()
+            self.refusals = copying.load(plane, self.snapshot, progress)
+            self.exclusions = find_exclusions(self.snapshot, self.refusals, plane.state.list(Pod))
+            plan = make_plan(self.snapshot, self.estimate, selection, self.exclusions)
+            self.omitted = plan.omitted
+            if len(plan.disruptions) > 1:
+                plane.checkpoint()
+            for number, disruption in enumerate(plan.disruptions, 1):
+                progress(f"{number}/{len(plan.disruptions)} {disruption.title}")
+                try:
+                    self.check_target(disruption)
+                    self.results.append(scenarios.rehearse(plane, disruption))
+                except RehearsalError as error:
+                    self.errors.append(f"not rehearsed: {disruption.title}: {error}")
+
+    def check_target(self, disruption: Disruption) -> None:
+        """Raise `RehearsalError` if the disruption targets a workload that differs from the source in the copy."""
+        if reason := self.exclusions.get(disruption.label):
+            raise RehearsalError(reason)
+
+    def unobserved_workloads(self, disruption: Disruption) -> list[str]:
+        """Return the excluded workloads with a pod on a disrupted node. The rehearsal says nothing about them."""
+        nodes = set(disruption.targets)
+        pods = (pod for pod in self.snapshot.list_objects(Pod) if pod.spec.node_name in nodes)
+        references = {workload_reference(self.snapshot, pod) for pod in pods if not pod.finished and not pod.static}
+        return sorted(references & self.exclusions.keys())
+
+    def comparison(self) -> Comparison:
+        """Return the failure matrix with the results so far."""
+        if not self.results:
+            return Comparison(self.estimate)
+        return apply_results(self.estimate, self.snapshot, self.results, self.exclusions, self._provided_by_cloud())
+
+    def _provided_by_cloud(self) -> set[Need]:
+        cluster = build_model(self.snapshot, self.profile).cluster
+        provided = set() if cluster.autoscaler is None else {Need.NEW_NODE}
+        if any(map(cloud.is_cloud_instance, cluster.state.nodes.values())):
+            provided.add(Need.NODE_DELETION)
+        return provided

@@ -1,0 +1,116 @@
+"""Makes a baseline from the results of audits, and removes from it what later audits no longer show."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import date
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile.baseline import Baseline, FileEntry, FindingEntry, Impact, ServiceEntry
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Row
+from evenkeel.base.result.model import TESTS_LAYER, Run, Verdict
+
+
+class Audit(NamedTuple):
+    """The result for one environment, with the number of unreadable manifests by file, relative to the baseline."""
+
+    environment: str
+    run: Run
+    unreadable: Mapping[str, int]
+
+    @property
+    def rows(self) -> list[Row]:
+        """The rows of its failure matrix."""
+        return self.run.matrix.rows if self.run.matrix is not None else []
+
+
+def record(audits: Sequence[Audit], expires: date) -> Baseline:
+    """Return the baseline that accepts, until `expires`, everything that fails in the audits."""
+    return Baseline(
+        version=1,
+        findings=tuple(entry for audit in audits for entry in _failing_findings(audit, expires)),
+        services=tuple(entry for audit in audits for entry in _failing_services(audit, expires)),
+        unreadable=tuple(
+            FileEntry(file, count, environment=audit.environment, expires=expires)
+            for audit in audits
+            for file, count in audit.unreadable.items()
+        ),
+    )
+
+
+def _failing_findings(audit: Audit, expires: date) -> Iterator[FindingEntry]:
+    """Yield the findings that fail. Those of the matrix are recorded as cells, and a broken test is no debt."""
+    for control in audit.run.controls:
+        if control.id == MATRIX_CONTROL or control.layer == TESTS_LAYER:
+            continue
+        failing = [each for each in control.findings if not each.advice and each.waiver is None]
+        owners = {each.object: each.owner for each in failing}
+        for (name, field), count in Counter((each.object, each.path) for each in failing).items():
+            yield FindingEntry(
+                control.id, name, field, count, environment=audit.environment, owner=owners[name], expires=expires
+            )
+
+
+def _failing_services(audit: Audit, expires: date) -> Iterator[ServiceEntry]:
+    for row in audit.rows:
+        down = bool(row.down_reason) and not row.waived
+        impact = {cell.scenario.label: Impact.of(cell) for cell in row.cells if cell.fails}
+        if down or impact:
+            yield ServiceEntry(row.name, down, impact, environment=audit.environment, owner=row.owner, expires=expires)
+
+
+def prune(baseline: Baseline, audit: Audit) -> Baseline:
+    """Return the baseline without what the audit shows to be fixed, and with what has improved in its new state.
+
+    Nothing is added, and no date changes. Entries of other environments, and of controls that checked nothing because
+    their input was unreadable, stay.
+    """
+    unchecked = {each.id for each in audit.run.controls if each.verdict is Verdict.UNKNOWN and not each.checked}
+    counts = Counter(
+        (control.id, finding.object, finding.path)
+        for control in audit.run.controls
+        for finding in control.findings
+        if not finding.advice
+    )
+    rows = {row.name: row for row in audit.rows}
+
+    def pruned_finding(entry: FindingEntry) -> FindingEntry | None:
+        if entry.environment != audit.environment or entry.control in unchecked:
+            return entry
+        return replace(entry, count=min(entry.count, counts[entry.key])) if counts[entry.key] else None
+
+    def pruned_service(entry: ServiceEntry) -> ServiceEntry | None:
+        if entry.environment != audit.environment or MATRIX_CONTROL in unchecked:
+            return entry
+        return _remaining_debt(entry, rows[entry.service]) if entry.service in rows else None
+
+    def pruned_file(entry: FileEntry) -> FileEntry | None:
+        if entry.environment != audit.environment:
+            return entry
+        count = min(entry.count, audit.unreadable.get(entry.file, 0))
+        return replace(entry, count=count) if count else None
+
+    return Baseline(
+        version=1,
+        findings=tuple(filter(None, map(pruned_finding, baseline.findings))),
+        services=tuple(filter(None, map(pruned_service, baseline.services))),
+        unreadable=tuple(filter(None, map(pruned_file, baseline.unreadable))),
+    )
+
+
+def _remaining_debt(entry: ServiceEntry, row: Row) -> ServiceEntry | None:
+    if row.down_reason:
+        return entry  # it has no cells now
+    impact = {}
+    for cell in row.cells:
+        recorded = entry.impact.get(cell.scenario.label)
+        if recorded is None:
+            continue
+        direction = recorded.compare(cell)
+        if cell.exceeds_limit or direction is Direction.UNKNOWN:
+            impact[cell.scenario.label] = Impact.of(cell) if direction is Direction.BETTER else recorded
+    return replace(entry, down=False, impact=impact) if impact else None

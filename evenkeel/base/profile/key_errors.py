@@ -1,0 +1,65 @@
+"""Finds every invalid key and value in a settings file, where msgspec would stop at the first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Annotated, Any, NamedTuple, get_args, get_origin
+
+import msgspec
+
+from evenkeel.base.profile.section import Section
+from evenkeel.base.wording import did_you_mean
+
+_MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes")
+_EXPECTED = {"expires": "expected a date, such as 2027-03-31", "max_outage": "expected a duration, such as 30s or 2m"}
+
+
+class InvalidKey(NamedTuple):
+    """What is wrong at a key, such as `waivers.0.owner`. The message never quotes a value that may be a secret."""
+
+    key: str
+    message: str
+
+
+def find_errors(kind: Any, value: Any, key: str = "") -> Iterator[InvalidKey]:
+    """Yield the innermost errors of converting `value`, which is at `key` of its file, to the type `kind`."""
+    nested = list(_nested_errors(kind, value, key))
+    yield from nested
+    if not nested:
+        try:
+            msgspec.convert(value, kind, strict=False)
+        except msgspec.ValidationError as error:
+            yield InvalidKey(key, _describe(error, key, value))
+
+
+def _nested_errors(kind: Any, value: Any, key: str) -> Iterator[InvalidKey]:
+    if get_origin(kind) is Annotated:
+        kind = get_args(kind)[0]
+    if isinstance(value, dict) and isinstance(kind, type) and issubclass(kind, Section):
+        yield from _section_errors(kind, value, key)
+    elif isinstance(value, dict) and get_origin(kind) is Mapping:
+        for name, item in value.items():
+            yield from find_errors(get_args(kind)[1], item, _join(key, name))
+    elif isinstance(value, list) and get_origin(kind) is tuple:
+        for index, item in enumerate(value):
+            yield from find_errors(get_args(kind)[0], item, _join(key, index))
+
+
+def _section_errors(section: type[Section], values: Mapping[Any, Any], key: str) -> Iterator[InvalidKey]:
+    types = {field.name: field.type for field in msgspec.structs.fields(section) if field.name not in section.DERIVED}
+    for name, value in values.items():
+        if name in types:
+            yield from find_errors(types[name], value, _join(key, name))
+        else:
+            yield InvalidKey(_join(key, name), f"unknown key {_join(key, name)!r}{did_you_mean(str(name), types)}")
+
+
+def _join(key: str, name: object) -> str:
+    return f"{key}.{name}" if key else str(name)
+
+
+def _describe(error: msgspec.ValidationError, key: str, value: Any) -> str:
+    message = str(error).replace("`", "").partition(" - at ")[0].partition(", got ")[0]
+    message = _EXPECTED.get(key.rpartition(".")[2], message[0].lower() + message[1:])
+    is_quotable = key.partition(".")[0] not in _MAY_HOLD_SECRETS and not isinstance(value, dict | list)
+    return f"{key}: {message}".removeprefix(": ") + (f", got {value!r}" if is_quotable else "")

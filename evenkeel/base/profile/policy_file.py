@@ -1,0 +1,73 @@
+"""Finds `evenkeel.yaml`, the file in which the user declares what matters."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from evenkeel.base.inputs import work_tree
+from evenkeel.base.profile.fields import Probe, Profile, Secret
+from evenkeel.base.profile.reading import load
+from evenkeel.base.profile.section import ProfileError
+from evenkeel.base.wording import relative_path
+
+FILE_NAME = "evenkeel.yaml"
+_PRIVILEGED_KEYS = ("disruption", "nodes", "traffic", "prometheus", "grafana")
+"""The sections that permit disruption, run programs or send credentials."""
+
+
+def candidates(paths: Sequence[Path] = ()) -> list[Path]:
+    """Return where the policy for the audited `paths`, or for a cluster or a snapshot, is looked for, in order.
+
+    The search begins in the directory that holds all paths, or in the working directory if there are none. It goes up
+    to the root of the repository, or to the working directory if the paths are below it and in no repository.
+    """
+    here = Path.cwd()
+    directories = [each if each.is_dir() else each.parent for each in map(work_tree.locate, paths)]
+    start = Path(os.path.commonpath(directories)) if directories else here
+    top = work_tree.find_root(start) or (here if start.is_relative_to(here) else start)
+    return [directory / FILE_NAME for directory in (start, *start.parents) if directory.is_relative_to(top)]
+
+
+def find(option: str | Path | None, paths: Sequence[Path] = ()) -> Path | None:
+    """Return the file that `--policy` names, else the first of the `candidates` that exists, else None.
+
+    Use `find_for_cluster` in a command that connects to a cluster.
+    """
+    if option:
+        return Path(option)
+    found = next(filter(os.path.lexists, candidates(paths)), None)
+    return found and Path(relative_path(str(found)))
+
+
+def find_for_cluster(option: str | Path | None) -> Path | None:
+    """Return the policy like `find`. Anybody may have put a file into a checkout, so one that was only found is not
+    trusted with the user's machine and credentials.
+
+    Raises:
+        ProfileError: The file that was found is invalid, or has a key that needs this trust.
+    """
+    path = find(option)
+    if path is not None and not option:
+        profile = load(policy=path)
+        if key := next(_privileged_keys(profile), None):
+            raise ProfileError(
+                f"{profile.source.place(key)}: `{key}` can disrupt a cluster, run programs or send credentials; "
+                f"if you trust the file, name it with --policy {path}"
+            )
+    return path
+
+
+def _privileged_keys(profile: Profile) -> Iterator[str]:
+    built_in = load(profile.extends or "")
+    yield from (key for key in _PRIVILEGED_KEYS if getattr(profile, key) != getattr(built_in, key))
+    for service, probes in profile.probes.items():
+        if any(map(_is_privileged, probes)):
+            yield f"probes.{service}"
+
+
+def _is_privileged(probe: Probe) -> bool:
+    """Return whether a probe is sent from the user's machine, or reads from it."""
+    values = (probe.bearer_token, probe.password, probe.body, *probe.headers.values())
+    return bool(probe.url or probe.service_proxy) or any(isinstance(value, Secret) for value in values)

@@ -1,0 +1,61 @@
+"""The dependency graph, as `evenkeel.model.dependencies` builds it and a saved snapshot stores it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from evenkeel.base.result.matrix import Strength
+
+Labels = tuple[tuple[str, str], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Edge:
+    """A dependency of `source` on `target`. Both are object references, such as `Deployment shop/web`.
+
+    The source is a workload, a Service, or a Pod without a built-in workload. The target is a Service or a workload,
+    or `host:port` outside the cluster.
+    `evidence` names the object and field that show the dependency, and never quotes free text. If `external_only` is
+    set, only requests from outside the cluster need the target, so in-cluster callers of the source don't inherit it.
+    With `target_labels`, only the target's pods that have these labels are used. An edge `at_start` is soft, but a new
+    pod of the source starts only while the target is up. An edge that `may_be_unused` is soft only because nothing
+    shows that running pods call the address.
+    """
+
+    source: str
+    target: str
+    strength: Strength
+    evidence: str
+    external_only: bool = False
+    target_labels: Labels = ()
+    at_start: bool = False
+    may_be_unused: bool = False
+
+    @property
+    def external_address(self) -> str:
+        """The target if it is an address outside the cluster, which has no kind; otherwise an empty string."""
+        return "" if " " in self.target else self.target
+
+
+@dataclass(frozen=True)
+class Observations:
+    """The dependencies that traffic showed, one edge for each pair of ends, and a sentence for each gap."""
+
+    edges: list[Edge]
+    gaps: list[str]
+
+
+@dataclass(frozen=True)
+class DependencyGraph:
+    """The dependencies in all namespaces. No two edges differ only in their strength and evidence.
+
+    `entry_points` holds the references of the Services that clients outside the cluster reach. `gaps` has a sentence
+    for each reason why edges may be missing. `unresolved` has the hard dependencies whose pods were not found: their
+    target describes what is needed, and their evidence says what is missing.
+    """
+
+    edges: Sequence[Edge]
+    entry_points: frozenset[str]
+    gaps: Sequence[str]
+    unresolved: Sequence[Edge] = ()

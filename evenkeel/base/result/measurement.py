@@ -1,0 +1,385 @@
+"""Compares the cells of the failure matrix with measurements, and replaces estimates by them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from math import sqrt
+
+from msgspec import structs
+
+from evenkeel.base.result.impact import (
+    DURATION_TOLERANCE_S,
+    SHARE_TOLERANCE,
+    Impact,
+    estimated_impact,
+    measure_impact,
+    request_rate,
+    worse_aspect,
+)
+from evenkeel.base.result.matrix import (
+    LEADER_FAULTS,
+    Basis,
+    Cause,
+    Cell,
+    Effect,
+    Matrix,
+    Measured,
+    Row,
+    Scenario,
+    TargetImpact,
+)
+from evenkeel.base.result.model import Experiment, Target, Verdict
+
+STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
+MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
+TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
+NOT_PREDICTED = "failed requests in an experiment, for a reason that the estimate did not predict"
+_RELATED_FAULTS = {
+    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
+    Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
+}
+"""Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""
+_MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
+"""The variants that are less than their scenario: a graceful deletion, and rollouts that replace no pod."""
+
+
+class Agreement(StrEnum):
+    """The outcome of comparing a measurement with its estimate."""
+
+    CONFIRMED = "as estimated"
+    REFUTED = "refuted"
+    INCONCLUSIVE = "inconclusive"
+
+
+@dataclass(frozen=True)
+class Measurement:
+    """The measurement of one cell."""
+
+    impact: Impact
+    agreement: Agreement
+    reason: str  # why the estimate is not confirmed
+    probes: Sequence[str]  # what was sent
+    functional: bool  # False if the probes only show that the service is reachable
+    experiment_number: int  # its position in the report, from 1
+    target: str  # what the fault hit, such as "Node a"
+    estimate: Cell  # the estimate for that target
+    over_limit: bool  # whether the impact exceeds the cell's limit by more than its error bar
+    representative: bool  # False if the scenario may do more harm to this target than the experiment has shown
+
+    @property
+    def refuted(self) -> bool:
+        """Whether the measurement contradicts the estimate."""
+        return self.agreement is Agreement.REFUTED
+
+
+def with_measurements(matrix: Matrix, experiments: Sequence[Experiment]) -> Matrix:
+    """Return the matrix with `measured_cell` applied to every cell."""
+    if not experiments:
+        return matrix
+    rows = [
+        structs.replace(row, cells=[measured_cell(row, cell, experiments) for cell in row.cells]) for row in matrix.rows
+    ]
+    return structs.replace(matrix, rows=rows)
+
+
+def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, current: bool = False) -> Cell:
+    """Return `cell` with the worst measurement in the estimate's place, unless that could hide a worse case.
+
+    A fault hits one target, whereas a cell is the worst case over all targets. The estimate therefore stays if it is
+    worse for another node or zone, or if the experiment may have missed the worst case. Set `current` if the estimate
+    was made right before the last experiment; otherwise earlier faults may have moved pods since.
+
+    A measurement that is worse than the estimate always replaces it, whatever doubts there are about the experiment.
+    """
+    estimate = cell.estimate
+    measurement = worst_measurement(row, estimate, experiments)
+    if measurement is None:
+        return estimate
+    if not _shows_more_harm(measurement, estimate):
+        *earlier, experiment = experiments[: measurement.experiment_number]
+        pods_moved = not current and any(each.injected for each in earlier)
+        starved = experiment.starvation and experiment.verdict is Verdict.UNKNOWN
+        if starved or _could_hide_worse_case(estimate, measurement, pods_moved=pods_moved):
+            return estimate
+    return _replaced(row, estimate, measurement)
+
+
+def at_least_as_measured(row: Row, cell: Cell, experiments: Sequence[Experiment]) -> Cell:
+    """Return `cell`, or the worst measurement in its place if that is worse."""
+    measurement = worst_measurement(row, cell, experiments)
+    if measurement is None or not _shows_more_harm(measurement, cell):
+        return cell
+    return _replaced(row, cell.estimate, measurement)
+
+
+def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
+    """Return whether the measurement is worse than the cell: by its limit, its state, or the requests that failed."""
+    measured = measurement.impact
+    if measured.effect is Effect.OK:
+        return False
+    if cell.effect is Effect.UNKNOWN or cell.blocked:  # these may be worse than any measurement within the limit
+        return measurement.over_limit
+    if cell.exceeds_limit != measurement.over_limit:
+        return measurement.over_limit
+    claimed = estimated_impact(cell)
+    if claimed.effect is Effect.OK or measured.severity > claimed.severity:
+        return True
+    return measured.seconds * measured.share > claimed.seconds * claimed.share
+
+
+def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
+    impact = measurement.impact
+    is_ok = impact.effect is Effect.OK
+    explained = not is_ok and measurement.estimate.effect is not Effect.OK
+    causes = estimate.causes if explained else []
+    if not causes and not is_ok:
+        subject = row.workloads[0] if row.workloads else row.name
+        causes = [Cause(object=subject, what=NOT_PREDICTED, owner=row.owner)]
+    return structs.replace(
+        estimate,
+        basis=Basis.MEASURED,
+        effect=impact.effect,
+        seconds=None if is_ok else round(impact.seconds, 2),
+        share=round(impact.share, 3) if impact.effect is Effect.PART else None,
+        possible=False,
+        blocked=False,
+        reason="",
+        dns_out=estimate.dns_out and is_ok,
+        worst_case_target=measurement.target,
+        causes=causes,
+        chain=estimate.chain if explained else [],
+        waived=estimate.waived and measurement.over_limit,
+        measured=Measured(
+            experiment=measurement.experiment_number - 1,
+            over_limit=measurement.over_limit,
+            cut_short=impact.cut_short,
+            estimate=estimate,
+        ),
+    )
+
+
+def _could_hide_worse_case(estimate: Cell, measurement: Measurement, *, pods_moved: bool) -> bool:
+    """Return whether any case that the measurement does not cover is estimated to be worse than it."""
+    if estimate.effect is Effect.UNKNOWN or estimate.blocked:  # probes do not show that a drain or rollout ends
+        return not measurement.over_limit
+    if not measurement.representative:
+        uncovered = [estimate]
+    elif not is_node_or_zone(measurement.target):
+        uncovered = []
+    elif pods_moved or estimate.by_target is None:  # the second worst target is not known
+        uncovered = [estimate]
+    else:
+        others = [target for target in estimate.by_target if target != measurement.target]
+        uncovered = [estimate_for_target(estimate, target) for target in others]
+    return any(_is_worse(case, measurement) for case in uncovered)
+
+
+def _is_worse(case: Cell, measurement: Measurement) -> bool:
+    if case.effect is Effect.UNKNOWN:
+        return not measurement.over_limit
+    if case.exceeds_limit != measurement.over_limit:
+        return case.exceeds_limit
+    return bool(worse_aspect(estimated_impact(case), measurement.impact))
+
+
+def estimate_for_target(cell: Cell, target: str) -> Cell:
+    """Return the estimate for one target, such as "Node a", or the worst case if none is recorded by target."""
+    estimate = cell.estimate
+    if estimate.by_target is None or not is_node_or_zone(target):
+        return estimate
+    impact = estimate.by_target.get(target, TargetImpact(effect=Effect.OK))
+    return structs.replace(
+        estimate,
+        effect=impact.effect,
+        possible=impact.possible,
+        seconds=impact.seconds,
+        share=impact.share,
+        blocked=estimate.blocked and impact.effect is Effect.STUCK,
+        worst_case_target=target,
+    )
+
+
+def is_worst_case(cell: Cell, target: str) -> bool:
+    """Return whether no other node or zone is estimated to be clearly worse for the service than `target`."""
+    worst = cell.estimate
+    if worst.by_target is None:
+        return target == worst.worst_case_target or not is_node_or_zone(worst.worst_case_target)
+    case = estimate_for_target(worst, target)
+    if (case.effect, case.exceeds_limit) != (worst.effect, worst.exceeds_limit):
+        return False
+    return case.effect is Effect.UNKNOWN or not worse_aspect(estimated_impact(worst), estimated_impact(case))
+
+
+def is_node_or_zone(target: str) -> bool:
+    """Return whether `target` is a node or a zone. Unlike pods, these keep their names from run to run."""
+    return target.startswith(("Node ", "Zone "))
+
+
+def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -> Measurement | None:
+    """Return the worst measurement of `cell` among the proven experiments, or None if there is none."""
+    measurements = [
+        _measure(row, cell.estimate, experiment, number)
+        for number, experiment in enumerate(experiments, 1)
+        if experiment.proof.proven
+    ]
+    return max(
+        filter(None, measurements),
+        key=lambda candidate: (candidate.over_limit, candidate.impact.severity, candidate.representative),
+        default=None,
+    )
+
+
+def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measurement | None:
+    direct = [target for target in experiment.targets if _measures_cell(experiment, target, row, cell)]
+    targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
+    if not targets:
+        return None
+    worst = _worst_impact(targets, experiment)
+    gap = _incomplete_reason(experiment, targets)
+    if gap and worst.effect is Effect.OK:
+        return None
+    hit = experiment.target.partition(" (")[0]
+    estimate = estimate_for_target(cell, hit)
+    unhurt_bystander = worst.effect is Effect.OK and _stood_by(row, cell, experiment)
+    if unhurt_bystander and (estimate.effect in (Effect.OK, Effect.UNKNOWN) or _missed_cause(row, cell, experiment)):
+        return None
+    functional = any(target.functional or target.kind != "app" for target in targets)
+    doubt = _missed_case_reason(row, estimate, experiment, hit, functional=functional)
+    if not direct:
+        doubt = doubt or "the fault is only one case of this scenario"
+    agreement, reason = _compare(estimate, worst, experiment, gap, doubt or _too_rare_reason(estimate, targets))
+    return Measurement(
+        impact=worst,
+        agreement=agreement,
+        reason=reason,
+        probes=list(dict.fromkeys(target.probe for target in targets if target.probe)),
+        functional=functional,
+        experiment_number=number,
+        target=hit,
+        estimate=estimate,
+        over_limit=_is_over_limit(worst, targets, cell.allowed_s),
+        representative=not gap and not doubt and not unhurt_bystander,
+    )
+
+
+def _stood_by(row: Row, cell: Cell, experiment: Experiment) -> bool:
+    """Return whether the fault spared the service's own pods. A control-plane failure concerns it even then."""
+    if experiment.hit is None or row.shared or cell.scenario is Scenario.CONTROL_PLANE:
+        return False
+    return experiment.fault == cell.fault and set(experiment.hit).isdisjoint(row.workloads)
+
+
+def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
+    """Return whether a pod kill or a rollout spared the service, or the dependency, to which the estimate is due."""
+    if not cell.scenario.traits.hits_one_workload:
+        return False
+    return f"Service {cell.chain[-1]}" not in (experiment.hit or ()) if cell.chain else _stood_by(row, cell, experiment)
+
+
+def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
+    """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`."""
+    if row.shares_workload and target.service != row.name:
+        return False
+    if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
+        hit_unknown = row.shared or experiment.hit is None
+        if cell.scenario.traits.hits_one_workload and hit_unknown and experiment.application not in row.workloads:
+            return False
+        return row.shared or (target.application or experiment.application) in row.workloads
+    hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and target.kind != row.probed_as
+    return hit_leader and target.application in row.workloads
+
+
+def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
+    """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit."""
+    faults = (cell.fault, *_RELATED_FAULTS.get(cell.scenario, ()))
+    if not experiment.fault or experiment.fault not in faults or target.kind != row.probed_as:
+        return False
+    if row.shares_workload and target.service != row.name:
+        return False
+    probed_row = row.shared or (target.application or experiment.application) in row.workloads
+    return probed_row and _worst_impact([target], experiment).effect is not Effect.OK
+
+
+def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:
+    """Return the worst impact on the targets. An outage that missed its objective is never negligible."""
+    worst = max((measure_impact(target, experiment) for target in targets), key=lambda candidate: candidate.severity)
+    missed_s = [target.affected_s for target in targets if target.verdict is Verdict.FAIL]
+    return replace(worst, effect=Effect.OUT, seconds=max(missed_s)) if missed_s and worst.effect is Effect.OK else worst
+
+
+def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float | None) -> bool:
+    """Return whether the limit was exceeded. Verdicts on the same limit decide, because they know the error bars."""
+    if allowed_s is None or impact.effect is Effect.OK:
+        return False
+    if all(target.budget_s == allowed_s and target.verdict in (Verdict.PASS, Verdict.FAIL) for target in targets):
+        return any(target.verdict is Verdict.FAIL for target in targets)
+    return impact.seconds > allowed_s
+
+
+def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: str, *, functional: bool) -> str:
+    """Return why the experiment may not have caused or noticed the estimated case, or an empty string."""
+    if estimate.chain and not functional:
+        return "the estimate is for requests that need another service, and the probes may not"
+    other_target = is_node_or_zone(estimate.worst_case_target) and hit != estimate.worst_case_target
+    other_workload = estimate.scenario.traits.hits_one_workload and len(row.workloads) > 1
+    mild = (experiment.fault, experiment.variant) in _MILD_VARIANTS
+    if estimate.possible or other_target or other_workload or _missed_cause(row, estimate, experiment) or mild:
+        return "the estimate is for a worst case, which this fault may not have hit"
+    return ""
+
+
+def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
+    """Return a reason if the probes were too infrequent to notice the estimated partial outage; otherwise empty."""
+    timelines = [target.timeline for target in targets if target.timeline]
+    if estimate.effect is not Effect.PART or not timelines:
+        return ""
+    rate = max(map(request_rate, timelines))
+    estimated = estimated_impact(estimate)
+    return TOO_FEW_REQUESTS if rate * estimated.seconds * estimated.share < MIN_EXPECTED_FAILURES else ""
+
+
+def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str:
+    """Return why the real impact may be worse than the measured one, or an empty string."""
+    if experiment.stop_reason:
+        return "a stop condition ended the fault"
+    if any(target.cut_short for target in targets):
+        return "requests still failed when the fault ended"
+    if any(target.probe_gaps or target.verdict is Verdict.UNKNOWN for target in targets):
+        return "the probes have gaps"
+    return ""
+
+
+def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, doubt: str) -> tuple[Agreement, str]:
+    if cell.effect is Effect.UNKNOWN:
+        return Agreement.INCONCLUSIVE, "there is no estimate"
+    estimated = estimated_impact(cell)
+    if _share_is_within_error(observed, estimated):
+        if observed.effect is Effect.OUT and observed.share > estimated.share + SHARE_TOLERANCE:
+            gap = gap or TOO_FEW_REQUESTS
+        observed = replace(observed, effect=Effect.PART, share=estimated.share)
+    if aspect := worse_aspect(observed, estimated):
+        if experiment.starvation and experiment.verdict is not Verdict.FAIL:
+            return Agreement.INCONCLUSIVE, experiment.starvation
+        return Agreement.REFUTED, f"the {aspect} is worse than estimated"
+    if gap:
+        return Agreement.INCONCLUSIVE, gap
+    if cell.blocked:
+        return Agreement.INCONCLUSIVE, "the service kept serving as estimated, but probes do not show what is blocked"
+    aspect = worse_aspect(estimated, observed)
+    # An outage of 0.9 s is called `ok` and one of 1.1 s `OUT`, but both agree with an estimate of 3 s.
+    barely_ok = observed.effect is Effect.OK and observed.seconds > 0
+    if not aspect or (barely_ok and estimated.seconds <= observed.seconds + DURATION_TOLERANCE_S):
+        return Agreement.CONFIRMED, ""
+    if doubt:
+        return Agreement.INCONCLUSIVE, doubt
+    return Agreement.REFUTED, f"the {aspect} is better than estimated"
+
+
+def _share_is_within_error(observed: Impact, estimated: Impact) -> bool:
+    """Return whether an outage may be the estimated partial one, given the sampling error of a binomial share."""
+    if estimated.effect is not Effect.PART or not observed.requests:
+        return False
+    standard_error = sqrt(estimated.share * (1 - estimated.share) / observed.requests)
+    return abs(observed.share - estimated.share) <= max(SHARE_TOLERANCE, STANDARD_ERRORS * standard_error)

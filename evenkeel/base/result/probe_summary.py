@@ -1,0 +1,32 @@
+"""Describes the probes that an experiment sent to its applications, and what they can show."""
+
+from __future__ import annotations
+
+from evenkeel.base.result.model import Experiment, Target
+
+REACHABLE_ONLY = "shows that it is reachable, not that it works"
+
+
+def describe_probes(experiment: Experiment) -> str:
+    """Return one sentence for each application; empty when nothing was measured or the probes were not recorded."""
+    by_application: dict[str, list[Target]] = {}
+    for target in experiment.targets:
+        if target.kind == "app" and target.probe and target.requests:
+            by_application.setdefault(target.application or experiment.application, []).append(target)
+    sentences = [f"{name} was not probed, so this result says nothing about it." for name in experiment.unprobed]
+    for name, targets in by_application.items():
+        probes = " and ".join(dict.fromkeys(target.probe for target in targets))
+        caveat = "" if any(target.functional for target in targets) else f", which {REACHABLE_ONLY}"
+        sentences.append(f"{name} was probed with {probes}{caveat}.")
+    return " ".join(sentences)
+
+
+def with_probes(reason: str, experiment: Experiment) -> str:
+    """Return the reason for a verdict, followed by what was probed."""
+    sentences = describe_probes(experiment)
+    return f"{reason}. {sentences}" if sentences else reason
+
+
+def bare_reason(experiment: Experiment) -> str:
+    """Return the experiment's reason without the text added by `with_probes`, which some reports show separately."""
+    return experiment.reason.replace(with_probes("", experiment), "")

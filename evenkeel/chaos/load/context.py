@@ -1,0 +1,244 @@
+"""The context of a load test: its namespace, traffic and samplers. Each change's rollback is recorded before it."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import urllib3
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos import run
+from evenkeel.chaos.faults import catalogue as faults
+from evenkeel.chaos.load import manifests
+from evenkeel.chaos.load.apply import Applier
+from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
+from evenkeel.chaos.load.traffic import LocustProcess, Traffic, stop_traffic
+from evenkeel.chaos.procedure.preparation import NotStartedError
+from evenkeel.chaos.runner import find_experiment
+from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety_session import SafetySession
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.rest import Rest, resource_path
+
+SERVICE_UNDER_TEST = "subject"
+
+
+class LoadTestError(ClusterError):
+    """A step of the load test timed out or was refused."""
+
+
+class NotApplicableError(Exception):
+    """The cluster lacks a feature that the load test needs, so the test does not apply."""
+
+
+def node_port_url(cluster: Cluster, port_index: int = 0) -> str:
+    """Return the URL of one of the load tests' NodePorts. `port_index` is an index into `NODE_PORTS`.
+
+    Raises:
+        NotApplicableError: The cluster has no known URL for this NodePort.
+    """
+    port = manifests.NODE_PORTS[port_index]
+    url = cluster.node_port_url(port)
+    if url is None:
+        raise NotApplicableError(
+            f"no address is known for NodePort {port} of cluster {cluster.name!r}; "
+            "run the load test on a cluster whose NodePorts this machine can reach"
+        )
+    return url
+
+
+@dataclass
+class LoadContext:
+    """The cluster, namespace, traffic and samplers of one load test.
+
+    The namespace is deleted afterwards by the runner, or by the watchdog if the runner has died.
+    """
+
+    cluster: Cluster  # it and `rest` check the watchdog before each change
+    rest: Rest
+    settings: Settings
+    profile: Profile
+    safety: SafetySession
+    namespace: str
+    variant: str
+    record_directory: Path  # where locust writes
+    marks: list[TimelineMark] = field(default_factory=list)
+    values: dict[str, float] = field(default_factory=dict)
+    samplers: dict[str, Sampler] = field(default_factory=dict)  # by track
+    traffic: dict[str, LocustProcess] = field(default_factory=dict)
+
+    def node_port_url(self, port_index: int = 0) -> str:
+        """Return the URL of a NodePort Service of this load test.
+
+        Raises:
+            NotApplicableError: The cluster has no known URL for this NodePort.
+        """
+        return node_port_url(self.cluster, port_index)
+
+    # Changes --------------------------------------------------------------------------------------------------------
+
+    def manifest(self, application: str = SERVICE_UNDER_TEST, **variables: object) -> list[dict[str, Any]]:
+        """Return a sample application's objects, rendered for the load test's namespace."""
+        return manifests.manifest(application, self.namespace, **variables)
+
+    def apply(self, *objects: Mapping[str, Any]) -> None:
+        """Load the objects' images onto the nodes, and apply the objects in the load test's namespace.
+
+        For objects outside the namespace, call `record_rollback` first.
+
+        Raises:
+            ClusterError: An image or an object could not be provided.
+        """
+        pods = [manifest["spec"]["template"]["spec"] for manifest in objects if manifest["kind"] == "Deployment"]
+        self.cluster.load_images([container["image"] for pod in pods for container in pod["containers"]])
+        Applier(self.rest).apply(objects, self.namespace)
+
+    def deploy(
+        self, *objects: Mapping[str, Any], port_index: int = 0, every_s: float = 0.5, **sampling: Any
+    ) -> Workload:
+        """Apply a Deployment with its related objects, start sampling it, and wait until it is Ready and responds.
+
+        `sampling` has further fields of `Workload`.
+        """
+        self.apply(*objects)
+        (deployment,) = (manifest for manifest in objects if manifest["kind"] == "Deployment")
+        workload = self.workload(deployment["metadata"]["name"], **sampling)
+        self.watch(workload, every_s)
+        self.wait_ready(workload, deployment["spec"]["replicas"])
+        self.wait_until_serving(port_index)
+        return workload
+
+    def patch(self, workload: Workload, body: Mapping[str, Any], *subresource: str) -> None:
+        """Apply a merge patch to a Deployment or one of its subresources."""
+        self.rest.merge(
+            resource_path("apps/v1/deployments", workload.namespace, workload.deployment, *subresource), body
+        )
+
+    def scale(self, workload: Workload, replicas: int) -> None:
+        """Set a Deployment's replicas through its scale subresource, as `kubectl scale` does."""
+        self.mark("acted", f"scaled to {replicas}")
+        self.patch(workload, {"spec": {"replicas": replicas}}, "scale")
+
+    def can_inject(self, fault_id: str) -> bool:
+        """Return whether the cluster has the capabilities that the fault needs."""
+        return faults.fault(fault_id).requirements.capabilities <= self.cluster.capabilities
+
+    @contextmanager
+    def injected(self, fault_id: str, target: str, deployment: str) -> Iterator[None]:
+        """Inject a fault into a Deployment of the load test, and roll it back at the end of the block.
+
+        Raises:
+            LoadTestError: A preflight check failed, or the traffic ended before the fault.
+            Exception: Any other error of `evenkeel.chaos.run.injected`.
+        """
+        experiment, fault = find_experiment(fault_id, target)
+        settings = replace(self.settings, app=f"{self.namespace}/{deployment}")
+        try:
+            with run.injected(experiment, settings, fault, self.safety) as injection:
+                self.mark("acted", f"{fault.id} {fault.title}: {injection.victim.name}", at=injection.injected)
+                if not all(locust.is_sending_at(injection.injected) for locust in self.traffic.values()):
+                    raise LoadTestError(
+                        f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
+                        "run the load test again"
+                    )
+                yield
+        except NotStartedError as error:
+            raise LoadTestError(f"{fault.id}: {error}") from error
+        if injection.journal_entry is not None:
+            self.mark("acted", f"rolled back: {fault.title}")
+
+    def record_rollback(self, entry: Rollback) -> None:
+        """Record the rollback of a change outside the load test's namespace. Call it before making the change."""
+        self.safety.journal.record("", entry)
+
+    def start_traffic(self, track: str, traffic: Traffic) -> LocustProcess:
+        """Start Locust against a service, and wait until its first second is recorded.
+
+        Raises:
+            TrafficError: The traffic exceeds a limit, or Locust did not start.
+        """
+        traffic.check(self.settings.app_url)
+        self.safety.guard.check()
+        locust = self.traffic[track] = LocustProcess(traffic, self.record_directory / track)
+        description = f"end locust at {traffic.without_secrets().host}"
+        self.record_rollback(rollback(stop_traffic, description, args={"pid": locust.pid, "began": locust.began}))
+        locust.wait_started()
+        return locust
+
+    # Observation ----------------------------------------------------------------------------------------------------
+
+    def workload(self, deployment: str, **sampling: Any) -> Workload:
+        """Return a reference to a Deployment in the load test's namespace."""
+        return Workload(namespace=self.namespace, deployment=deployment, **sampling)
+
+    def watch(self, workload: Workload, every_s: float = 0.5) -> None:
+        """Start sampling a Deployment. The samples are recorded under its name."""
+        self.samplers[workload.deployment] = Sampler(self.rest, workload, every_s)
+
+    def mark(self, kind: str, what: str, at: float | None = None) -> float:
+        """Add a mark to the timeline, and return its time. `at` defaults to now."""
+        self.marks.append(TimelineMark(at=time.monotonic() if at is None else at, kind=kind, what=what))
+        return self.marks[-1].at
+
+    def wait(self, description: str, condition: Callable[[], bool], within_s: float, every_s: float = 0.1) -> None:
+        """Wait until the condition is true.
+
+        Raises:
+            LoadTestError: It is not true within `within_s` seconds.
+        """
+        last_error = ""
+        for _ in attempts(within_s, every_s):
+            try:
+                if condition():
+                    return
+                last_error = ""
+            except Exception as error:  # the cluster is changing, so the check may fail in any way; it is retried
+                last_error = f" (last error: {error})"
+        raise LoadTestError(f"timed out after {within_s:g} s waiting until {description}{last_error}")
+
+    def wait_ready(self, workload: Workload, replicas: int, within_s: float = 60.0) -> None:
+        """Wait until the rollout is complete and exactly `replicas` pods exist and are Ready."""
+
+        def is_ready() -> bool:
+            sample = sample_workload(self.rest, workload)
+            return sample.rollout_complete and sample.ready == sample.total == replicas
+
+        self.wait(f"{workload} has {replicas} Ready pods", is_ready, within_s)
+
+    def wait_until_serving(self, port_index: int = 0, within_s: float = 20.0, path: str = "/hostname") -> None:
+        """Wait until the NodePort URL returns status 200 ten times in a row."""
+        pool = urllib3.PoolManager(retries=False, timeout=1.0)
+        url = f"{self.node_port_url(port_index)}{path}"
+        self.wait(f"{url} responds", lambda: all(pool.request("GET", url).status == 200 for _ in range(10)), within_s)
+
+    # Result ---------------------------------------------------------------------------------------------------------
+
+    def stop(self) -> Recording:
+        """Stop all traffic and sampling, and return the recording."""
+        for locust in self.traffic.values():
+            locust.stop()
+        for sampler in self.samplers.values():
+            sampler.stop()
+        tracks = []
+        for track in dict.fromkeys([*self.samplers, *self.traffic]):
+            service = ServiceRecording(name=track)
+            if track in self.samplers:
+                service.workload = str(self.samplers[track].workload)
+                service.workload_samples = self.samplers[track].samples
+            if track in self.traffic:
+                locust = self.traffic[track]
+                service.traffic = locust.traffic.without_secrets()
+                service.locust_failure = locust.failure
+                service.seconds = locust.seconds()
+                service.traffic_ends_at = locust.expected_end(service.seconds[0].t) if service.seconds else None
+            tracks.append(service)
+        return Recording(tracks=tracks, marks=self.marks, values=self.values)

@@ -1,0 +1,135 @@
+"""Evaluates a load test's recording: each figure against its limit, and all figures together."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from evenkeel.base.result.loads import Load, LoadMetric
+from evenkeel.base.wording import printable
+from evenkeel.chaos.load.recording import END_OF_TIME, ServiceRecording, TimelineMark
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
+
+
+class Evaluation:
+    """A collector of the figures and timeline marks that a load scenario derives from its recording."""
+
+    def __init__(self, control: str, budgets: Mapping[str, Mapping[str, float]]) -> None:
+        self.control = control  # the control that the next figures belong to
+        self.latency_target_s: float | None = None  # the limit of p95 latency, for the chart
+        self.figures: list[LoadMetric] = []
+        self.marks: list[TimelineMark] = []
+        self._limits = budgets
+
+    def limit(self, name: str, default: float) -> float:
+        """Return the policy's limit for this figure of the current control, or `default`."""
+        return float(self._limits.get(self.control, {}).get(name, default))
+
+    def add_figure(
+        self,
+        name: str,
+        description: str,
+        value: float | None,
+        default_limit: float | None = None,
+        *,
+        unit: str = "",
+        at_least: bool = False,
+        never: bool = False,
+        detail: str = "",
+    ) -> None:
+        """Add a measured figure, and compare it with its limit.
+
+        The profile may override `default_limit`; without a limit the figure is informational. A `value` of None was not
+        measured and is unknown. With `at_least` the limit is a minimum. With `never` an expected event did not happen,
+        and the figure fails.
+        """
+        limit = None if default_limit is None else self.limit(name, default_limit)
+        if never or limit is None:
+            verdict = FAIL if never else PASS
+        elif value is None:
+            verdict = UNKNOWN
+        else:
+            verdict = PASS if (value >= limit if at_least else value <= limit) else FAIL
+        self.figures.append(
+            LoadMetric(
+                control=self.control,
+                name=name,
+                what=description,
+                value=value,
+                budget=limit,
+                unit=unit,
+                at_least=at_least,
+                never_happened=never,
+                why=detail,
+                verdict=verdict,
+            )
+        )
+
+    def add_errors(
+        self,
+        name: str,
+        track: ServiceRecording,
+        start: float = 0.0,
+        end: float = END_OF_TIME,
+        *,
+        prefix: str = "",
+        ratio: bool = False,
+    ) -> None:
+        """Add the number of failed requests in a period, or their share if `ratio`. The default limit is 0.
+
+        A request counts when it ends. So give no `end` for the last period, or requests that hang then are left out.
+        """
+        stats = track.stats_between(start, end)
+        value = stats.failed / (stats.requests if ratio else 1) if stats.requests else None
+        detail = ", ".join(f"{count} × {text}" for text, count in list(stats.errors.items())[:3])
+        self.add_figure(name, f"{prefix}{stats.failed} of {stats.requests} requests failed", value, 0, detail=detail)
+
+    def add_duration(
+        self, name: str, event: str, start: float, at: float | None, default_limit: float, kind: str = "recovered"
+    ) -> None:
+        """Add the seconds from `start` until an event at `at`. The figure fails if the event never happened (None)."""
+        if at is None:
+            self.add_figure(name, f"never: {event}", None, default_limit, unit="s", never=True)
+            return
+        message = f"{event} after {at - start:.1f} s"
+        self.marks.append(TimelineMark(at=at, kind=kind, what=message))
+        self.add_figure(name, message, round(at - start, 2), default_limit, unit="s")
+
+
+def verdict(figures: Sequence[LoadMetric]) -> tuple[Verdict, str]:
+    """Return the overall verdict of the figures that have a limit, and its reason."""
+    limited = [figure for figure in figures if figure.budget is not None]
+    for worst in (FAIL, UNKNOWN):
+        if reasons := [explain(figure) for figure in limited if figure.verdict == worst]:
+            return worst, "; ".join(reasons)
+    if not limited:
+        return UNKNOWN, "no figure had a limit"
+    return PASS, f"{len(limited)} of {len(limited)} within their limits"
+
+
+def explain(figure: LoadMetric) -> str:
+    """Return a one-sentence description of a figure and its limit."""
+    text = figure.what if figure.value is not None or figure.never_happened else f"not measured: {figure.what}"
+    if figure.budget is not None:
+        text += f" ({'at least' if figure.at_least else 'at most'} {f'{figure.budget:g} {figure.unit}'.strip()})"
+    return text + (f": {figure.why}" if figure.why else "")
+
+
+def result_text(result: Load) -> str:
+    """Format a result for the terminal, with one line for each figure, event and traffic source."""
+    lines = [
+        f"{result.verdict.upper():8} {' '.join(result.controls)} {result.name} ({result.variant}): {result.title}",
+        f"  {result.reason}",
+    ]
+    for figure in result.metrics:
+        label = figure.verdict if figure.budget is not None else "seen"
+        lines.append(f"  {label:8} {figure.control} {explain(figure)}")
+    lines += [f"  {moment.t_s:+8.2f} s {moment.kind}: {moment.what}" for moment in result.events]
+    for series in result.series:
+        if series.traffic is not None:
+            usage = series.generator
+            lines.append(
+                f"  {series.name}: locust {series.traffic.user}, "
+                f"{usage.achieved_rps:g} of {usage.intended_rps:g} requests a second; "
+                f"locust used up to {usage.cpu:.2f} cores and was late in {usage.saturated_s} of {usage.seconds} s"
+            )
+    return printable("\n".join(lines))

@@ -1,0 +1,50 @@
+"""Checks whether Locust offered the intended load. If it did not, the load test's verdict is unknown.
+
+Requests are sent on schedule, however slow the service is, and each ends as a success or a failure (loadtests/pace.py).
+So a recording with fewer requests than intended tested a smaller load than it claims.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from evenkeel.base.result.loads import Generator
+from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
+from evenkeel.chaos.traffic.recording import MAX_CPU_CORES, MAX_SATURATED_TIME_FRACTION, MAX_TIMER_LAG_S
+
+MAX_UNSENT_S = 1.0
+"""The seconds of peak load that may be missing, because a second counts in full for users that started within it."""
+
+
+def summarize(seconds: Sequence[TrafficStats]) -> Generator:
+    """Return the generator's CPU use, timer lag and request rates, ignoring Locust's start in the first second."""
+    counted = seconds[1:]
+    if not counted:
+        return Generator()
+    total = sum_stats(counted)
+    return Generator(
+        seconds=len(counted),
+        saturated_s=sum(s.cpu >= MAX_CPU_CORES or s.timer_lag_s >= MAX_TIMER_LAG_S for s in counted),
+        cpu=round(total.cpu, 3),
+        lag_s=round(total.timer_lag_s, 3),
+        intended_rps=round(total.planned_requests / len(counted), 1),
+        achieved_rps=round(total.requests / len(counted), 1),
+    )
+
+
+def bottleneck(seconds: Sequence[TrafficStats]) -> str:
+    """Return why the generator makes a recording inconclusive, or an empty string if it kept up."""
+    usage = summarize(seconds)
+    if not usage.seconds:
+        return "locust recorded nothing"
+    if usage.saturated_s > MAX_SATURATED_TIME_FRACTION * usage.seconds:
+        return (
+            f"the load generator was the bottleneck in {usage.saturated_s} of {usage.seconds} s "
+            f"(up to {usage.cpu:.2f} cores, "
+            f"timers up to {usage.lag_s:.2f} s late): lower the request rate, or run it on a dedicated machine"
+        )
+    intended = sum(s.planned_requests for s in seconds[1:])
+    sent = sum(s.requests for s in seconds)
+    if intended - sent > MAX_UNSENT_S * max(s.planned_requests for s in seconds):
+        return f"the load generator sent only {sent} of {intended:.0f} intended requests: see its log"
+    return ""

@@ -1,0 +1,99 @@
+"""Runs the user's locustfile beside a load scenario, and turns it and the policy's objectives into figures."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from evenkeel.base.result.loads import LoadMetric
+from evenkeel.chaos.experiment_run import Clock
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, outage_text
+from evenkeel.chaos.traffic import locustfile, objectives, outages
+from evenkeel.chaos.traffic.user_traffic import UserTraffic
+
+
+@contextmanager
+def measured(context: LoadContext, control: str) -> Iterator[list[LoadMetric]]:
+    """Send the traffic throughout the block. Yield a list that has the figures, as those of `control`, afterwards.
+
+    Raises:
+        LocustfileError: The traffic does not work before the block.
+        ObjectiveError: An objective is not met before the block.
+    """
+    settings = context.settings
+    profile = context.profile
+    figures: list[LoadMetric] = []
+    configured_objectives = objectives.configured(settings, profile, context.cluster)
+    traffic = None
+    try:
+        if config := locustfile.configured(settings, profile):
+            limit_s = profile.objective(control, "app") if config.max_outage_s is None else config.max_outage_s
+            traffic = UserTraffic(config, locustfile.default_host(settings), limit_s)
+            traffic.wait_for_baseline()
+        if configured_objectives is not None:
+            configured_objectives.wait_for_baseline()
+        start = time.monotonic()
+        yield figures
+        end = time.monotonic()
+        outcomes = [] if configured_objectives is None else configured_objectives.evaluate(start, end)
+        if traffic is not None:
+            traffic.wait_until_conclusive(start)
+            period = outages.Period(start=start, end=end, format_timestamp=Clock().format_timestamp)
+            targets, check = traffic.evaluate(period)
+            figures += [figure for target in targets for figure in _request_figures(target, control)]
+            figures.append(_locust_figure(check, control))
+        figures += [_objective_figure(outcome, control) for outcome in outcomes]
+    finally:
+        if traffic is not None:
+            traffic.stop()
+
+
+def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
+    yield LoadMetric(
+        control=control,
+        name=f"outage of {target.name}",
+        what=f"{target.name}: longest outage {outage_text(target)}, {target.failed} of {target.requests} failed",
+        value=target.affected_s,
+        budget=target.budget_s,
+        why=target.reason,
+        verdict=target.verdict,
+    )
+    latency = target.latency.during
+    if latency.p99_s is not None:
+        yield LoadMetric(
+            control=control,
+            name=f"p99 of {target.name}",
+            what=f"{target.name}: p50 {latency.p50_s:.3f} s, p99 {latency.p99_s:.3f} s, max {latency.max_s:.3f} s",
+            value=latency.p99_s,
+            verdict=PASS,
+        )
+
+
+def _locust_figure(check: Check, control: str) -> LoadMetric:
+    """Only a figure with a limit counts in the verdict, so a Locust that did not keep working gets one."""
+    worked = check.verdict == PASS
+    return LoadMetric(
+        control=control,
+        name=check.name,
+        what=check.message,
+        value=0 if worked else None,
+        budget=None if worked else 0,
+        unit="problems",
+        verdict=PASS if worked else UNKNOWN,
+    )
+
+
+def _objective_figure(outcome: objectives.Outcome, control: str) -> LoadMetric:
+    objective = outcome.objective
+    return LoadMetric(
+        control=control,
+        name=f"objective {objective.name}",
+        what=f"{objective.name}: {outcome.description}",
+        value=outcome.worst,
+        budget=objective.limit,
+        unit="",
+        at_least=objective.min is not None,
+        verdict=outcome.verdict,
+    )

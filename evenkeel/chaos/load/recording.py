@@ -1,0 +1,162 @@
+"""The recording of one load test, with pure functions to query it. All times are seconds on one monotonic clock."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from itertools import pairwise
+
+import msgspec
+
+from evenkeel.chaos.load import generator
+from evenkeel.chaos.load.sampler import WorkloadSample
+from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
+from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.observing.poll_history import PollHistory
+
+MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
+MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
+MIN_RECOVERED_S = 10  # a saturated service has a few good seconds in a row by chance
+END_OF_TIME = float("inf")
+
+
+class TimelineMark(msgspec.Struct, frozen=True, kw_only=True):
+    """A timestamped action or observation of a load scenario."""
+
+    at: float
+    kind: str  # load, acted, ready, ended
+    what: str
+
+
+class ServiceRecording(msgspec.Struct, kw_only=True):
+    """The recorded traffic and pod states of one service."""
+
+    name: str
+    workload: str = ""
+    traffic: Traffic | None = None
+    seconds: list[TrafficStats] = []
+    # when its traffic was to end; None: not recorded
+    traffic_ends_at: float | None = msgspec.field(default=None, name="until")
+    locust_failure: str = msgspec.field(default="", name="died")  # how Locust exited early, if it did
+    workload_samples: list[WorkloadSample] = msgspec.field(default_factory=list, name="looks")
+
+    def stats_between(self, start: float = 0.0, end: float = END_OF_TIME) -> TrafficStats:
+        """Return the summed traffic statistics of all seconds that overlap the period."""
+        return sum_stats([s for s in self.seconds if s.t + 1 > start and s.t < end])
+
+    def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
+        """Return the workload samples in the period that were read without an error."""
+        return [sample for sample in self.workload_samples if start <= sample.at < end and not sample.read_error]
+
+    def first_time(self, after: float, condition: Callable[[WorkloadSample], bool]) -> float | None:
+        """Return the time of the first sample from `after` on that meets the condition, or None."""
+        return next((sample.at for sample in self.samples_between(after) if condition(sample)), None)
+
+    def latency_recovery_time(self, start: float, end: float, target_s: float) -> float | None:
+        """Return the time from which every second until `end` has no failure and a p95 within `target_s`.
+
+        A second without a response is not such a second. The result is not before `start`, and is None unless the
+        recovery lasted for `MIN_RECOVERED_S` seconds.
+        """
+        good = {s.t for s in self.seconds if not s.failed and (p95 := s.quantile(0.95)) is not None and p95 <= target_s}
+        since = math.floor(end)
+        while since - 1 >= start and since - 1 in good:
+            since -= 1
+        return float(since) if end - since >= MIN_RECOVERED_S else None
+
+    def direction_changes(self, start: float) -> int:
+        """Return how often the desired replica count changed direction after `start`."""
+        sizes = [
+            sample.desired_replicas for sample in self.samples_between(start) if sample.desired_replicas is not None
+        ]
+        steps = [b - a for a, b in pairwise(sizes) if b != a]
+        return sum((a > 0) != (b > 0) for a, b in pairwise(steps))
+
+    def traffic_gap(self, ended: float = END_OF_TIME) -> str:
+        """Return why the traffic record is incomplete, or an empty string if it is complete.
+
+        `ended` is the expected end for recordings that have no `traffic_ends_at`.
+        """
+        if self.traffic is None or not self.seconds:
+            return ""
+        recorded = {s.t: s.process_count for s in self.seconds}
+        first = min(recorded)
+        last = min(first + self.traffic.duration_s, ended) if self.traffic_ends_at is None else self.traffic_ends_at
+        due = range(first, math.floor(last))
+        missing = [t for t in due if t not in recorded]
+        if len(missing) > MAX_UNRECORDED_TRAFFIC_S or (missing and self.locust_failure):
+            cause = f": {self.locust_failure}" if self.locust_failure else ""
+            since = f"the first time {missing[0] - first} s after its start"
+            return f"locust recorded nothing in {len(missing)} of {len(due)} s, {since}{cause}"
+        if self.locust_failure:
+            return self.locust_failure
+        writers = [recorded[t] for t in due if recorded.get(t, self.traffic.processes) < self.traffic.processes]
+        if len(writers) > 2 * MAX_UNRECORDED_TRAFFIC_S:
+            processes = f"{min(writers)} of {self.traffic.processes} processes of locust"
+            return f"only {processes} recorded anything in {len(writers)} s"
+        return ""
+
+    def sampling_gap(self, start: float, end: float) -> str:
+        """Return why the pods were not sampled throughout the period, or an empty string if there is no such gap."""
+        if not self.workload or end <= start:
+            return ""
+        polls = PollHistory(
+            kind="its pods",
+            succeeded=[sample.at for sample in self.workload_samples if not sample.read_error],
+            failed=[(sample.at, sample.read_error) for sample in self.workload_samples if sample.read_error],
+        )
+        began, ended = polls.longest_gap(start, end)
+        if ended - began <= MAX_SAMPLING_GAP_S:
+            return ""
+        since = f"starting {began - start:.1f} s in"
+        return f"{polls.kind} could not be read for {ended - began:.1f} s, {since}{polls.last_error_suffix(ended)}"
+
+
+class Recording(msgspec.Struct, kw_only=True):
+    """Everything that one load test recorded."""
+
+    tracks: list[ServiceRecording] = []
+    marks: list[TimelineMark] = []
+    values: dict[str, float] = {}  # other measurements of the scenario
+
+    @property
+    def subject(self) -> ServiceRecording:
+        """Return the recording of the service under test."""
+        return self.tracks[0]
+
+    def track(self, name: str) -> ServiceRecording:
+        """Return the recording of the service with this name."""
+        return next(track for track in self.tracks if track.name == name)
+
+    def mark_time(self, kind: str) -> float | None:
+        """Return the time of the first mark of this kind, or None."""
+        return next((mark.at for mark in self.marks if mark.kind == kind), None)
+
+    @property
+    def span(self) -> tuple[float, float]:
+        """Return the start and end of the load period."""
+        return self.mark_time("load") or 0.0, self.mark_time("ended") or END_OF_TIME
+
+    @property
+    def time_origin(self) -> float:
+        """Return the origin of the report's time axis: the start of the load, or else the first recorded time."""
+        times = [float(s.t) for track in self.tracks for s in track.seconds] or [
+            sample.at for track in self.tracks for sample in track.workload_samples
+        ]
+        return self.mark_time("load") or min(times, default=0.0)
+
+    @property
+    def inconclusive_reason(self) -> str:
+        """Return why the recording is inconclusive, or an empty string.
+
+        It is inconclusive if the generator was the bottleneck, or if the traffic record or the pod samples have gaps.
+        """
+        marks = sorted(mark.at for mark in self.marks) or [0.0]
+        ended = self.mark_time("ended") or marks[-1]
+        reasons = [
+            (track.name, generator.bottleneck(track.seconds)) for track in self.tracks if track.traffic is not None
+        ]
+        reasons += [
+            (track.name, track.traffic_gap(ended) or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
+        ]
+        return next((f"{name}: {reason}" for name, reason in reasons if reason), "")

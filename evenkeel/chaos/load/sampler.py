@@ -1,0 +1,179 @@
+"""Reads the state of a loaded service several times a second: desired and Ready replicas, and CPU by pod."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections import Counter
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from evenkeel.chaos.context import is_rolling_out
+from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
+from evenkeel.kube.objects.networking import EndpointSlice
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.quantities import quantity
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.selectors import matches
+from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
+from evenkeel.kube.snapshot.views.rollout import REVISION_LABEL, pods_counted_for_surge
+
+logger = logging.getLogger("evenkeel.loads")
+
+REQUEST_TIMEOUT_S = 2.0
+METRICS_INTERVAL_S = 1.0
+
+
+class PodSample(msgspec.Struct, frozen=True, kw_only=True):
+    """The state of one pod in a workload sample."""
+
+    name: str
+    ready: bool
+    terminating: bool = msgspec.field(name="leaving")  # it is terminating
+    revision: str = ""  # pod-template-hash
+    cpu: float | None = None  # cores, from the metrics API
+
+
+class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
+    """The state of one Deployment at an instant of the monotonic clock. `read_error` is set if it was unreadable."""
+
+    at: float
+    desired_replicas: int | None = msgspec.field(default=None, name="wanted")  # spec.replicas
+    # the autoscaler's desiredReplicas; None without one
+    hpa_desired_replicas: int | None = msgspec.field(default=None, name="decided")
+    generation: int = 0
+    rollout_complete: bool = msgspec.field(default=False, name="settled")  # no rollout is in progress
+    pods: tuple[PodSample, ...] = ()
+    # desired replicas of each ReplicaSet, by pod-template-hash
+    replicas_by_revision: Mapping[str, int] | None = msgspec.field(default=None, name="asked")
+    # ready endpoints of its Service; None if they were not read
+    ready_endpoints: frozenset[str] | None = msgspec.field(default=None, name="serving")
+    read_error: str = msgspec.field(default="", name="trouble")
+
+    @property
+    def ready(self) -> int:
+        """Return the number of Ready pods."""
+        return sum(p.ready for p in self.pods)
+
+    @property
+    def total(self) -> int:
+        """Return the number of pods that are not terminating and not about to be scaled down."""
+        return pods_counted_for_surge(
+            Counter(p.revision for p in self.pods if not p.terminating), self.replicas_by_revision or {}
+        )
+
+    @property
+    def cpu(self) -> float | None:
+        """Return the CPU cores that all pods use together, or None without metrics."""
+        known = [p.cpu for p in self.pods if p.cpu is not None]
+        return sum(known) if known else None
+
+
+class Workload(msgspec.Struct, frozen=True, kw_only=True):
+    """A Deployment to sample, and which related objects to read with it."""
+
+    namespace: str
+    deployment: str
+    scaler: str = ""  # its HorizontalPodAutoscaler
+    rollout: bool = False  # also read its ReplicaSets, and the endpoints of the Service of the same name
+
+    def __str__(self) -> str:
+        return f"{self.namespace}/{self.deployment}"
+
+
+def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] | None = None) -> WorkloadSample:
+    """Read the Deployment's current state. `cores` is the CPU use by pod name.
+
+    Raises:
+        RestError: An API request failed.
+    """
+    at = time.monotonic()
+    namespace = workload.namespace
+    path = resource_path("apps/v1/deployments", namespace, workload.deployment)
+    deployment = rest.get(path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
+    pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
+    hpa_replicas = replica_set_sizes = serving = None
+    if workload.scaler:
+        path = resource_path("autoscaling/v2/horizontalpodautoscalers", namespace, workload.scaler)
+        hpa_replicas = rest.get(path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S).status.desired_replicas
+    if workload.rollout:
+        # Read after the pods: an old ReplicaSet is scaled down before the replacing pod is created.
+        replica_set_sizes = replicas_by_revision(rest, namespace, timeout_s=REQUEST_TIMEOUT_S)
+        query = {"labelSelector": f"{SERVICE_NAME_LABEL}={workload.deployment}"}
+        path = resource_path("discovery.k8s.io/v1/endpointslices", namespace)
+        slices = rest.items(path, EndpointSlice, query, timeout_s=REQUEST_TIMEOUT_S)
+        serving = frozenset().union(*(endpoint_slice.ready for endpoint_slice in slices))
+    return WorkloadSample(
+        at=at,
+        desired_replicas=1 if deployment.spec.replicas is None else deployment.spec.replicas,
+        hpa_desired_replicas=hpa_replicas,
+        generation=deployment.metadata.generation,
+        rollout_complete=not is_rolling_out(deployment),
+        replicas_by_revision=replica_set_sizes,
+        ready_endpoints=serving,
+        pods=tuple(
+            PodSample(
+                name=pod.name,
+                ready=pod.ready,
+                terminating=bool(pod.metadata.deletion_timestamp),
+                revision=pod.labels.get(REVISION_LABEL, ""),
+                cpu=(cores or {}).get(pod.name),
+            )
+            for pod in pods
+            if matches(deployment.spec.selector, pod.labels) and not pod.finished
+        ),
+    )
+
+
+class Sampler:
+    """A background thread that samples a workload every `interval_s` seconds until it is stopped."""
+
+    def __init__(self, rest: Rest, workload: Workload, interval_s: float) -> None:
+        self.workload = workload
+        self.samples: list[WorkloadSample] = []
+        self._rest = rest
+        self._interval = interval_s
+        self._stopped = threading.Event()
+        self._thread = threading.Thread(target=self._watch, name="load-sampler", daemon=True)
+        self._thread.start()
+
+    def stop(self) -> None:
+        """Stop sampling, and wait up to 10 s for the thread to end."""
+        self._stopped.set()
+        self._thread.join(10)
+
+    def _watch(self) -> None:
+        due = time.monotonic()
+        metrics_read_at = 0.0
+        cores = dict[str, float]()
+        while not self._stopped.is_set():
+            at = time.monotonic()
+            if at - metrics_read_at >= METRICS_INTERVAL_S:
+                metrics_read_at = at
+                cores = self._read_cpu_usage()
+            try:
+                self.samples.append(sample_workload(self._rest, self.workload, cores))
+            except Exception as error:  # an unexpected response must not end the sampling
+                logger.debug("reading %s failed", self.workload, exc_info=True)
+                self.samples.append(WorkloadSample(at=at, read_error=str(error) or type(error).__name__))
+            due = max(due + self._interval, time.monotonic())
+            self._stopped.wait(due - time.monotonic())
+
+    def _read_cpu_usage(self) -> dict[str, float]:
+        """Return the CPU cores in use by pod name, or an empty dict if the metrics API gives no usable response."""
+        path = resource_path("metrics.k8s.io/v1beta1/pods", self.workload.namespace)
+        try:
+            pod_metrics: dict[str, Any] = self._rest.get(path, dict, timeout_s=REQUEST_TIMEOUT_S)
+            return {
+                pod["metadata"]["name"]: float(
+                    sum(quantity(container["usage"]["cpu"]) for container in pod["containers"])
+                )
+                for pod in pod_metrics["items"]
+            }
+        except Exception:
+            return {}

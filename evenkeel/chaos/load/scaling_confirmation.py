@@ -1,0 +1,61 @@
+"""Confirms with Prometheus that a service had more Ready pods under load, and fewer after it."""
+
+from __future__ import annotations
+
+import logging
+import time
+
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.monitoring import prometheus_for
+from evenkeel.kube.prometheus.client import PrometheusError
+from evenkeel.kube.prometheus.ready_pods import ready_pods
+
+logger = logging.getLogger(__name__)
+
+LOOKBACK_S = 120.0  # before the peak, for a few scrapes of a Prometheus with usual intervals
+READY_BEFORE = "prometheus_ready_before"
+READY_AT_PEAK = "prometheus_ready_at_peak"
+READY_AFTER = "prometheus_ready_after"
+NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
+
+
+def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
+    """Add the Ready pods that Prometheus saw to the context's values, if it has them. `peak_start` is monotonic."""
+    try:
+        prometheus = prometheus_for(context.settings, context.profile, context.cluster)
+        if prometheus is None:
+            return
+        now = prometheus.clock().ahead_s + time.time()
+        peak_at = now - (time.monotonic() - peak_start)
+        pods = ready_pods(prometheus, subject.namespace, subject.deployment, peak_at - LOOKBACK_S, now)
+    except PrometheusError as error:
+        logger.warning("the scaling of %s/%s is not confirmed: %s", subject.namespace, subject.deployment, error)
+        return
+    if pods is None or not (before := pods.at(peak_at)):
+        return
+    context.values[READY_BEFORE] = before
+    context.values[READY_AT_PEAK] = max(pods.values)
+    context.values[READY_AFTER] = pods.values[-1]
+
+
+def evaluate_scale_up(recording: Recording, evaluation: Evaluation) -> None:
+    """Add the figure of the Ready pods that Prometheus saw added. Without its data, the figure is informational."""
+    _add_change("prometheus-up", READY_BEFORE, READY_AT_PEAK, recording, evaluation)
+
+
+def evaluate_scale_down(recording: Recording, evaluation: Evaluation) -> None:
+    """Add the figure of the Ready pods that Prometheus saw removed. Without its data, the figure is informational."""
+    _add_change("prometheus-down", READY_AT_PEAK, READY_AFTER, recording, evaluation)
+
+
+def _add_change(name: str, from_key: str, to_key: str, recording: Recording, evaluation: Evaluation) -> None:
+    if from_key not in recording.values:
+        evaluation.add_figure(name, NOT_CONFIRMED, None)
+        return
+    first = recording.values[from_key]
+    last = recording.values[to_key]
+    description = f"Prometheus saw the Ready pods go from {first:.0f} to {last:.0f}"
+    evaluation.add_figure(name, description, abs(last - first), 1, unit="pod", at_least=True)

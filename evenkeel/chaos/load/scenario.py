@@ -1,0 +1,44 @@
+"""The base class of load scenarios.
+
+`run` changes a service under load. `evaluate` is a pure function of the recording, so a verdict can be recomputed from
+a saved recording.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, ClassVar
+
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.recording import Recording
+
+if TYPE_CHECKING:
+    from evenkeel.chaos.load.context import LoadContext
+
+
+OWN_SERVICE_VARIANT = "own"  # the variant that loads the user's own service and creates nothing
+
+
+class LoadScenario(ABC):
+    """A stateless load test. One scenario may provide the figures of several controls."""
+
+    name: ClassVar[str]
+    title: ClassVar[str]
+    controls: ClassVar[tuple[str, ...]]
+    variants: ClassVar[Mapping[str, str]]  # descriptions by variant name; the first is the default
+    estimated_duration_s: ClassVar[int]  # the approximate duration, for `evenkeel load list`
+
+    @abstractmethod
+    def run(self, context: LoadContext) -> None:
+        """Deploy the service, send traffic to it, and change it. After an error the recording is not evaluated.
+
+        Raises:
+            LoadTestError: A step timed out or was refused.
+            RestError: An API request failed.
+            TrafficError: Locust was refused or did not start.
+        """
+
+    @abstractmethod
+    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+        """Add the scenario's figures to `evaluation`. They belong to the first control until `control` is changed."""

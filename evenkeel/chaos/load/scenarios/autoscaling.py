@@ -1,0 +1,166 @@
+"""ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from evenkeel.chaos.load import scaling_confirmation
+from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.recording import Recording, ServiceRecording
+from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
+from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
+from evenkeel.kube.rest import resource_path
+
+MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
+STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
+# The first two pods get the whole peak until the autoscaler acts, so it must fit within their CPU limits. Beyond those,
+# requests queue until the readiness probes time out too, and the autoscaler ignores pods that are not Ready.
+POD_CPU_LIMIT = "60m"
+POD_CPU_REQUEST = "10m"  # the autoscaler targets 60 % of it
+WORK_PER_REQUEST = 4  # see loadtests/users/cpu.py
+PEAK_RATE = 10.0  # requests a second
+BASE_RATE = 1.0
+LATENCY_TARGET_S = 0.5  # the limit of p95 latency
+PEAK_DURATION_S = 60.0
+# For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
+OWN_SERVICE_WARMUP_S = 20.0
+OWN_SERVICE_PEAK_DURATION_S = 240.0
+OWN_SERVICE_COOLDOWN_S = 420.0
+TRAFFIC_BY_VARIANT: dict[str, dict[str, Any]] = {
+    "reference": {"shape": "step", "warm": 6, "hold": PEAK_DURATION_S, "cool": 60},
+    "no-requests": {"shape": "step", "warm": 4, "hold": 30, "cool": 1},
+    "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20},
+}
+
+
+class Autoscaling(LoadScenario):
+    """A scenario that sends CPU-heavy requests at a low rate, then at a peak rate, then at the low rate again."""
+
+    name = "autoscaling"
+    title = "A service scales up under CPU load and down after it"
+    controls = ("ELA-01", "ELA-02")
+    variants = {
+        "reference": "pods with CPU requests, an autoscaler that scales up at once and down after 10 s",
+        "no-requests": "pods without CPU requests: the autoscaler can't compute their utilization",
+        OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --host: loaded, but not changed",
+        "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
+    }
+    estimated_duration_s = 150
+
+    def run(self, context: LoadContext) -> None:
+        if context.variant == OWN_SERVICE_VARIANT:
+            subject, traffic = _watch_own_service(context)
+        else:
+            deployment, service = context.manifest()
+            container = deployment["spec"]["template"]["spec"]["containers"][0]
+            container["resources"]["requests"]["cpu"] = POD_CPU_REQUEST
+            container["resources"]["limits"]["cpu"] = POD_CPU_LIMIT
+            if context.variant == "no-requests":
+                container["resources"] = {}
+            scaler = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
+            subject = context.deploy(deployment, service, *scaler, scaler="subject")
+            traffic = Traffic(
+                user="cpu",
+                host=context.node_port_url(),
+                peak=PEAK_RATE,
+                base=BASE_RATE,
+                per_user=BASE_RATE,
+                parameters={"work": WORK_PER_REQUEST},
+                **TRAFFIC_BY_VARIANT[context.variant],
+            )
+        context.values["hold_s"] = traffic.hold
+        locust = context.start_traffic(subject.deployment, traffic)
+        context.wait(
+            "the load is at its peak", lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()), 60
+        )
+        peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
+        context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
+        locust.wait()
+        context.mark("ended", "the observation ends")
+        scaling_confirmation.record(context, subject, peak_start)
+
+    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+        track = recording.subject
+        peak_start, _ = recording.span
+        peak_end = peak_start + recording.values["hold_s"]
+        min_replicas = int(recording.values.get("least", MIN_REPLICAS))
+        sizes = [sample.desired_replicas or 0 for sample in track.samples_between(peak_start, peak_end)] or [0]
+        _evaluate_scale_up(track, peak_start, peak_end, sizes, evaluation)
+        scaling_confirmation.evaluate_scale_up(recording, evaluation)
+        evaluation.control = "ELA-02"
+        if sizes[-1] <= min_replicas:
+            evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
+            return
+        scaled_down_at = track.first_time(
+            peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas
+        )
+        evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, scaled_down_at, 60)
+        scaling_confirmation.evaluate_scale_down(recording, evaluation)
+        evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
+        direction_changes = track.direction_changes(peak_start)
+        evaluation.add_figure(
+            "turns", f"the number of replicas changed direction {direction_changes} time(s)", direction_changes, 1
+        )
+        decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or sizes[-1]) < sizes[-1])
+        if decided_at is not None and "least" not in recording.values:  # the user's own window is not known
+            waited = round(decided_at - peak_end, 2)
+            description = f"it began to scale down {waited:.1f} s after the load had ended"
+            evaluation.add_figure(
+                "window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True
+            )
+
+
+def _evaluate_scale_up(
+    track: ServiceRecording, peak_start: float, peak_end: float, sizes: list[int], evaluation: Evaluation
+) -> None:
+    """Add the figures of scaling up, between the start and the end of the peak load."""
+    before = track.samples_between(end=peak_start)
+    final = sizes[-1]
+    initial = before[-1].total if before else MIN_REPLICAS
+    decided_at = track.first_time(peak_start, lambda sample: (sample.hpa_desired_replicas or 0) > initial)
+    all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
+    evaluation.add_duration("decision", "the autoscaler asked for more pods", peak_start, decided_at, 35, "detected")
+    first_ready_at = track.first_time(peak_start, lambda sample: sample.ready > initial)
+    evaluation.add_duration("first-pod-ready", "a new pod was Ready", peak_start, first_ready_at, 45, "acted")
+    evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, 60)
+    target = evaluation.latency_target_s = evaluation.limit("latency-target", LATENCY_TARGET_S)
+    recovered_at = None if all_ready_at is None else track.latency_recovery_time(peak_start, peak_end, target)
+    event = f"p95 was within {target:g} s for the rest of the peak"
+    evaluation.add_duration("latency-back", event, peak_start, recovered_at, 60)
+    evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
+    description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
+    evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
+
+
+def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
+    """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it with the traffic to send.
+
+    Raises:
+        LoadTestError: No HorizontalPodAutoscaler targets the Deployment.
+        RestError: An API request failed.
+    """
+    settings = context.settings
+    app = context.settings.applications[0]
+    path = resource_path("autoscaling/v2/horizontalpodautoscalers", app.namespace)
+    for scaler in context.rest.items(path, HorizontalPodAutoscaler):
+        target = scaler.spec.scale_target_ref
+        if (target.kind, target.name) == ("Deployment", app.name):
+            break
+    else:
+        raise LoadTestError(f"no HorizontalPodAutoscaler in {app.namespace} scales {app.name}: create one first")
+    context.values["least"] = scaler.min_replicas
+    subject = Workload(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
+    context.watch(subject, every_s=1.0)
+    return subject, Traffic(
+        shape="step",
+        host=settings.app_url,
+        peak=settings.load_peak,
+        base=settings.load_base,
+        parameters={"path": settings.load_path},
+        warm=OWN_SERVICE_WARMUP_S,
+        hold=OWN_SERVICE_PEAK_DURATION_S,
+        cool=OWN_SERVICE_COOLDOWN_S,
+    )

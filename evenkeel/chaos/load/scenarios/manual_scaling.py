@@ -1,0 +1,53 @@
+"""ELA-05: a service is scaled up and down by hand under load."""
+
+from __future__ import annotations
+
+import time
+
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.manifests import remove_rollout_safeguards
+from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.scenario import LoadScenario
+from evenkeel.chaos.load.traffic import Traffic
+
+INITIAL_REPLICAS = 2
+SCALED_REPLICAS = 5
+REQUESTS_PER_S = 100.0
+
+
+class ManualScaling(LoadScenario):
+    """A scenario that scales a Deployment from 2 to 5 replicas and back, at 100 requests a second."""
+
+    name = "manual-scaling"
+    title = "A service is scaled up and down by hand under load"
+    controls = ("ELA-05",)
+    variants = {
+        "graceful": "pods that keep serving until clients know that they are terminating",
+        "careless": "pods without a readiness probe or a grace period: requests are lost",
+    }
+    estimated_duration_s = 45
+
+    def run(self, context: LoadContext) -> None:
+        deployment, service = context.manifest()
+        if context.variant == "careless":
+            remove_rollout_safeguards(deployment, service)
+        subject = context.deploy(deployment, service)
+        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=90))
+        time.sleep(4)
+        context.mark("load", f"{REQUESTS_PER_S:g} requests a second")
+        for size in (SCALED_REPLICAS, INITIAL_REPLICAS):
+            context.scale(subject, size)
+            context.wait_ready(subject, size)
+            context.mark("ready", f"{size} pods Ready")
+            time.sleep(3)
+        context.mark("ended", "the load ends")
+
+    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+        track = recording.subject
+        start, end = recording.span
+        evaluation.add_errors("errors", track, start)
+        max_ready = max((sample.ready for sample in track.samples_between(start, end)), default=None)
+        evaluation.add_figure(
+            "scaled-to", f"up to {max_ready} pods were Ready", max_ready, SCALED_REPLICAS, at_least=True
+        )

@@ -1,0 +1,106 @@
+"""ELA-08, overload: excess requests are refused quickly, and core requests are served as before."""
+
+from __future__ import annotations
+
+import time
+
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.manifests import TEMPLATE_VARIABLES
+from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.scenario import LoadScenario
+from evenkeel.chaos.load.seconds import quantile
+from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import resource_path
+
+SERVICE = "kiosk"
+BULK_TRAFFIC_NAME = "bulk"
+FRAGILE_TRAFFIC_NAME = "fragile"
+BASELINE_DURATION_S = 4.0
+OVERLOAD_DURATION_S = 15.0
+CORE_RATE = 20.0
+BULK_RATE = 150.0  # the service can serve about 25 of these a second
+FRAGILE_RATE = 10.0
+REPLICAS = 2
+
+
+class Overload(LoadScenario):
+    """A scenario that adds a flood of bulk requests and a failing backend to a steady rate of core requests."""
+
+    name = "overload"
+    title = "Bulk requests overload a service while core requests go on"
+    controls = ("ELA-08",)
+    variants = {
+        "haproxy": "HAProxy in front of the service: rate limit, load shedding, degradation, circuit breaker",
+        "envoy": "Envoy in front of the service: rate limit, load shedding, circuit breaker",
+        "haproxy-without-limits": "HAProxy forwards every request",
+        "envoy-without-limits": "Envoy forwards every request",
+    }
+    estimated_duration_s = 45
+
+    def run(self, context: LoadContext) -> None:
+        context.apply(*context.manifest(SERVICE, **gateway_variables(context.variant)))
+        service = context.workload(SERVICE)
+        context.watch(service)
+        context.wait_ready(service, REPLICAS)
+        context.wait_until_serving(within_s=30, path="/core")
+        host = context.node_port_url()
+        lasts_s = OVERLOAD_DURATION_S + 3 * BASELINE_DURATION_S  # each locust takes some seconds to start
+        core = context.start_traffic(
+            SERVICE, Traffic(host=host, peak=CORE_RATE, hold=lasts_s, parameters={"path": "/core /core /list"})
+        )
+        time.sleep(BASELINE_DURATION_S)
+        began = context.mark("load", f"{BULK_RATE:g} bulk requests a second")
+        for track, rate in ((BULK_TRAFFIC_NAME, BULK_RATE), (FRAGILE_TRAFFIC_NAME, FRAGILE_RATE)):
+            flood = Traffic(
+                host=host, peak=rate, per_user=2, hold=OVERLOAD_DURATION_S, parameters={"path": f"/{track}"}
+            )
+            context.start_traffic(track, flood)
+        for track in (BULK_TRAFFIC_NAME, FRAGILE_TRAFFIC_NAME):
+            context.traffic[track].wait()
+        context.mark("ended", f"the flood, after {time.monotonic() - began:.0f} s")
+        pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": f"app={SERVICE}"})
+        context.values["restarts"] = sum(pod.restarts for pod in pods)
+        core.wait()
+
+    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+        track = recording.subject
+        start, end = recording.span
+        bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()
+        fragile = recording.track(FRAGILE_TRAFFIC_NAME).stats_between()
+        refused, short_circuited = (
+            stats.statuses.get(429, 0) + stats.statuses.get(503, 0) for stats in (bulk, fragile)
+        )
+        refusal_p99 = quantile(bulk.failed_latency, 0.99) if refused else None
+        description = (
+            f"{refused} of {bulk.requests} bulk requests refused with 429 or 503, "
+            f"99 % of them within {refusal_p99 or 0:.3f} s"
+        )
+        evaluation.add_figure("refusal", description, refusal_p99, 0.05, unit="s")
+        lost = bulk.failed - refused
+        description = f"{lost} bulk requests neither served nor refused: connection closed, or no response"
+        evaluation.add_figure("bulk-broken", description, lost, 0)
+        baseline_p99, p99 = (track.stats_between(*span).quantile(0.99) for span in ((0.0, start), (start, end)))
+        description = f"99 % of core requests within {p99 or 0:.3f} s ({baseline_p99 or 0:.3f} s before)"
+        evaluation.add_figure("core", description, p99, 0.3, unit="s")
+        evaluation.add_errors("core-failed", track, start, prefix="core requests: ")
+        restarts = recording.values["restarts"]
+        evaluation.add_figure(
+            "upstream-restarts", f"{restarts:.0f} restart(s) of the service's containers", restarts, 0
+        )
+        ready = min((sample.ready for sample in track.samples_between(start, end)), default=None)
+        description = f"{ready} of {REPLICAS} pods of the service Ready at the worst moment"
+        evaluation.add_figure("upstream-ready", description, ready, REPLICAS, at_least=True)
+        description = (
+            f"{short_circuited} of {fragile.requests} requests to a failing backend were refused without calling it"
+        )
+        share = short_circuited / fragile.requests if fragile.requests else None
+        evaluation.add_figure("broken-circuit", description, share, 0.5, unit="of them", at_least=True)
+
+
+def gateway_variables(variant: str) -> dict[str, str]:
+    """Return the manifest variables of a variant's gateway: its image, its configuration option and file."""
+    image = variant.partition("-")[0]
+    option, suffix = {"haproxy": ("-f", "cfg"), "envoy": ("-c", "yaml")}[image]
+    return {"gateway": str(TEMPLATE_VARIABLES[image]), "option": option, "config": f"{variant}.{suffix}"}

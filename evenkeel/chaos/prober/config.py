@@ -1,0 +1,97 @@
+"""The prober's configuration: one JSON document on its standard input."""
+
+from __future__ import annotations
+
+from urllib.parse import urlsplit
+
+import msgspec
+
+from evenkeel.base.confidentiality.redact import address
+from evenkeel.kube.connection.endpoint import Endpoint
+from evenkeel.kube.tls import Tls
+
+STOP_COMMAND = b"stop\n"  # the last line of a prober's standard input
+TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
+REFERENCE = "reference"  # a kind of target that no fault affects; its failures are the measuring machine's
+LONG_TIMEOUT = "long-timeout"  # a kind of target that repeats another one, to find out whether it hangs
+OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus", LONG_TIMEOUT)  # kinds of targets without a recovery objective
+
+
+class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One URL that is probed on a fixed schedule.
+
+    `tcp://host:port` only connects, unless there is a body to send or a text to expect. `grpc://host:port/service`
+    (with TLS: `grpcs`) is a gRPC health check.
+    """
+
+    name: str
+    url: str
+    kind: str = "http"  # "api-read", "api-write", "app", "prometheus", REFERENCE
+    method: str = "GET"
+    headers: dict[str, str] = {}
+    tls: Tls = Tls()  # by default the machine's trust store, and no client certificate
+    api: bool = False  # the URL is on the API server, and is reached with `Config.api`
+    identity: tuple[tuple[str, str], ...] = ()  # headers that may repeat; the prober takes them from `Config.api`
+    body: str = ""
+    # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
+    substitute_seq: bool = msgspec.field(default=True, name="numbered")
+    reuse: bool = False  # False: a new connection for every probe
+    interval_s: float = 0.05
+    timeout_s: float = TIMEOUT_S  # a later response is a failure
+    good_status: tuple[int, int] = (200, 299)
+    expect: str = ""  # a successful response's body contains this text
+    application: str = ""  # the workload that responds, such as StatefulSet shop/db; empty: the fault's target
+    service: str = ""  # NAMESPACE/NAME of the Service that leads there, if known
+    probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
+    functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
+    from_profile: bool = False  # it must be sent, and its request may hold secrets
+    service_proxy: bool = False  # it passes through the API server, so it also fails when that does
+
+    @property
+    def protocol(self) -> str:
+        """Return the URL's scheme without TLS: http, grpc, tcp or dns."""
+        scheme = urlsplit(self.url).scheme
+        return {"https": "http", "grpcs": "grpc"}.get(scheme, scheme)
+
+    @property
+    def path(self) -> str:
+        """Return the URL's path, without the query."""
+        return urlsplit(self.url).path or "/"
+
+    @property
+    def request(self) -> str:
+        """Return a short description of the request, without query, headers or body."""
+        match self.protocol:
+            case "tcp":
+                return "TCP request" if self.body else "TCP connect"
+            case "grpc":
+                return "gRPC health check" if self.path == "/" else f"gRPC health check of {self.path[1:]}"
+            case "dns":
+                return "DNS lookup"
+        return f"{self.method} {self.path}"
+
+    @property
+    def public(self) -> Target:
+        """Return a copy that is safe to write to disk.
+
+        It has no headers or bodies, and its URL has no user, password or query, because any of them may be a secret.
+        """
+        return msgspec.structs.replace(
+            self,
+            probe=self.probe or self.request,
+            url=address(self.url),
+            headers={},
+            identity=(),
+            tls=Tls(),
+            body="",
+            expect="",
+        )
+
+
+class Config(msgspec.Struct, frozen=True, kw_only=True):
+    """The targets and settings of one prober. It is only sent over a pipe, because it may contain a bearer token."""
+
+    targets: list[Target]
+    samples: str  # path of the file that samples are written to
+    api: Endpoint | None = None  # every further line of standard input replaces it
+    max_duration_s: float = 3600.0  # the prober ends by itself after this, whatever happens to its parent

@@ -1,0 +1,69 @@
+"""Reads the cluster, and estimates the failure matrix with all that the run has learned about dependencies."""
+
+from __future__ import annotations
+
+import dataclasses
+import datetime
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import measurements
+from evenkeel.base.result.dependencies import Edge, Observations
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery
+from evenkeel.base.result.matrix import Matrix
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.survey import find_calls, survey
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.workloads import all_workloads
+from evenkeel.model.dependencies.graph import build_graph
+from evenkeel.model.dependencies.workload_digest import workload_digest
+from evenkeel.model.impact.matrix import estimate_matrix
+from evenkeel.model.simulation.builders.model import build_model
+
+
+@dataclass(frozen=True)
+class Estimates:
+    """The cluster at one moment, its failure matrix, and the application as the planner sees it."""
+
+    snapshot: Snapshot
+    matrix: Matrix
+    application: Application
+
+
+def estimate(
+    settings: Settings,
+    scope: Scope,
+    observations: Observations | None = None,
+    outcomes: Sequence[DependencyOutcome] = (),
+) -> Estimates:
+    """Return current estimates, given this run's `observations` and the `outcomes` of blocking calls.
+
+    Raises:
+        ClusterError: The cluster can't be read.
+        UsageError: It has no service in the scope.
+    """
+    as_written = settings.read_snapshot()
+    snapshot = as_written if observations is None else as_written.with_observations(observations)
+    profile = settings.load_profile().for_namespace(scope.namespace)
+    today = datetime.datetime.now(datetime.UTC).date()
+    entries = measurements.merge(profile.measured_dependencies, outcomes, today)
+    profile = replace(profile, measured_dependencies=tuple(entries))
+    matrix = estimate_matrix(snapshot, profile, scope.service)
+    application = survey(snapshot, profile, scope.rows(matrix))
+    if scope.service:
+        return Estimates(snapshot, matrix, application)
+    digests = {workload.reference: workload_digest(workload.spec) for workload in all_workloads(snapshot)}
+    recorded = {entry: Edge(entry.caller, entry.dependency, entry.strength, "") for entry in entries}
+    current = [entry for entry in entries if entry.workload_digest == digests.get(entry.caller)]
+    calls = find_calls(
+        application.services,
+        written=build_graph(as_written, replace(profile, measured_dependencies=())).edges,
+        known=[*build_model(snapshot, profile).dependencies.edges, *recorded.values()],
+        measured=[recorded[entry] for entry in current],
+        unrecovered=[recorded[entry] for entry in current if entry.recovers is Recovery.NO],
+    )
+    return Estimates(snapshot, matrix, dataclasses.replace(application, calls=calls))

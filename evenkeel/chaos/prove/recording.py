@@ -1,0 +1,41 @@
+"""Begins the record of a run, and reads the results of earlier runs."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import msgspec
+
+from evenkeel.audit.header import profile_header
+from evenkeel.base.result import model
+from evenkeel.base.result.plan import Tested
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.report import origin, runs
+from evenkeel.report.writer import Header, RunWriter
+
+
+def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
+    """Return what the runs beside this one have tested on the same cluster, also those that were interrupted."""
+    directory = Path(settings.run_directory).absolute()
+    base = directory.parent if settings.run_directory and runs.is_run_directory(directory) else runs.base_directory()
+    cluster = msgspec.convert(snapshot.cluster, model.Cluster)
+    return [
+        tested
+        for header in runs.newest_headers(base)
+        if header.plan is not None
+        and (header.cluster.provider, header.cluster.name) == (cluster.provider, cluster.name)
+        and header.started <= model.timestamp()
+        for tested in header.plan.tested
+    ]
+
+
+def start_run(snapshot: Snapshot, settings: Settings) -> RunWriter:
+    """Begin an empty run, in a new directory unless the settings name one. Raises `OSError` if that isn't writable."""
+    directory = Path(settings.run_directory) if settings.run_directory else runs.new_run_directory()
+    writer = RunWriter(directory, origin.collect())
+    writer.set_header(Header(snapshot.cluster, profile_header(settings.load_profile())))
+    writer.save()
+    writer.render()
+    writer.mark_as_latest()
+    return writer

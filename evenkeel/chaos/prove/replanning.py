@@ -1,0 +1,105 @@
+"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused."""
+
+from __future__ import annotations
+
+import dataclasses
+import time
+from collections.abc import Collection, Iterable, Sequence
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Omission, Subject, Tested
+from evenkeel.chaos import runner
+from evenkeel.chaos.prove import experiments
+from evenkeel.chaos.prove.model import Aim, Application, Plan, PlannedFault
+from evenkeel.chaos.prove.planner import Constraints, make_plan
+from evenkeel.chaos.prove.urgency import current_results
+from evenkeel.chaos.settings import Settings
+
+_DEPEND_ON_PLACEMENT = (Scenario.NODE, Scenario.ZONE, Scenario.CONTROL_PLANE, Scenario.DRAIN)
+
+
+class Replanner:
+    """Makes plans that end by `deadline` on the monotonic clock. `earlier` has the results of earlier runs."""
+
+    def __init__(self, settings: Settings, deadline: float, earlier: Sequence[Tested]) -> None:
+        self._settings = settings
+        self._deadline = deadline
+        self._earlier = earlier
+        self._refused: dict[Aim, tuple[Omission, str]] = {}
+        self._unavailable: dict[Scenario | None, str] = {}
+        self._alone: set[Subject] = set()
+        self._slowdowns: dict[Scenario | None, float] = {}
+        self._dry_runs: dict[tuple[Aim, ...], runner.Plan] = {}
+
+    @property
+    def remaining_s(self) -> float:
+        """The seconds until the deadline."""
+        return self._deadline - time.monotonic()
+
+    def plan(self, application: Application, subjects: Collection[Subject], checked: int | None = None) -> Plan:
+        """Return a plan whose first `checked` faults, or all, pass a dry run. This only reads from the cluster.
+
+        Raises:
+            ClusterError: The cluster can't be read.
+        """
+        if checked is None:
+            self._exclude_unavailable_scenarios(application, subjects)
+        results = current_results(application, self._earlier)
+        while True:
+            constraints = Constraints(
+                seconds=self.remaining_s,
+                refused=self._refused,
+                unavailable=self._unavailable,
+                alone=self._alone,
+                slowdowns=self._slowdowns,
+                results=results,
+            )
+            plan = make_plan(application, subjects, constraints)
+            unchecked = [fault for fault in plan.faults[:checked] if tuple(fault.aims) not in self._dry_runs]
+            refused = next((each for each in plan.faults[:checked] if self.dry_run(application, each).refusals), None)
+            if refused is not None:
+                self._avoid(application, refused)
+            elif not unchecked:  # otherwise the dry runs have used up some of the time
+                return plan
+
+    def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
+        """Exclude what this cluster does not offer, so that more time is not suggested as the remedy for it."""
+        faults = make_plan(application, subjects, Constraints()).faults
+        for scenario, fault in {fault.scenario: fault for fault in reversed(faults)}.items():
+            if reason := self.dry_run(application, fault).not_applicable:
+                self._unavailable[scenario] = reason
+
+    def dry_run(self, application: Application, fault: PlannedFault) -> runner.Plan:
+        """Return the fault's dry run, which is kept until the next fault has run."""
+        aims = tuple(fault.aims)
+        if aims not in self._dry_runs:
+            self._dry_runs[aims] = experiments.dry_run(application, fault, self._settings)
+        return self._dry_runs[aims]
+
+    def _avoid(self, application: Application, fault: PlannedFault) -> None:
+        """Exclude the targets that are refused by themselves. If none is, the subjects no longer share a fault."""
+        accepted = True
+        for aim in fault.aims:
+            subjects = fault.subjects
+            if fault.scenario is None:
+                subjects = (subjects[fault.targets.index(aim.target)],)
+            dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
+            if dry_run.refusals:
+                accepted = False
+                omission = Omission.NOT_APPLICABLE if dry_run.not_applicable else Omission.REFUSED
+                self._refused[aim] = omission, "; ".join(dry_run.refusals)
+        if accepted:
+            self.separate(fault.subjects)
+
+    def separate(self, subjects: Iterable[Subject]) -> None:
+        """Give each of `subjects` a fault of its own from now on."""
+        self._alone.update(subjects)
+
+    def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
+        """Note that `fault` has run and may have moved pods. It took `seconds`; None if that was untypical."""
+        if seconds is not None:
+            slowdown = self._slowdowns.get(fault.scenario, 1.0)
+            self._slowdowns[fault.scenario] = max(1.0, slowdown * seconds / fault.seconds)
+        self._dry_runs.clear()
+        if fault.scenario is not None:
+            self._refused = {aim: why for aim, why in self._refused.items() if aim.scenario not in _DEPEND_ON_PLACEMENT}

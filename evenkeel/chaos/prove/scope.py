@@ -1,0 +1,78 @@
+"""What a run of `evenkeel prove` covers: which services, which scenarios, and how much of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Matrix, Row, Scenario
+from evenkeel.base.result.plan import Subject
+from evenkeel.chaos.procedure.preparation import BASE_PERMISSIONS
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.runner import UsageError
+from evenkeel.chaos.safety import blast_radius, preflight
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.rest import Rest
+
+NAMESPACED_COLUMNS = frozenset(scenario.label for scenario in Scenario if scenario.traits.hits_one_workload)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Scope:
+    """Either one `service` (NAMESPACE/NAME) or all of a `namespace`. Without `columns`, all scenarios are tested."""
+
+    service: str = ""
+    namespace: str = ""
+    columns: Collection[str] = ()
+
+    @property
+    def name(self) -> str:
+        """The service or the namespace."""
+        return self.service or self.namespace
+
+    @property
+    def home_namespace(self) -> str:
+        """The namespace, or that of the service."""
+        return self.name.partition("/")[0]
+
+    def rows(self, estimates: Matrix) -> list[Row]:
+        """Return the rows under test. Raises `UsageError` if there is none."""
+        rows = {row.name: row for row in estimates.rows if not row.shared}
+        if self.service and self.service not in rows:
+            choices = ", ".join(rows) or f"none ({estimates.reason})"
+            raise UsageError(f"no service {self.service!r} in the failure matrix; choose from {choices}")
+        if not rows:
+            raise UsageError(f"namespace {self.namespace} has nothing to test: {estimates.reason or 'no workload'}")
+        return [rows[self.service]] if self.service else list(rows.values())
+
+    def subjects(self, application: Application) -> list[Subject]:
+        """Return the subjects of the selected scenarios."""
+        names = {*self.columns, *(scenario.label for scenario in Scenario if scenario.value in self.columns)}
+        return [subject for subject in application.subjects() if not names or subject.column in names]
+
+    def check(self, application: Application) -> None:
+        """Raise `UsageError` if no service can be tested, or a selected scenario does not exist."""
+        if all(service.unsupported_reason for service in application.services.values()):
+            reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
+            raise UsageError(f"no fault can test {'; '.join(reasons)}")
+        subjects = application.subjects()
+        choices = dict.fromkeys([*(each.column for each in subjects), *(["dependency"] if self.namespace else [])])
+        aliases = {each.scenario.value for each in subjects if each.scenario is not None}
+        for column in self.columns:
+            if column not in choices and column not in aliases:
+                raise UsageError(f"--scenario {column}: choose from {', '.join(choices)}")
+
+
+def with_widest_access(settings: Settings, scope: Scope) -> Settings:
+    """Return settings that are not confined to the namespace, if the scenarios need more and the account has it.
+
+    Raises:
+        ClusterError: The namespace does not exist, or the cluster can't be opened.
+    """
+    rest = Rest.for_cluster(settings.open_cluster())
+    stays_inside = bool(scope.columns) and NAMESPACED_COLUMNS.issuperset(scope.columns)
+    if stays_inside or preflight.require_permissions(rest, (*BASE_PERMISSIONS, *blast_radius.PERMISSIONS)):
+        return settings
+    return replace(settings, namespace="")

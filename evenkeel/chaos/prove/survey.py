@@ -1,0 +1,104 @@
+"""Describes an application for the planner, from a snapshot of its cluster and the failure matrix."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.dependencies import Edge
+from evenkeel.base.result.matrix import Row, Strength
+from evenkeel.chaos.prove.model import Application, Call, Service
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_delay_s
+from evenkeel.model.impact.matrix import row_name
+from evenkeel.model.simulation.builders.model import build_model
+from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
+from evenkeel.model.simulation.model import Backend
+
+MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken until then to start
+
+
+def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row]) -> Application:
+    """Return the application that consists of `rows` of the snapshot's matrix, without its calls."""
+    cluster = build_model(snapshot, profile).cluster
+    backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
+    nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
+    return Application(
+        services={row.name: _service(row, backends[row.name], profile) for row in rows},
+        zones={node.name: node.zone for node in nodes},
+        control_planes=frozenset(node.name for node in nodes if node.node.control_plane),
+        detection_s=cluster.timings.node_grace_period_s,
+    )
+
+
+def _names(backend: Backend) -> list[str]:
+    return ["/".join(service.key) for service in backend.services] or [row_name(backend)]
+
+
+def _service(row: Row, backend: Backend, profile: Profile) -> Service:
+    ready = [pod for pod in backend.pods if pod.ready]
+    tolerations = [pod.info.spec.tolerations for pod in ready]
+    return Service(
+        row=row,
+        aliases=frozenset(_names(backend)),
+        nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
+        replicas=len(ready),
+        revision=_revision(backend),
+        functional=any(name in profile.probes for name in _names(backend)),
+        start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
+        stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
+        eviction_s=max(
+            (eviction_delay_s(each, NODE_FAILURE_TAINTS[1], admitted=True) for each in tolerations), default=0
+        ),
+    )
+
+
+def _revision(backend: Backend) -> str:
+    """Return a hash of the pod templates and the minimum replicas. Unlike `generation`, it survives a test rollout."""
+    pods = [pod for workload in backend.workloads for pod in workload.pods]
+    templates = sorted({pod.labels.get(label, "") for pod in pods for label in REVISION_LABELS})
+    replicas = sorted((workload.reference, workload.effective_replicas) for workload in backend.workloads)
+    return hashlib.sha256(repr((templates, replicas)).encode()).hexdigest()[:12]
+
+
+def find_calls(
+    services: Mapping[str, Service],
+    *,
+    written: Collection[Edge],
+    known: Collection[Edge],
+    measured: Collection[Edge],
+    unrecovered: Collection[Edge] = (),
+) -> list[Call]:
+    """Return the calls of `services`: those `written` in manifests or declarations, and others that are `known`.
+
+    `measured` has those whose strength a fault has shown, and whose caller has not changed since. The callers
+    of those in `unrecovered` stayed broken.
+    """
+    expected = {key for key, edge in _by_call(services, written) if edge.strength is not Strength.SOFT}
+    strengths = {key: edge.strength for key, edge in _by_call(services, measured)}
+    breaking = {key for key, _ in _by_call(services, unrecovered)}
+    references = {key: edge.target for key, edge in _by_call(services, [*written, *known, *measured])}
+    return [
+        Call(
+            *key,
+            measured=key in strengths,
+            soft=strengths.get(key) is Strength.SOFT,
+            breaks_caller=key in breaking,
+            expected=key in expected,
+            reference=reference,
+        )
+        for key, reference in sorted(references.items())
+    ]
+
+
+def _by_call(services: Mapping[str, Service], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:
+    """Yield the edges that a fault can block, each with the names of its caller and its dependency."""
+    names = {f"Service {alias}": name for name, service in services.items() for alias in service.aliases}
+    names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
+    for edge in edges:
+        kind, _, target = edge.target.rpartition(" ")
+        dependency = names.get(edge.target, target)
+        caller = names.get(edge.source)
+        if caller and caller != dependency and kind in ("Service", "") and not edge.external_only:
+            yield (caller, dependency), edge

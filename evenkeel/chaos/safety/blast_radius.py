@@ -1,0 +1,146 @@
+"""Finds the services that a fault would leave without a Ready pod.
+
+A service is a Service with endpoints, or a workload without a Service of its own, such as a queue consumer. Services
+are read from their EndpointSlices, which also covers those without a selector.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
+from http import HTTPStatus
+
+import msgspec
+
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.kube.objects.networking import EndpointSlice
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches
+
+PERMISSIONS = (Permission("list", "pods"), Permission("list", "endpointslices", "discovery.k8s.io"))
+"""The permissions needed for a fault that reaches beyond the application's namespace."""
+
+LIST_TIMEOUT_S = 60.0
+SERVICE_NAME_LABEL = "kubernetes.io/service-name"
+NON_SERVICE_OWNER_KINDS = ("DaemonSet", "Node", "Job")  # owners whose pods belong to a node, or run to completion
+
+
+class Footprint(msgspec.Struct, frozen=True, kw_only=True):
+    """The pods that a fault hits at the same time: all on `nodes`, and those with one of `uids`."""
+
+    nodes: Collection[str] = ()
+    uids: Collection[str] = ()
+    namespace: str = ""  # set if all of them are in one namespace, so that no cluster-wide list is needed
+    max_pods: float = math.inf  # the fault picks at most this many of them
+    budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
+
+    def covers(self, pods: Sequence[Pod]) -> bool:
+        """Return whether all of `pods` can be unavailable at once."""
+        if len(pods) > self.max_pods or any(_keeps_one(budget, pods) for budget in self.budgets):
+            return False
+        return all(pod.spec.node_name in self.nodes or pod.metadata.uid in self.uids for pod in pods)
+
+
+class AffectedService(msgspec.Struct, frozen=True, order=True):
+    """A Service or workload whose Ready pods are all hit by a fault."""
+
+    namespace: str
+    name: str
+    kind: str
+    pods: tuple[str, ...]
+
+    def __str__(self) -> str:
+        count = "1 Ready pod" if len(self.pods) == 1 else f"{len(self.pods)} Ready pods"
+        return f"{self.kind} {self.namespace}/{self.name} ({count})"
+
+
+def read_affected(rest: Rest, footprints: Sequence[Footprint], *, confined: bool = False) -> list[AffectedService]:
+    """Return the services of a live cluster that any one of `footprints` covers, sorted by namespace and name.
+
+    A Service without a selector can point to pods of another namespace. It is found unless the run is `confined` to
+    one namespace, or the account may not list the EndpointSlices of all.
+
+    Raises:
+        RestError: Pods or EndpointSlices could not be listed.
+    """
+    services: set[AffectedService] = set()
+    for namespace in {footprint.namespace for footprint in footprints}:
+        pods_path = resource_path("pods", namespace) if namespace else "/api/v1/pods"
+        pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
+        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined)))
+    return sorted(services)
+
+
+def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSlice]:
+    if not (namespace and confined):
+        try:
+            return rest.items("/apis/discovery.k8s.io/v1/endpointslices", EndpointSlice, timeout_s=LIST_TIMEOUT_S)
+        except RestError as error:
+            if not namespace or error.status != HTTPStatus.FORBIDDEN:
+                raise
+    path = resource_path("discovery.k8s.io/v1/endpointslices", namespace)
+    return rest.items(path, EndpointSlice, timeout_s=LIST_TIMEOUT_S)
+
+
+def affected(
+    footprints: Sequence[Footprint], pods: Iterable[Pod], slices: Iterable[EndpointSlice]
+) -> list[AffectedService]:
+    """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
+
+    A service that has no Ready pod now is left out, because the fault takes nothing from it.
+    """
+    ready = [pod for pod in pods if pod.ready]
+    groups = _pods_by_service_port(ready, slices)
+    # A Service that also selects other pods, such as one for metrics, must not hide the loss of a whole workload.
+    represented = {frozenset(pod.metadata.uid for pod in members) for _, members in groups}
+    for workload, members in _pods_by_workload(ready).items():
+        if frozenset(pod.metadata.uid for pod in members) not in represented:
+            groups.append((workload, members))
+    covered = {key: members for key, members in groups if any(footprint.covers(members) for footprint in footprints)}
+    return sorted(AffectedService(*key, tuple(sorted(pod.name for pod in members))) for key, members in covered.items())
+
+
+_Key = tuple[str, str, str]  # namespace, name and kind
+_Groups = dict[_Key, list[Pod]]
+
+
+def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice]) -> list[tuple[_Key, list[Pod]]]:
+    by_name = {(pod.namespace, pod.name): pod for pod in ready}
+    by_address = {pod.status.pod_ip: pod for pod in ready}
+    groups: dict[tuple[_Key, str], dict[str, Pod]] = defaultdict(dict)
+    for endpoint_slice in slices:
+        service = endpoint_slice.labels.get(SERVICE_NAME_LABEL)
+        ports = [port.name or "" for port in endpoint_slice.ports or ()] or [""]
+        for endpoint in endpoint_slice.endpoints or ():
+            if endpoint.target_ref is None:  # it was written by hand
+                pod = by_address.get(endpoint.name)
+            else:
+                pod = by_name.get((endpoint.target_ref.namespace or endpoint_slice.namespace, endpoint.name))
+            if service and pod is not None and endpoint.conditions.ready is not False:
+                for port in ports:
+                    # A dual-stack pod is in two slices.
+                    groups[(endpoint_slice.namespace, service, "Service"), port][pod.metadata.uid] = pod
+    return [(key, list(members.values())) for (key, _), members in groups.items()]
+
+
+def _pods_by_workload(ready: Sequence[Pod]) -> _Groups:
+    groups: _Groups = defaultdict(list)
+    for pod in ready:
+        owner = pod.controller
+        revision = pod.labels.get("pod-template-hash")
+        if owner is None:
+            if pod.labels.get("app.kubernetes.io/managed-by") != "evenkeel":
+                groups[pod.namespace, pod.name, "Pod"].append(pod)
+        elif owner.kind == "ReplicaSet" and revision:
+            groups[pod.namespace, owner.name.removesuffix(f"-{revision}"), "Deployment"].append(pod)
+        elif owner.kind not in NON_SERVICE_OWNER_KINDS:
+            groups[pod.namespace, owner.name, owner.kind].append(pod)
+    return groups
+
+
+def _keeps_one(budget: PodDisruptionBudget, pods: Sequence[Pod]) -> bool:
+    selected = sum(pod.namespace == budget.namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
+    return budget.status is not None and selected > budget.status.disruptions_allowed

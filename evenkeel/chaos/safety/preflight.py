@@ -1,0 +1,222 @@
+"""Checks whether an experiment may start. Each check is a pure function of what was read; each refusal names the
+object, the value seen and what to do next.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+import msgspec
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.objects import base
+from evenkeel.kube.objects.base import Condition
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches
+
+CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+
+
+class Refusal(msgspec.Struct, frozen=True):
+    """A reason not to start an experiment: the object, the observed value and the next step for the user."""
+
+    object: str
+    observed: str = msgspec.field(name="value")
+    remedy: str = msgspec.field(name="next")
+
+    def __str__(self) -> str:
+        return f"{self.object}: {self.observed}; {self.remedy}"
+
+
+class RefusedError(Exception):
+    """Preflight failed. `refusals` are the reasons; nothing was changed."""
+
+    def __init__(self, refusals: Sequence[Refusal]) -> None:
+        values: dict[tuple[str, str], list[str]] = {}
+        for refusal in refusals:  # a dozen missing permissions have one remedy
+            values.setdefault((refusal.object, refusal.remedy), []).append(refusal.observed)
+        merged = [Refusal(subject, ", ".join(observed), remedy) for (subject, remedy), observed in values.items()]
+        super().__init__("refused: " + " | ".join(map(str, merged)))
+        self.refusals = list(refusals)
+
+
+APP_NAMESPACE = "{app}"
+"""A placeholder for the namespace of the application under test, which is only known when a run starts."""
+
+
+class Permission(msgspec.Struct, frozen=True):
+    """An RBAC permission that the credentials must have."""
+
+    verb: str
+    resource: str  # "pods", "pods/exec"
+    group: str = ""
+    namespace: str = ""  # a name, or APP_NAMESPACE; empty for all namespaces or a cluster-scoped resource
+    name: str = ""  # restricts the permission to one object; empty for all
+
+    def within(self, app_namespace: str) -> Permission:
+        """Return the permission with the placeholder `APP_NAMESPACE` replaced by `app_namespace`."""
+        return msgspec.structs.replace(self, namespace=app_namespace) if self.namespace == APP_NAMESPACE else self
+
+    def __str__(self) -> str:
+        scope = f" in namespace {self.namespace}" if self.namespace else ""
+        object_name = f" {self.name}" if self.name else ""
+        return f"{self.verb} {self.resource}{'.' + self.group if self.group else ''}{object_name}{scope}"
+
+
+def allow(verbs: str, resource: str, group: str = "", namespace: str = "") -> tuple[Permission, ...]:
+    """Return a permission on `resource` for each of the space-separated `verbs`."""
+    return tuple(Permission(verb, resource, group, namespace) for verb in verbs.split())
+
+
+class ClusterState(msgspec.Struct, kw_only=True):
+    """The nodes and control-plane pods that preflight checks. A managed control plane has no visible pods."""
+
+    nodes: list[Node]
+    control_plane: list[Pod]
+
+    @classmethod
+    def read(cls, rest: Rest) -> ClusterState:
+        """Read the state from the API. Raises `RestError` if a request fails."""
+        selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE_COMPONENTS)})"
+        return cls(
+            nodes=rest.items("/api/v1/nodes", Node),
+            control_plane=rest.items("/api/v1/namespaces/kube-system/pods", Pod, {"labelSelector": selector}),
+        )
+
+    def component(self, name: str) -> list[Pod]:
+        """Return the pods of one control-plane component."""
+        return [p for p in self.control_plane if p.labels.get("component") == name]
+
+
+def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
+    """Return a refusal for each node that is not Ready or is cordoned, and each control-plane pod that is not Ready."""
+    node_advice = "repair it before running experiments; if an earlier run left it so, run `evenkeel chaos heal`"
+    pod_advice = "wait until all control-plane pods are Ready, or see the pod's log"
+    return [
+        Refusal(f"Node {node.name}", "cordoned" if node.ready else _not_ready(node.status.conditions), node_advice)
+        for node in cluster_state.nodes
+        if not node.ready or node.spec.unschedulable
+    ] + [
+        Refusal(
+            f"Pod {pod.namespace}/{pod.name}", f"{_not_ready(pod.status.conditions)} ({pod.status.phase})", pod_advice
+        )
+        for pod in cluster_state.control_plane
+        if not pod.ready
+    ]
+
+
+def wait_until_healthy(rest: Rest, timeout_s: float) -> list[Refusal]:
+    """Wait up to `timeout_s` seconds for a healthy cluster, and return the refusals that remain.
+
+    The wait allows for an experiment that has just ended. Raises `RestError` if the cluster can't be read.
+    """
+    refusals: list[Refusal] = []
+    for _ in attempts(timeout_s, every_s=0.5):
+        refusals = require_healthy(ClusterState.read(rest))
+        if not refusals:
+            break
+    return refusals
+
+
+def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
+    """Return "not Ready" with the transition time, which distinguishes a stale response from a second failure."""
+    since = next((c.last_transition_time for c in conditions or () if c.type == "Ready" and c.status != "True"), None)
+    return f"not Ready since {since}" if since else "not Ready"
+
+
+def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
+    """Return a refusal if etcd would lose its quorum without the nodes in `lost`."""
+    members = cluster_state.component("etcd")
+    gone = set(lost)
+    remaining = sum(member.ready and member.spec.node_name not in gone for member in members)
+    needed = len(members) // 2 + 1
+    if not members or remaining >= needed:
+        return []
+    observed = f"only {remaining} would be healthy without {', '.join(sorted(gone))}, but a quorum needs {needed}"
+    advice = "the API server could no longer write: use a cluster with more members, or another fault"
+    return [Refusal(f"etcd ({len(members)} members)", observed, advice)]
+
+
+def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
+    """Return a refusal for each affected node role that would keep fewer than `least` Ready nodes without `lost`."""
+    gone = set(lost)
+    refusals: list[Refusal] = []
+    for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
+        peers = [node for node in cluster_state.nodes if node.control_plane == role]
+        remaining = sum(node.ready and node.name not in gone for node in peers)
+        if remaining < least:
+            object_ = f"{'control-plane' if role else 'worker'} nodes ({len(peers)})"
+            advice = f"at least {least} must stay Ready: use a larger cluster, or a fault that doesn't stop nodes"
+            refusals.append(Refusal(object_, f"{remaining} would be Ready without {', '.join(sorted(gone))}", advice))
+    return refusals
+
+
+def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequence[Pod]) -> list[Refusal]:
+    """Return a refusal for each PodDisruptionBudget that does not allow the disruption of `pods`."""
+    refusals = []
+    for budget in read_budgets:
+        hit = sum(p.namespace == budget.namespace and matches(budget.spec.selector, p.labels) for p in pods)
+        allowed = budget.status.disruptions_allowed if budget.status else 0
+        if hit > allowed:
+            observed = f"allows {allowed} disruption(s), but this fault disrupts {hit} of its pods"
+            advice = "wait until all its pods are Ready, or add replicas"
+            refusals.append(Refusal(f"PodDisruptionBudget {budget.namespace}/{budget.name}", observed, advice))
+    return refusals
+
+
+def read_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
+    """Return the PodDisruptionBudgets of a namespace. Raises `RestError` if they can't be listed."""
+    return rest.items(resource_path("policy/v1/poddisruptionbudgets", namespace), PodDisruptionBudget)
+
+
+class _Allowed(msgspec.Struct):
+    allowed: bool = False
+
+
+class _Review(msgspec.Struct):
+    status: _Allowed = msgspec.field(default_factory=_Allowed)
+
+
+def require_permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
+    """Return a refusal for each missing permission, by SelfSubjectAccessReview, so that no run fails halfway."""
+    refusals: list[Refusal] = []
+    for permission in dict.fromkeys(needed):
+        plural, _, subresource = permission.resource.partition("/")
+        attributes = {**msgspec.structs.asdict(permission), "resource": plural, "subresource": subresource}
+        body = {
+            "apiVersion": "authorization.k8s.io/v1",
+            "kind": "SelfSubjectAccessReview",
+            "spec": {"resourceAttributes": attributes},
+        }
+        try:
+            data = rest.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body)
+            allowed = msgspec.json.decode(data, type=_Review).status.allowed
+        except (RestError, msgspec.MsgspecError) as error:
+            advice = "permissions could not be checked: check the kubeconfig"
+            return [*refusals, Refusal("SelfSubjectAccessReview", str(error), advice)]
+        if not allowed:
+            advice = "apply what `evenkeel chaos role` prints (deploy/rbac/disruptor.yaml)"
+            if confined_to:
+                advice = f"ask for the role `edit`, or what `evenkeel chaos role -n {confined_to}` prints"
+            refusals.append(Refusal("the kubeconfig's user", f"may not {permission}", advice))
+    return refusals
+
+
+def require_confirmation(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:
+    """Return a refusal unless the cluster is disposable, or its context is `named` by an option or in the policy."""
+    if disposable or named:
+        return []
+    advice = "name it with --context, or add it to disruption.contexts in the policy"
+    observed = "disruption is not permitted in this context"
+    return [Refusal(f"context {context or '(current)'} ({provider})", observed, advice)]
+
+
+def require_opt_in(fault: str, exceeds: str, allowed: bool) -> list[Refusal]:
+    """Return a refusal if a fault exceeds the usual limits and is not `allowed`. `exceeds` says what would be lost."""
+    if not exceeds or allowed:
+        return []
+    advice = "to permit it on this cluster, add the fault to disruption.beyond in the policy"
+    return [Refusal(f"fault {fault}", exceeds, advice)]

@@ -1,0 +1,75 @@
+"""Evenkeel's own namespace in a cluster, which holds the run's Lease, its probe pods and the prober's writes.
+
+A run creates it if it is missing, and then deletes it after the last experiment. If it already exists, as with
+deploy/rbac/disruptor.yaml, no permission to create namespaces is needed.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.kube import managed_namespace
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.raw import Page
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+NAMESPACE = "evenkeel"
+RUN_LABEL = "evenkeel.dev/run"
+CONFIG_MAPS_PATH = resource_path("configmaps", NAMESPACE)
+DELETE_BATCH_SIZE = 500  # objects deleted by one request
+MAX_DELETE_BATCHES = 1_000
+
+
+def namespace(cluster: Cluster) -> str:
+    """Return where a run keeps its Lease and probe pods. A namespace that it is confined to is used as it is."""
+    return cluster.confined_to or NAMESPACE
+
+
+def create(rest: Rest, timeout_s: float = 60.0) -> None:
+    """Create the namespace unless it exists, first waiting for one that is terminating. Raises `RestError`."""
+    managed_namespace.ensure_exists(rest, NAMESPACE, "restricted", timeout_s)
+
+
+def permissions(rest: Rest) -> tuple[Permission, ...]:
+    """Return the permissions needed to create and delete the namespace: none if it exists and no run created it.
+
+    Raises:
+        RestError: The namespace can't be read.
+    """
+    existing = managed_namespace.find(rest, NAMESPACE)
+    if existing is not None and not managed_namespace.created_by_run(existing):
+        return ()
+    return (Permission("create", "namespaces"), Permission("delete", "namespaces", name=NAMESPACE))
+
+
+def created_by_a_run(rest: Rest) -> bool:
+    """Return whether the namespace exists, is not terminating, and was created by a run. Raises `RestError`."""
+    existing = managed_namespace.find(rest, NAMESPACE)
+    return (
+        existing is not None and managed_namespace.created_by_run(existing) and not existing.metadata.deletion_timestamp
+    )
+
+
+@rollback_action("delete-probe-config-maps")
+def remove_writes(cluster: Cluster, run: str) -> None:
+    """Delete the ConfigMaps that a run's prober wrote, in batches: thousands can't be deleted in one request.
+
+    Raises:
+        RestError: A request failed, or ConfigMaps remain after the last batch.
+    """
+    query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": DELETE_BATCH_SIZE}
+    for _ in range(MAX_DELETE_BATCHES):
+        try:
+            response = Rest.for_cluster(cluster).request("DELETE", CONFIG_MAPS_PATH, query, timeout_s=30.0)
+        except RestError as error:
+            if error.status != 404:
+                raise
+            return
+        if not msgspec.json.decode(response, type=Page).metadata.continue_:
+            return
+    raise RestError(
+        f"DELETE {CONFIG_MAPS_PATH}: objects were left after {MAX_DELETE_BATCHES} batches of {DELETE_BATCH_SIZE}; "
+        "run `evenkeel chaos heal` to delete the rest"
+    )

@@ -1,0 +1,172 @@
+"""Finds an existing kind cluster, or creates one for a run with the `kind` command."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import yaml
+
+from evenkeel.kube.clusters import addons
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.clusters.nodes import engine, program
+from evenkeel.kube.clusters.provider import ProgressCallback, ProviderUnavailableError
+from evenkeel.kube.kubeconfig import contexts, default_file
+
+CONTEXT_PREFIX = "kind-"  # of every context that kind writes
+CLUSTER_NAME = "evenkeel"  # the name of the disposable cluster that Evenkeel creates
+READY_TIMEOUT_S = 300.0
+COMMAND_TIMEOUT_S = 3600.0  # includes pulling images over a slow network
+CONFIGURATION = Path(__file__).with_name("cluster.yaml")
+# Evict pods from a dead node after 30 s instead of the default five minutes.
+TOLERATIONS = [
+    {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 30}
+    for taint in ("not-ready", "unreachable")
+]
+
+
+class KindCluster(KubeconfigCluster):
+    """A cluster whose nodes are containers that kind created."""
+
+    provider = "kind"
+
+
+def find(kubeconfig: Path | None, context: str | None) -> KindCluster:
+    """Return the kind cluster of a context.
+
+    Without a context, this uses the current one if kind wrote it, and otherwise the only one that kind wrote.
+
+    Raises:
+        ClusterError: There is no kind context, or there are several and none is selected.
+    """
+    kubeconfig = kubeconfig or default_file()
+    if context is None:
+        current, all_contexts = contexts(kubeconfig)
+        kind_contexts = [name for name in all_contexts if name.startswith(CONTEXT_PREFIX)]
+        if current not in kind_contexts and len(kind_contexts) != 1:
+            problem = (
+                f"there are several: {', '.join(kind_contexts)}; name one with --context"
+                if kind_contexts
+                else "none was found"
+            )
+            raise ClusterError(
+                f"can't choose a kind cluster: {problem}. `evenkeel run --cluster kind` creates one if there is none"
+            )
+        context = current if current in kind_contexts else kind_contexts[0]
+    cluster = KindCluster.open(kubeconfig, context)
+    cluster.disposable = context == f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
+    return cluster
+
+
+@contextmanager
+def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[str]:
+    """Create a kind cluster for one run and delete it afterwards. An existing cluster is used and kept.
+
+    Raises:
+        ProviderUnavailableError: kind or a container engine is not installed.
+        ClusterError: The cluster cannot be created.
+    """
+    if existing := _kind_contexts():
+        progress(f"using a kind cluster that is there ({', '.join(existing)})")
+        yield "default"
+        return
+    _create_cluster(progress)
+    try:
+        yield "default"
+    finally:
+        if keep:
+            progress(f"the cluster keeps running; remove it with `kind delete cluster --name {CLUSTER_NAME}`")
+        else:
+            _kind("delete", "cluster", "--name", CLUSTER_NAME)
+
+
+def _kind_contexts() -> list[str]:
+    try:
+        return [name for name in contexts(default_file())[1] if name.startswith(CONTEXT_PREFIX)]
+    except ClusterError:
+        return []
+
+
+def _create_cluster(progress: ProgressCallback) -> None:
+    """Create three control-plane nodes and three workers in three zones, and deploy the reference application."""
+    has_engine = any(map(shutil.which, engine.PROGRAMS))
+    if shutil.which("kind") is None or not has_engine:
+        missing = "kind (https://kind.sigs.k8s.io)" if has_engine else "Docker or Podman"
+        raise ProviderUnavailableError(f"there is no kind cluster, and to create one {missing} must be installed")
+    if CLUSTER_NAME in _kind("get", "clusters").split():
+        raise ClusterError(
+            f"kind has a cluster named {CLUSTER_NAME!r}, but the kubeconfig has no context for it: "
+            f"run `kind export kubeconfig --name {CLUSTER_NAME}` to use it, "
+            f"or `kind delete cluster --name {CLUSTER_NAME}` to remove it"
+        )
+    progress("creating a kind cluster of 3 control-plane nodes and 3 workers; pulling its images can take some minutes")
+    try:
+        _kind(
+            "create",
+            "cluster",
+            "--name",
+            CLUSTER_NAME,
+            "--config",
+            str(CONFIGURATION),
+            "--wait",
+            f"{READY_TIMEOUT_S:.0f}s",
+        )
+        cluster = find(None, f"{CONTEXT_PREFIX}{CLUSTER_NAME}")
+        install(cluster)
+        _spread_dns(cluster)
+    except BaseException:
+        _kind("delete", "cluster", "--name", CLUSTER_NAME)
+        raise
+
+
+def sample_manifests() -> str:
+    """Return the manifests of metrics-server and the reference application, adapted to a kind cluster."""
+    documents = list(yaml.safe_load_all(addons.manifest(names=("metrics-server", "reference"))))
+    for document in documents:
+        if (document["kind"], document["metadata"]["name"]) == ("Deployment", "web"):
+            document["spec"]["template"]["spec"]["tolerations"] = TOLERATIONS
+        elif (document["kind"], document["metadata"]["name"]) == ("Service", "web"):
+            document["spec"]["externalTrafficPolicy"] = "Cluster"  # no load balancer checks which nodes have a pod
+    return yaml.safe_dump_all(documents)
+
+
+def install(cluster: Cluster) -> None:
+    """Apply the sample manifests, and wait until their Deployments have rolled out.
+
+    Raises:
+        ClusterError: kubectl fails or times out.
+    """
+    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests())
+    for namespace, deployment in (("reference", "web"), ("kube-system", "metrics-server")):
+        _wait_for_rollout(cluster, namespace, deployment)
+
+
+def _spread_dns(cluster: Cluster) -> None:
+    """Reschedule CoreDNS: kind starts both pods on the first control-plane node, before any other node exists."""
+    _kubectl(cluster, "apply", "-f", "-", stdin=addons.manifest(names=("coredns",)))
+    _kubectl(cluster, "-n", "kube-system", "rollout", "restart", "deployment/coredns")
+    _wait_for_rollout(cluster, "kube-system", "coredns")
+
+
+def _wait_for_rollout(cluster: Cluster, namespace: str, deployment: str) -> None:
+    _kubectl(
+        cluster, "-n", namespace, "rollout", "status", f"deployment/{deployment}", f"--timeout={READY_TIMEOUT_S:.0f}s"
+    )
+
+
+def _kubectl(cluster: Cluster, *arguments: str, stdin: str | None = None) -> None:
+    """Run kubectl on a control-plane node, where it is always installed."""
+    node = next(node.name for node in cluster.nodes() if node.role == "control-plane")
+    program.checked_output(
+        cluster.exec(node, ["kubectl", *arguments], READY_TIMEOUT_S + 60, stdin=stdin),
+        f"kubectl {' '.join(arguments[:4])}",
+    )
+
+
+def _kind(*arguments: str) -> str:
+    return program.checked_output(
+        program.run(["kind", *arguments], COMMAND_TIMEOUT_S), f"kind {' '.join(arguments[:2])}"
+    )

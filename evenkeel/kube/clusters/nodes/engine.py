@@ -1,0 +1,91 @@
+"""Finds the Docker, Podman or nerdctl containers that are the nodes of a kind, k3d or minikube cluster."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import msgspec
+
+from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.nodes import program
+
+PROGRAMS = ("docker", "podman", "nerdctl")
+COMMAND_TIMEOUT_S = 10.0
+
+
+class _State(msgspec.Struct, rename="pascal"):
+    running: bool = False
+    started_at: str = ""
+
+
+class _Network(msgspec.Struct):
+    address: str = msgspec.field(default="", name="IPAddress")
+
+
+class _Settings(msgspec.Struct, rename="pascal"):
+    networks: dict[str, _Network] = {}
+
+
+class Container(msgspec.Struct, rename="pascal"):
+    """One container, as `inspect` shows it."""
+
+    name: str
+    state: _State = msgspec.field(default_factory=_State)
+    network_settings: _Settings = msgspec.field(default_factory=_Settings)
+
+    @property
+    def addresses(self) -> set[str]:
+        """The container's IP addresses in all its networks."""
+        return {network.address for network in self.network_settings.networks.values() if network.address}
+
+
+@dataclass(frozen=True)
+class Engine:
+    """A container engine's command-line client. Containers have the same names as their nodes."""
+
+    program: str
+
+    def run(self, *arguments: str, timeout_s: float = COMMAND_TIMEOUT_S) -> str:
+        """Run the client with these arguments, and return its standard output.
+
+        Raises:
+            ClusterError: The command fails or times out.
+        """
+        result = program.run([self.program, *arguments], timeout_s)
+        return program.checked_output(result, f"{self.program} {' '.join(arguments[:2])}")
+
+    def containers(self, names: Sequence[str]) -> dict[str, Container]:
+        """Return the named containers, by name.
+
+        Raises:
+            ClusterError: One of them does not exist.
+        """
+        containers = msgspec.json.decode(self.run("inspect", *names), type=list[Container])
+        return {container.name.removeprefix("/"): container for container in containers}
+
+
+def detect(nodes: Sequence[Node]) -> Engine | None:
+    """Return the engine on this machine whose containers are these nodes, or None if there is none.
+
+    Names must match, and so must the addresses of running containers.
+    """
+    for name in PROGRAMS:
+        if not nodes or shutil.which(name) is None:
+            continue
+        engine = Engine(name)
+        try:
+            containers = engine.containers([node.name for node in nodes])
+        except (ClusterError, msgspec.MsgspecError):
+            continue
+        running_nodes = [
+            (node, containers[node.name])
+            for node in nodes
+            if node.name in containers and containers[node.name].state.running
+        ]
+        if len(containers) == len(nodes) and all(
+            node.address in container.addresses for node, container in running_nodes
+        ):
+            return engine
+    return None

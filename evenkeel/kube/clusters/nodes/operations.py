@@ -1,0 +1,440 @@
+"""Implements the node operations of `Cluster` for any cluster, with a node shell and a power switch."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Collection, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+import msgspec
+
+from evenkeel.base.profile import Nodes
+from evenkeel.kube.clusters import pressure
+from evenkeel.kube.clusters.cluster import (
+    CONTROL_PLANE,
+    Capability,
+    Cluster,
+    ClusterError,
+    CommandResult,
+    Direction,
+    Netem,
+    Node,
+)
+from evenkeel.kube.clusters.nodes import access, clock, cpu, impairment, partition, processes, services, timer
+from evenkeel.kube.clusters.nodes.access import NodeAccess
+from evenkeel.kube.clusters.nodes.machine import Machine
+from evenkeel.kube.clusters.nodes.shells.container import ContainerShell
+from evenkeel.kube.clusters.nodes.shells.shell import Shell
+from evenkeel.kube.clusters.nodes.switches.switch import Switch
+from evenkeel.kube.objects import cluster as objects
+from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest
+
+logger = logging.getLogger("evenkeel.nodes")
+
+# The names under which a node's rollback timer stores faults. A stopped service is stored under its own name.
+PARTITION_TIMER_NAME = "cut"
+LINK_DOWN_TIMER_NAME = "cable"
+IMPAIRMENT_TIMER_NAME = "link"
+
+UNSUPPORTED_REASONS = {
+    Capability.NODE_DISKS: "how its nodes are installed is not known, so none can be replaced by a new machine; "
+    "F-14 replaces a member of etcd",
+    Capability.LOAD_BALANCER: "what balances its API servers is not known to a kubeconfig; F-11 kills one of those",
+    Capability.MONITORING: "its Prometheus is not known; F-03 kills its pods if they are the application (--app)",
+}
+COMMAND_TIMEOUT_S = 5.0
+KUBELET_PORT = 10250
+
+
+def missing_capability_reason(
+    capability: Capability, node_access: NodeAccess, architectures: Collection[str] = ()
+) -> str:
+    """Return why a cluster with this node access lacks the capability, or an empty string if it has it."""
+    if capability in UNSUPPORTED_REASONS:
+        return UNSUPPORTED_REASONS[capability]
+    if capability is Capability.NODE_POWER:
+        return node_access.no_switch_reason
+    if node_access.shell is None:
+        return node_access.no_shell_reason
+    if capability is Capability.NODE_CONSOLE and node_access.shell.needs_api:
+        return (
+            f"{node_access.shell.description} needs the API and the node's kubelet: name SSH in the policy (nodes.ssh)"
+        )
+    if capability is Capability.CLOCK and set(architectures) - {"amd64"}:
+        return f"changing a process's clock works on amd64 only, nodes are {', '.join(sorted(architectures))}"
+    return ""
+
+
+class NodeOperations(Cluster):
+    """A cluster whose nodes are accessed through a shell and a power switch, both detected on first use."""
+
+    def __init__(self) -> None:
+        self._settings = Nodes()
+        self._nodes: list[Node] = []  # as of the last successful API request
+        # The machine that each name meant when a fault began. Its Node may since be deleted, or another machine's.
+        self._recorded: dict[str, Node] = {}
+        self._cached_access: NodeAccess | None = None
+        self._architectures: frozenset[str] = frozenset()
+        self._isolated: list[Machine] = []
+
+    def rest(self) -> Rest:
+        """Return a client for the cluster's API.
+
+        Raises:
+            ClusterError: The kubeconfig cannot be loaded.
+        """
+        return Rest.for_cluster(self)
+
+    def configure_node_access(self, settings: Nodes) -> None:
+        self._settings = settings
+        self._cached_access = None
+
+    def restore_reference(self, reference: Mapping[str, str]) -> None:
+        if nodes := reference.get("nodes"):
+            self._nodes = msgspec.json.decode(nodes, type=list[Node])
+            self._recorded = {node.name: node for node in self._nodes}
+        if encoded_settings := reference.get("reached"):
+            self.configure_node_access(msgspec.json.decode(encoded_settings, type=Nodes))
+
+    def reference(self) -> Mapping[str, str]:
+        """Return the reference including the known nodes, because a rollback may run while the API is down."""
+        return {
+            **super().reference(),
+            **(
+                {"nodes": msgspec.json.encode(self._known_nodes()).decode()}
+                if self._cached_access and self._nodes
+                else {}
+            ),
+            **({"reached": msgspec.json.encode(self._settings).decode()} if self._settings != Nodes() else {}),
+        }
+
+    def unsupported_reason(self, capability: Capability) -> str:
+        if capability in UNSUPPORTED_REASONS:
+            return UNSUPPORTED_REASONS[capability]
+        try:
+            return missing_capability_reason(capability, self._access(), self._architectures)
+        except ClusterError as error:
+            return str(error)
+
+    @property
+    def uses_node_pods(self) -> bool:
+        node_access = self._cached_access
+        return node_access is not None and node_access.shell is not None and node_access.shell.needs_api
+
+    def describe_node_access(self) -> tuple[str, str]:
+        node_access = self._access()
+        return (
+            node_access.shell.description if node_access.shell else "",
+            node_access.switch.description if node_access.switch else "",
+        )
+
+    def nodes(self) -> list[Node]:
+        not_ready = self._not_ready_nodes()
+        switch = self._access().switch
+        off = switch.powered_off(self._nodes, not_ready) if switch else set()
+        return [msgspec.structs.replace(node, power="off" if node.name in off else "on") for node in self._nodes]
+
+    def control_planes(self) -> list[str]:
+        """Return the cached names of the control-plane nodes, so that an unresponsive API causes no delay."""
+        self._access()
+        return sorted(node.name for node in self._nodes if node.role == CONTROL_PLANE)
+
+    def is_off(self, node: str) -> bool:
+        """Return whether the node is off, querying the power switch for this node only."""
+        not_ready = self._not_ready_nodes()
+        switch = self._access().switch
+        if self._has_left(node):
+            return self.is_gone(node) or (switch is not None and not switch.is_on(self._node(node)))
+        return switch is not None and node in switch.powered_off([self._node(node)], not_ready)
+
+    def is_terminated(self, node: str) -> bool:
+        try:
+            switch = self._access().switch
+            return switch is not None and switch.is_terminated(self._node(node))
+        except ClusterError as error:
+            logger.info("the state of node %s could not be read: %s", node, error)
+            return False
+
+    def is_gone(self, node: str) -> bool:
+        """Return whether the node's machine has left the cluster for good.
+
+        A deleted Node is not enough: the power switch decides, and without one the machine must be unreachable.
+        """
+        self._not_ready_nodes()  # reads the nodes again, if the API responds
+        if self._name_reused(node):
+            return True
+        switch = self._access().switch
+        if switch is not None and switch.can_keep_off:
+            return self.is_terminated(node)
+        if not self._has_left(node) or self._reachable(node):
+            return False
+        logger.warning("node %s was deleted and can't be reached: nothing is rolled back on it from here", node)
+        return True
+
+    def connect_nodes(self, nodes: Sequence[str]) -> None:
+        shell = self._access().shell
+        self._recorded.update({node.name: node for node in self._nodes if node.name in nodes})
+        if shell is None:  # the nodes have only a power switch
+            return
+        if not nodes:
+            shell.check_access(self._nodes[0])
+        self._run_concurrently(
+            [self._machine(node) for node in nodes], lambda machine: machine.shell.open(machine.node)
+        )
+
+    def disconnect_nodes(self) -> None:
+        if shell := self._access().shell:
+            shell.disconnect()
+
+    def cpu_usage(self) -> pressure.CpuUsage | None:
+        """Return the CPU counters of the machine that the nodes share if they are containers, and otherwise None."""
+        shell = self._cached_access.shell if self._cached_access else None
+        if not isinstance(shell, ContainerShell):
+            return None
+        return cpu.usage([Machine(node, shell) for node in self._nodes])
+
+    def power_off(self, node: str) -> None:
+        self._switch().off(self._node(node))
+
+    def power_on(self, node: str) -> None:
+        self._switch().on(self._node(node))
+
+    def boot_id(self, node: str) -> str:
+        return self._switch().boot_id(self._node(node))
+
+    def exec(
+        self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None
+    ) -> CommandResult:
+        return self._machine(node).exec(argv, timeout_s, stdin)
+
+    def change_node(self, node: str, fault: str, script: str, rollback_script: str) -> None:
+        self._inject(self._machine(node), fault, script, rollback_script, disconnects=False)
+
+    def restore_node(self, node: str, fault: str, rollback_script: str) -> None:
+        self._roll_back(self._machine(node), fault, rollback_script)
+
+    def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
+        return processes.kill(self._machine(node), process, signal)
+
+    def stop_service(self, node: str, service: str) -> None:
+        machine = self._machine(node)
+        services.require(machine, service)
+        stop_script = services.script("stop", service)
+        start_script = services.script("start", service)
+        self._inject(machine, service, stop_script, start_script, disconnects=machine.shell.needs_api)
+
+    def start_service(self, node: str, service: str) -> None:
+        self._roll_back(self._machine(node), service, services.script("start", service))
+
+    def skew_clock(self, node: str, process: str, seconds: int) -> None:
+        clock.skew(self._machine(node), process, seconds)
+
+    def clock_skew(self, node: str, process: str) -> dict[int, int]:
+        return clock.read_offsets(self._machine(node), process)
+
+    def link_down(self, node: str) -> None:
+        self._isolate_node(self._machine(node), LINK_DOWN_TIMER_NAME, [], Direction.BOTH)
+
+    def link_up(self, node: str) -> None:
+        self._roll_back(self._machine(node), LINK_DOWN_TIMER_NAME, partition.rollback_script(LINK_DOWN_TIMER_NAME))
+
+    def link_is_up(self, node: str) -> bool:
+        machine = self._machine(node)
+        if machine.shell.needs_network:
+            return not self._probe_times_out(machine)
+        return machine.run(f"test -e {timer.STATE_DIR}/{LINK_DOWN_TIMER_NAME}.undo").returncode != 0
+
+    def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
+        if self._isolated:
+            self.rejoin()
+        pod_cidrs = {node.name: node.spec.pod_cidr for node in self._list_nodes()}
+        machines = [self._machine(node) for node in nodes]
+        allowed_addresses = (
+            [address for member in machines for address in (member.node.address, pod_cidrs.get(member.name)) if address]
+            if len(machines) > 1
+            else []
+        )
+        self._isolated = machines
+        self._run_concurrently(
+            machines, lambda machine: self._isolate_node(machine, PARTITION_TIMER_NAME, allowed_addresses, direction)
+        )
+
+    def rejoin(self) -> None:
+        machines = [Machine(node, self._shell()) for node in self._shell().accessed_nodes(self._known_nodes())]
+        self._run_concurrently(
+            machines,
+            lambda machine: self._roll_back(
+                machine, PARTITION_TIMER_NAME, partition.rollback_script(PARTITION_TIMER_NAME)
+            ),
+        )
+        self._isolated = []
+
+    def dropped_packets(self) -> int:
+        """Return the number of dropped packets. A node whose shell is isolated too counts 1 if a probe times out."""
+        return sum(
+            int(self._probe_times_out(machine))
+            if machine.shell.needs_network
+            else partition.dropped_packets(machine, PARTITION_TIMER_NAME)
+            for machine in self._isolated
+        )
+
+    def impair(self, node: str, netem: Netem) -> None:
+        machine = self._machine(node)
+        self._inject(
+            machine,
+            IMPAIRMENT_TIMER_NAME,
+            impairment.inject_script(machine, netem),
+            impairment.rollback_script(machine.node),
+            disconnects=False,
+        )
+
+    def unimpair(self, node: str) -> None:
+        machine = self._machine(node)
+        self._roll_back(machine, IMPAIRMENT_TIMER_NAME, impairment.rollback_script(machine.node))
+
+    def impairment_counters(self, node: str) -> Mapping[str, int]:
+        return impairment.packet_counters(self._machine(node))
+
+    def describe_impairment(self, netem: Netem) -> str:
+        return impairment.describe(netem)
+
+    def _list_nodes(self) -> list[objects.Node]:
+        """List the Nodes from the API server's cache, which works without etcd quorum, and store them."""
+        node_objects = self.rest().items("/api/v1/nodes", objects.Node, WATCH_CACHE_QUERY)
+        self._nodes = [
+            Node(name=n.name, role=n.role, address=n.address, zone=n.zone, provider_id=n.spec.provider_id)
+            for n in node_objects
+        ]
+        self._architectures = frozenset(node.status.node_info.architecture for node in node_objects)
+        return node_objects
+
+    def _not_ready_nodes(self) -> frozenset[str]:
+        """Return the nodes that may be off: those that are not Ready, or all while the API does not respond."""
+        try:
+            return frozenset(node.name for node in self._list_nodes() if not node.ready)
+        except ClusterError:
+            if not self._nodes:
+                raise
+            return frozenset(node.name for node in self._nodes)
+
+    def _access(self) -> NodeAccess:
+        """Return the node access, or raise `ClusterError` if the API does not respond and no nodes are cached."""
+        if self._cached_access is None:
+            os_images: set[str] = set()
+            try:
+                os_images = {node.status.node_info.os_image for node in self._list_nodes()}
+            except ClusterError:
+                if not self._nodes:
+                    raise
+            self._cached_access = access.detect(self._settings, self._known_nodes(), sorted(os_images), self.rest)
+        return self._cached_access
+
+    def _shell(self) -> Shell:
+        node_access = self._access()
+        if node_access.shell is None:
+            raise self._unsupported(Capability.NODE_EXEC)
+        return node_access.shell
+
+    def _switch(self) -> Switch:
+        node_access = self._access()
+        if node_access.switch is None:
+            raise self._unsupported(Capability.NODE_POWER)
+        return node_access.switch
+
+    def _node(self, name: str) -> Node:
+        self._access()
+        for node in self._known_nodes():
+            if node.name == name:
+                self._recorded[name] = node
+                return node
+        raise ClusterError(f"cluster {self.name!r} has no node {name!r}; check `kubectl get nodes`")
+
+    def _known_nodes(self) -> list[Node]:
+        """Return the current nodes, and the recorded machine where a Node was deleted or has another provider id."""
+        nodes = {node.name: node for node in self._nodes}
+        for name, recorded in self._recorded.copy().items():  # operations run in several threads
+            if name not in nodes or recorded.provider_id not in ("", nodes[name].provider_id):
+                nodes[name] = recorded
+        return list(nodes.values())
+
+    def _has_left(self, name: str) -> bool:
+        provider_id = self._node(name).provider_id
+        return not any(node.name == name and node.provider_id == provider_id for node in self._nodes)
+
+    def _name_reused(self, name: str) -> bool:
+        return self._has_left(name) and any(node.name == name and node.provider_id for node in self._nodes)
+
+    def _reachable(self, name: str) -> bool:
+        """Return whether a machine without a Node still runs commands. A pod needs the Node."""
+        shell = self._access().shell
+        if shell is None or shell.needs_api:
+            return False
+        try:
+            self._machine(name).check_output("true", timeout_s=COMMAND_TIMEOUT_S)
+        except ClusterError:
+            return False
+        return True
+
+    def _machine(self, name: str) -> Machine:
+        shell = self._shell()
+        if self.dry_run and shell.needs_api:
+            raise ClusterError(f"inspecting node {name} requires {shell.description}, which a dry run does not start")
+        return Machine(self._node(name), shell)
+
+    def _isolate_node(
+        self, machine: Machine, fault: str, allowed_addresses: Sequence[str], direction: Direction
+    ) -> None:
+        inject_script = partition.inject_script(machine, fault, allowed_addresses, direction)
+        self._inject(
+            machine, fault, inject_script, partition.rollback_script(fault), disconnects=machine.shell.needs_network
+        )
+
+    @staticmethod
+    def _inject(machine: Machine, fault: str, inject_script: str, rollback_script: str, *, disconnects: bool) -> None:
+        """Start the node's rollback timer, then run the fault's script. `disconnects` means it breaks the shell."""
+        timer.start(machine, fault, rollback_script)
+        machine.run_disruptive(inject_script, disconnects=disconnects)
+
+    def _roll_back(self, machine: Machine, fault: str, rollback_script: str) -> None:
+        if self._name_reused(machine.name):
+            logger.warning("node %s is another machine now: nothing is rolled back on it", machine.name)
+            return
+        timer.roll_back(machine, fault, rollback_script, self._send_wakeup, self._is_off_or_gone)
+
+    def _is_off_or_gone(self, node: str) -> bool:
+        """Return whether a node is powered off or gone. A node that is unreachable or rebooting is neither."""
+        switch = self._access().switch
+        try:
+            return self.is_off(node) if switch is not None and switch.can_keep_off else self.is_gone(node)
+        except ClusterError:
+            return False
+
+    def _send_wakeup(self, target: Machine) -> None:
+        """Tell an unreachable node to roll back now. If that fails, its timer still fires at its timeout."""
+        self._run_on_neighbour(target, timer.wakeup_script(target))
+
+    def _probe_times_out(self, target: Machine) -> bool:
+        """Return whether another node's probe of this kubelet times out, or raise `ClusterError` if none can probe."""
+        result = self._run_on_neighbour(target, timer.probe_script(target, KUBELET_PORT))
+        if result is None:
+            raise ClusterError(f"node {target.name} can't be probed from another node: no other node is reachable")
+        return result.returncode == timer.TIMEOUT_EXIT_CODE
+
+    def _run_on_neighbour(self, target: Machine, script: str) -> CommandResult | None:
+        """Run a script on the first reachable one of up to three other nodes, or return None."""
+        isolated = {machine.name for machine in self._isolated}
+        others = [node for node in self._nodes if node.name not in {target.name, *isolated}]
+        for node in sorted(others, key=lambda node: node.role)[:3]:
+            try:
+                return Machine(node, target.shell).run(script, timeout_s=COMMAND_TIMEOUT_S)
+            except ClusterError:
+                continue
+        return None
+
+    @staticmethod
+    def _run_concurrently(machines: Sequence[Machine], operation: Callable[[Machine], None]) -> None:
+        """Run `operation` on all machines concurrently, and raise the first error after all have finished."""
+        with ThreadPoolExecutor(max(1, min(32, len(machines)))) as pool:
+            futures = [pool.submit(operation, machine) for machine in machines]
+        for future in futures:
+            future.result()

@@ -1,0 +1,125 @@
+"""Isolates a node from all other machines with rules in its own packet filter, which drop packets silently.
+
+The rules apply to the node's uplinks, so its pods can still reach each other. They are stateless and run before all
+other rules, so established connections break too.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from evenkeel.kube.clusters.cluster import ClusterError, Direction
+from evenkeel.kube.clusters.nodes.machine import Machine
+
+# Prints the node's uplinks: its hardware interfaces, and the interface that has its address ($1).
+UPLINKS_SCRIPT = """\
+uplinks() {
+  for device in /sys/class/net/*/device; do
+    if [ -e "$device" ]; then device=${device%/device}; echo "${device##*/}"; fi
+  done
+  ip -o address show to "$1" | while read -r _ device _; do echo "${device%%@*}"; done
+}
+"""
+
+
+def inject_script(machine: Machine, name: str, allowed_addresses: Sequence[str], direction: Direction) -> str:
+    """Return the script that isolates the node from everything except `allowed_addresses`.
+
+    Raises:
+        ClusterError: The node has neither nft nor iptables, or no interface has its address.
+    """
+    output = machine.check_output(
+        f"{UPLINKS_SCRIPT}"
+        "for tool in nft iptables; do if command -v $tool > /dev/null; then echo $tool; break; fi; done\n"
+        f"uplinks {machine.node.address} | sort -u"
+    ).split()
+    if not output or output[0] not in _SCRIPT_BUILDERS:
+        raise ClusterError(
+            f"node {machine.name} has neither nft nor iptables, so packets can't be dropped there: install nftables"
+        )
+    if len(output) < 2:
+        raise ClusterError(
+            f"node {machine.name}: can't partition it, because no network interface has the Node's "
+            f"address {machine.node.address}; compare the Node's addresses with `ip address` on the node"
+        )
+    return _SCRIPT_BUILDERS[output[0]](name, output[1:], allowed_addresses, direction)
+
+
+def rollback_script(name: str) -> str:
+    """Return the script that removes the isolation rules with this name, if there are any."""
+    return f"""\
+if command -v nft > /dev/null; then nft 'add table inet evenkeel_{name}; delete table inet evenkeel_{name}'
+else
+  iptables -w -t mangle -S | sed -n 's/^-A \\(.*-j EVENKEEL-{name}-.*\\)/-D \\1/p' | while read -r rule; do
+    iptables -w -t mangle $rule
+  done
+  for chain in IN OUT; do
+    iptables -w -t mangle -F EVENKEEL-{name}-$chain && iptables -w -t mangle -X EVENKEEL-{name}-$chain
+  done 2> /dev/null
+  :
+fi"""
+
+
+def dropped_packets(machine: Machine, name: str) -> int:
+    """Return the number of packets that the rules with this name have dropped, or 0 if there are no such rules.
+
+    Raises:
+        ClusterError: The node cannot be reached.
+    """
+    output = machine.run(
+        f"nft list table inet evenkeel_{name} 2> /dev/null || "
+        f"for chain in IN OUT; do iptables -w -t mangle -nvxL EVENKEEL-{name}-$chain; done 2> /dev/null"
+    ).stdout
+    return sum(
+        int(nft_count or iptables_count)
+        for nft_count, iptables_count in re.findall(r"packets (\d+) .*drop|^ *(\d+) .*DROP", output, re.M)
+    )
+
+
+def _nft_script(name: str, uplinks: Sequence[str], allowed_addresses: Sequence[str], direction: Direction) -> str:
+    devices = ", ".join(f'"{uplink}"' for uplink in uplinks)
+    chains = ""
+    hooks = (
+        (Direction.IN, "prerouting priority -400", "i", "s"),
+        (Direction.OUT, "postrouting priority 400", "o", "d"),
+    )
+    for packet_direction, hook, interface_match, address_match in hooks:
+        if direction in (packet_direction, Direction.BOTH):
+            on_uplinks = f"{interface_match}ifname {{ {devices} }}"
+            rules = [
+                f"{on_uplinks} {'ip6' if ':' in address else 'ip'} {address_match}addr {address} accept"
+                for address in allowed_addresses
+            ]
+            chains += nft_chain(f"{packet_direction}ward", hook, [*rules, f"{on_uplinks} counter drop"])
+    return nft_table_script(f"inet evenkeel_{name}", chains)
+
+
+def nft_chain(name: str, hook: str, rules: Sequence[str]) -> str:
+    """Return an nftables filter chain with these rules."""
+    return f"  chain {name} {{\n    type filter hook {hook};\n" + "".join(f"    {rule}\n" for rule in rules) + "  }\n"
+
+
+def nft_table_script(name: str, content: str) -> str:
+    """Return the script that creates or replaces an nftables table."""
+    return f"nft -f - << 'END'\nadd table {name}\ndelete table {name}\ntable {name} {{\n{content}}}\nEND"
+
+
+def _iptables_script(name: str, uplinks: Sequence[str], allowed_addresses: Sequence[str], direction: Direction) -> str:
+    rules = []
+    hooks = ((Direction.IN, "PREROUTING", "-i", "-s"), (Direction.OUT, "POSTROUTING", "-o", "-d"))
+    for packet_direction, hook, interface_match, address_match in hooks:
+        if direction not in (packet_direction, Direction.BOTH):
+            continue
+        chain = f"EVENKEEL-{name}-{packet_direction.upper()}"
+        allowed_ipv4 = [address for address in allowed_addresses if ":" not in address]
+        rules += [
+            f"-N {chain}",
+            *(f"-A {chain} {address_match} {address} -j RETURN" for address in allowed_ipv4),
+            f"-A {chain} -j DROP",
+        ]
+        rules += [f"-I {hook} {interface_match} {uplink} -j {chain}" for uplink in uplinks]
+    return "\n".join([rollback_script(name), *(f"iptables -w -t mangle {rule}" for rule in rules)])
+
+
+_SCRIPT_BUILDERS = {"nft": _nft_script, "iptables": _iptables_script}

@@ -1,0 +1,232 @@
+"""Blocks or delays one pod's traffic to some destinations, with nftables rules in the pod's own network namespace.
+
+There the rules see no other pod's traffic, survive a restart of a container, and depend on neither the network plugin
+nor the mode of kube-proxy. They are stateless, so they also hit established connections. They run after the pod's NAT
+rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
+
+Every destination expires in the kernel, so the fault ends even if no rollback ever runs.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+from collections.abc import Iterable, Mapping, Sequence
+
+import msgspec
+
+from evenkeel.kube.clusters.nodes.partition import nft_chain, nft_table_script
+from evenkeel.kube.clusters.nodes.timer import ROLLBACK_TIMEOUT_S
+
+NFT_TABLE = "inet evenkeel_edge"
+HOLD_MS = 500
+"""For how long a delay drops a TCP segment. The sender's next attempt after that passes."""
+TOOLS = {"nft": "nftables", "nsenter": "util-linux", "ss": "iproute2"}
+"""The programs that a node needs, with their packages."""
+MISSING_TOOLS_SCRIPT = f"for tool in {' '.join(TOOLS)}; do command -v $tool > /dev/null || echo $tool; done"
+
+# Every runtime puts the pod's UID into the cgroup path of its processes; systemd's driver writes it with underscores.
+# CRI-O keeps its monitor in the pod's cgroup too, but in the node's network namespace.
+_FIND_NAMESPACE = """\
+pod_namespace() {
+  own=$(readlink /proc/self/ns/net)
+  for file in $(grep -ls "pod$(echo "$1" | sed 's/-/[-_]/g')" /proc/[0-9]*/cgroup); do
+    path=${file%/cgroup}/ns/net
+    if link=$(readlink "$path") && [ "$link" != "$own" ]; then echo "$path"; return 0; fi
+  done
+  return 1
+}
+"""
+_FAMILIES = {4: "ip", 6: "ip6"}
+_UID = re.compile(r"[\w-]+", re.ASCII)
+
+
+class Destination(msgspec.Struct, frozen=True, order=True):
+    """An IP address and a port. `protocol` is "tcp" or "udp"."""
+
+    address: str
+    port: int
+    protocol: str = "tcp"
+
+    def __post_init__(self) -> None:
+        """Raise `ValueError` for anything else, because the values become part of a script that runs as root."""
+        if "%" in self.address or self.protocol not in ("tcp", "udp"):
+            raise ValueError(f"{self.address!r} with protocol {self.protocol!r} can't be filtered")
+        msgspec.structs.force_setattr(self, "address", str(ipaddress.ip_address(self.address)))
+
+
+Groups = Mapping[int, Sequence[Destination]]
+"""The destinations of one pod, in numbered groups. Each group has its own counters."""
+
+
+class Connection(msgspec.Struct, frozen=True):
+    """A TCP socket of a pod."""
+
+    local_port: int
+    peer: Destination
+    established: bool
+
+
+class PodState(msgspec.Struct, frozen=True):
+    """A pod's counters by group, which are empty without the rules, and its TCP sockets to the groups' ports."""
+
+    hit_packets: dict[int, int]  # that open a connection or carry data
+    connection_attempts: dict[int, int]  # since the rules reject connections
+    connections: list[Connection]
+
+
+def block_script(pods: Mapping[str, Groups]) -> str:
+    """Return the script that silently drops the traffic of these pods, by UID, to and from their destinations.
+
+    Of UDP only the responses are dropped, because a sender gets an error for a datagram that its own filter drops.
+    """
+    scripts = {}
+    for uid, groups in pods.items():
+        chains = "".join(
+            _chain(f"group{number}", [*_counting_rules(number), "meta l4proto tcp drop"]) for number in groups
+        )
+        responses = [f"{match} drop" for number in groups for match in _matches(number, "s")]
+        chains += nft_chain("responses", "input priority -10", ['iifname "lo" accept', *responses])
+        scripts[uid] = _table_script(groups, chains)
+    return _in_pods(scripts, required=True)
+
+
+def delay_script(pods: Mapping[str, Groups]) -> str:
+    """Return the script that holds back, for at least `HOLD_MS`, the TCP data that these pods send to destinations.
+
+    The rules drop a segment for that long, and TCP sends it again. This needs no netem, which many kernels lack.
+    """
+    segment = "tcp sport . tcp sequence"
+    sets = "".join(
+        f"  set {name} {{ typeof {segment}; flags dynamic, timeout; timeout {timeout}; }}\n"
+        for name, timeout in (("held", f"{HOLD_MS}ms"), ("seen", "10s"))
+    )
+    scripts = {}
+    for uid, groups in pods.items():
+        chains = sets
+        for number in groups:
+            first = f"add @seen {{ {segment} }} add @held {{ {segment} }} counter name hit{number}"
+            rules = [f"tcp flags & psh != 0 {segment} != @seen {first}", f"tcp flags & psh != 0 {segment} @held drop"]
+            chains += _chain(f"group{number}", rules)
+        scripts[uid] = _table_script(groups, chains)
+    return _in_pods(scripts, required=True)
+
+
+def reset_script(pods: Mapping[str, Groups]) -> str:
+    """Return the script that turns a block into a refusal, and resets the pods' connections to their destinations.
+
+    `ss --kill` needs CONFIG_INET_DIAG_DESTROY. Without it, only a connection that sends something is reset.
+    """
+    scripts = {}
+    for uid, groups in pods.items():
+        commands = []
+        for number in groups:
+            attempts = [f"{match} counter name new{number}" for match in ("tcp flags & syn != 0", "meta l4proto udp")]
+            rules = [*_counting_rules(number), *attempts, "meta l4proto tcp reject with tcp reset"]
+            commands += [f"flush chain {NFT_TABLE} group{number}"]
+            commands += [f"add rule {NFT_TABLE} group{number} {rule}" for rule in rules]
+        peers = {_socket_address(each) for group in groups.values() for each in group if each.protocol == "tcp"}
+        selected = " or ".join(f"dst {peer}" for peer in sorted(peers))
+        kill = f"; $enter ss --kill -tn '{selected}' > /dev/null 2>&1" if peers else ""
+        scripts[uid] = f"$enter nft '{'; '.join(commands)}' 2> /dev/null{kill}"
+    return _in_pods(scripts, required=False)
+
+
+def rollback_script(uids: Iterable[str]) -> str:
+    """Return the script that removes the rules of these pods, if there are any.
+
+    A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too.
+    """
+    return f"""\
+{_FIND_NAMESPACE}status=0
+for path in $(for uid in {" ".join(map(_checked, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
+  if nsenter --net="$path" nft list table {NFT_TABLE} > /dev/null 2>&1; then
+    nsenter --net="$path" nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}' || status=1
+  fi
+done
+[ $status = 0 ]"""
+
+
+def state_script(pods: Mapping[str, Groups]) -> str:
+    """Return the script that prints what `parse_states` reads."""
+    scripts = {}
+    for uid, groups in pods.items():
+        ports = sorted({each.port for group in groups.values() for each in group})
+        selected = " or ".join(f"dport = :{port}" for port in ports)
+        scripts[uid] = f"echo 'pod {uid}'; $enter nft list table {NFT_TABLE} 2> /dev/null; $enter ss -tan '{selected}'"
+    return _in_pods(scripts, required=False)
+
+
+def parse_states(output: str) -> dict[str, PodState]:
+    """Return the state of each pod, by UID, from the output of `state_script`. Pods that are gone are left out."""
+    states = {}
+    for uid, text in re.findall(r"^pod (\S+)\n(.*?)(?=^pod |\Z)", output, re.M | re.S):
+        counters: dict[str, dict[int, int]] = {"hit": {}, "new": {}}
+        for name, number, packets in re.findall(r"counter (hit|new)(\d+) \{\s*packets (\d+)", text):
+            counters[name][int(number)] = int(packets)
+        sockets = re.findall(r"^([A-Z][A-Z12-]+) +\d+ +\d+ +\S+:(\d+) +\[?([0-9a-f:.]+)\]?\S*:(\d+) *$", text, re.M)
+        connections = [
+            Connection(int(local_port), Destination(_unmapped(address), int(port)), state == "ESTAB")
+            for state, local_port, address, port in sockets
+        ]
+        states[uid] = PodState(counters["hit"], counters["new"], connections)
+    return states
+
+
+def _unmapped(address: str) -> str:
+    """A dual-stack socket, as Java opens them, shows an IPv4 peer as ::ffff:ADDRESS."""
+    return address.removeprefix("::ffff:") if "." in address else address
+
+
+def _socket_address(destination: Destination) -> str:
+    host = f"[{destination.address}]" if ":" in destination.address else destination.address
+    return f"{host}:{destination.port}"
+
+
+def _counting_rules(number: int) -> list[str]:
+    # Acknowledgements and keep-alives do not show that the pod tried to use the destination.
+    return [f"{match} counter name hit{number}" for match in ("tcp flags & (syn | psh) != 0", "meta l4proto udp")]
+
+
+def _matches(number: int, side: str) -> list[str]:
+    """Return a match for each address family. `side` is "d" for packets to the group, and "s" for those from it."""
+    return [f"{family} {side}addr . meta l4proto . th {side}port @{family}_{number}" for family in _FAMILIES.values()]
+
+
+def _chain(name: str, rules: Sequence[str]) -> str:
+    return f"  chain {name} {{\n" + "".join(f"    {rule}\n" for rule in rules) + "  }\n"
+
+
+def _table_script(groups: Groups, chains: str) -> str:
+    content = ""
+    for number, destinations in groups.items():
+        content += f"  counter hit{number} {{ }}\n  counter new{number} {{ }}\n"
+        for version, family in _FAMILIES.items():
+            members = [each for each in destinations if ipaddress.ip_address(each.address).version == version]
+            elements = ", ".join(f"{each.address} . {each.protocol} . {each.port}" for each in members)
+            content += f"  set {family}_{number} {{\n    type ipv{version}_addr . inet_proto . inet_service\n"
+            content += f"    timeout {ROLLBACK_TIMEOUT_S}s\n"
+            content += f"    elements = {{ {elements} }}\n  }}\n" if elements else "  }\n"
+    jumps = [f"{match} jump group{number}" for number in groups for match in _matches(number, "d")]
+    # Resets pass, so that the destination frees the connections that the pod gives up.
+    requests = nft_chain("requests", "output priority 100", ["tcp flags & rst != 0 accept", *jumps])
+    return f"$enter {nft_table_script(NFT_TABLE, content + chains + requests)}"
+
+
+def _in_pods(scripts: Mapping[str, str], *, required: bool) -> str:
+    """Return a script that runs each pod's script, in which `$enter` is the prefix for a command in its namespace.
+
+    If `required`, it fails at the first pod that is not found or whose script fails.
+    """
+    parts = [_FIND_NAMESPACE, "set -e\n" if required else ""]
+    for uid, script in scripts.items():
+        missing = f'else echo "no process of the pod with UID {uid} has a network of its own" >&2; exit 1\n'
+        parts.append(f'if path=$(pod_namespace {_checked(uid)}); then enter="nsenter --net=$path"\n{script}\n')
+        parts.append(f"{missing if required else ''}fi\n")
+    return "".join([*parts, "exit 0\n"])
+
+
+def _checked(uid: str) -> str:
+    if not _UID.fullmatch(uid):
+        raise ValueError(f"{uid!r} is not the UID of a pod")
+    return uid

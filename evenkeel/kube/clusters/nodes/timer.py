@@ -1,0 +1,186 @@
+"""Runs a rollback timer on the node, which rolls a fault back even if nothing can reach the node.
+
+A fault that stops a node's kubelet, container runtime or network cannot be rolled back through the API. Before such a
+fault, a process is started on the node that waits and then runs the rollback script. It outlives the pod that started
+it, the run and the API server: it is a systemd unit if possible, and otherwise moves out of the pod's cgroups.
+
+The timer fires after a timeout, or earlier on a wake-up packet: one UDP packet to a closed port, which the node's
+packet filter counts (port knocking). A run sends that packet from another node to end the fault.
+
+The timer's files are in /run, which is in memory, so a reboot removes both the timer and the fault.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.nodes.machine import Machine
+
+STATE_DIR = "/run/evenkeel"
+WAKEUP_PORT = 47_118
+ROLLBACK_TIMEOUT_S = 180  # longer than any fault that cuts a node off is observed
+NODE_RESPONSE_GRACE_S = 30.0  # after the timeout, until the node must respond again
+POLL_INTERVAL_S = 1.0
+RESPONSE_TIMEOUT_S = 2.0  # of a reachable node
+ATTEMPTS_PER_WAKEUP = 5  # attempts
+TIMEOUT_EXIT_CODE = 124  # the exit code of `timeout` when the command timed out
+
+# $1: name of the fault, $2: seconds
+_WAIT_SCRIPT = f"""\
+cd {STATE_DIR} || exit
+echo $$ > "$1.pid"
+seconds() {{ read -r up _ < /proc/uptime; echo "${{up%%.*}}"; }}
+knocked() {{
+  if command -v nft > /dev/null; then nft list chain inet evenkeel_knock in; else iptables -w -t raw -nvxL PREROUTING
+  fi 2> /dev/null | grep -q 'packets [1-9].*evenkeel-knock\\|^ *[1-9].*evenkeel-knock'
+}}
+end=$(( $(seconds) + $2 ))
+while [ -e "$1.undo" ] && [ "$(seconds)" -lt "$end" ] && ! knocked; do sleep 0.3; done
+while [ -e "$1.undo" ]; do sh "./$1.undo" && break; sleep 1; done
+"""
+_ADD_WAKEUP_RULE = f"""\
+if command -v nft > /dev/null; then
+  nft -f - << 'END'
+add table inet evenkeel_knock
+delete table inet evenkeel_knock
+table inet evenkeel_knock {{
+  chain in {{
+    type filter hook prerouting priority -500;
+    udp dport {WAKEUP_PORT} counter comment "evenkeel-knock"
+  }}
+}}
+END
+else
+  iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null || :
+  iptables -w -t raw -I PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock
+fi
+"""
+_REMOVE_WAKEUP_RULE = f"""\
+nft delete table inet evenkeel_knock 2> /dev/null
+iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null
+"""
+# Moves the shell from the cgroups of its pod or session into those of process 1. cgroup v1 has one line for each
+# controller, and v2 has a single line. Cgroups that reject processes are skipped.
+_LEAVE_CGROUPS = """\
+while IFS=: read -r _ controllers group; do
+  for directory in "/sys/fs/cgroup/${controllers#name=}$group" "/sys/fs/cgroup/unified$group" "/sys/fs/cgroup$group"; do
+    if [ -e "$directory/cgroup.procs" ] && echo $$ > "$directory/cgroup.procs"; then break; fi
+  done 2> /dev/null
+done < /proc/1/cgroup
+"""
+
+
+def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = ROLLBACK_TIMEOUT_S) -> None:
+    """Start a timer on the node that runs `rollback_script` after at most `timeout_s` seconds.
+
+    It replaces an earlier timer for the same fault. If that has another rollback script, as a killed run may leave
+    one, the script runs first.
+
+    Raises:
+        ClusterError: The timer did not start. The node is unchanged.
+    """
+    needs_wakeup = machine.shell.needs_network
+    undo = f"cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}"
+    files = {
+        f"{fault}.undo": undo,
+        f"{fault}.wait": _WAIT_SCRIPT,
+        f"{fault}.leave": f'{_LEAVE_CGROUPS}exec setsid sh "./$1.wait" "$@"\n',
+    }
+    write_files = "".join(f"printf %s {shlex.quote(text)} > {name}\n" for name, text in files.items())
+    machine.check_output(
+        f"""\
+set -e
+earlier={STATE_DIR}/{fault}.undo
+if [ -e $earlier ] && [ "$(cat $earlier)" != "$(printf %s {shlex.quote(undo)})" ]; then sh $earlier; fi
+mkdir -p {STATE_DIR}
+cd {STATE_DIR}
+if [ -e {fault}.pid ]; then kill "$(cat {fault}.pid)" 2> /dev/null || :; rm -f {fault}.pid; fi
+{write_files}{_ADD_WAKEUP_RULE if needs_wakeup else ""}
+if [ -d /run/systemd/system ]; then
+  systemd-run --quiet --collect --setenv=PATH="$PATH" sh "$PWD/{fault}.wait" {fault} {timeout_s}
+else
+  sh ./{fault}.leave {fault} {timeout_s} > /dev/null 2>&1 &
+fi
+for attempt in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30; do
+  if [ -s {fault}.pid ] && kill -0 "$(cat {fault}.pid)"; then exit 0; fi
+  sleep 0.1
+done
+rm -f {fault}.*
+echo "the timer that would undo the fault did not start, so nothing was changed" >&2
+exit 1
+"""
+    )
+
+
+def roll_back(
+    machine: Machine,
+    fault: str,
+    rollback_script: str,
+    send_wakeup: Callable[[Machine], None],
+    is_off: Callable[[str], bool],
+) -> None:
+    """Roll a fault back now, whether or not its timer is running or it was already rolled back.
+
+    `send_wakeup` is called while the node's shell is unreachable. This returns when the rollback script has succeeded,
+    or when `is_off` reports an unreachable node as powered off, which also removes the fault.
+
+    Raises:
+        ClusterError: The rollback script failed, or the node stayed unreachable beyond the timer's timeout.
+    """
+    script = f"mkdir -p {STATE_DIR} && cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}"
+    if not machine.shell.needs_network:
+        try:
+            machine.check_output(script)
+        except ClusterError:
+            if not is_off(machine.name):
+                raise
+        return
+    last_error = ""
+    for attempt in attempts(ROLLBACK_TIMEOUT_S + NODE_RESPONSE_GRACE_S, POLL_INTERVAL_S):
+        try:
+            machine.check_output(script, timeout_s=RESPONSE_TIMEOUT_S)
+            return
+        except ClusterError as error:
+            last_error = str(error)
+        if attempt % ATTEMPTS_PER_WAKEUP == 1:
+            send_wakeup(machine)
+            if is_off(machine.name):
+                return
+    raise ClusterError(
+        f"{last_error}; the node's rollback timer should have undone the fault by now. "
+        "Check the node, and reboot it if the fault persists"
+    )
+
+
+def wakeup_script(target: Machine) -> str:
+    """Return the script with which another node sends the wake-up packet to `target`."""
+    address = target.node.address
+    return (
+        f"if command -v bash; then bash -c 'echo > /dev/udp/{address}/{WAKEUP_PORT}'; "
+        f"else echo | nc -u -w 1 {address} {WAKEUP_PORT}; fi"
+    )
+
+
+def probe_script(target: Machine, port: int) -> str:
+    """Return the script with which another node probes a TCP port of `target`. It exits with 124 without a response."""
+    address = target.node.address
+    return (
+        f"if command -v bash; then timeout 2 bash -c ': < /dev/tcp/{address}/{port}'; "
+        f"else timeout 2 nc {address} {port}; fi"
+    )
+
+
+def _cleanup_script(fault: str) -> str:
+    """Return the end of a rollback script, which removes its files and, after the last fault, the wake-up rule."""
+    return f"""\
+result=$?
+[ $result = 0 ] || exit $result
+rm -f {fault}.*
+if [ -z "$(ls {STATE_DIR})" ]; then
+{_REMOVE_WAKEUP_RULE}cd / && rmdir {STATE_DIR}
+fi
+exit 0
+"""

@@ -1,0 +1,48 @@
+"""Evidence from a live cluster that API objects don't hold, collected when a control needs it or a snapshot is saved.
+
+To add a kind of evidence, write a function from a client to JSON-compatible data and list it in `COLLECTORS`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from evenkeel.kube.client import Client
+from evenkeel.kube.snapshot.evidence import anonymous, api, certificates, dns, etcd, prometheus
+from evenkeel.kube.snapshot.snapshot import Unreadable
+
+KUBEVELA_SELECTOR = "app.kubernetes.io/name=vela-core"  # set by its chart; the metrics API selects by labels only
+
+
+def _kubevela_usage(client: Client) -> dict[str, Any]:
+    """Return the resource usage of KubeVela's controllers as `{pods: [PodMetrics…]}`."""
+    pods = api.items(client, "/apis/metrics.k8s.io/v1beta1/pods", Any, {"labelSelector": KUBEVELA_SELECTOR})
+    if not pods:
+        raise Unreadable(
+            "can't read KubeVela's resource usage: "
+            f"the metrics API has no metrics for a pod labelled {KUBEVELA_SELECTOR}"
+        )
+    return {"pods": pods}
+
+
+COLLECTORS: dict[str, Callable[..., Any]] = {
+    "etcd": etcd.collect,
+    "etcd-metrics": etcd.collect_metrics,
+    "certificates": certificates.collect,
+    "anonymous": anonymous.collect,
+    "dns": dns.collect,
+    "kubevela-usage": _kubevela_usage,
+    "prometheus": prometheus.collect,
+}
+
+
+def collect(name: str, client: Client, *arguments: object) -> Any:
+    """Collect the named evidence, passing `arguments` on to its collector.
+
+    Raises:
+        Unreadable: The name is unknown, or the cluster did not provide the evidence.
+    """
+    if name not in COLLECTORS:
+        raise Unreadable(f"can't collect evidence of the unknown type {name!r}: no collector is registered for it")
+    return COLLECTORS[name](client, *arguments)

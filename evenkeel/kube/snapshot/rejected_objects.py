@@ -1,0 +1,42 @@
+"""Keeps the model from relying on an object that the API server would reject."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
+from evenkeel.kube.snapshot.snapshot import Snapshot
+
+_WITHHELD: tuple[type[Object], ...] = (HorizontalPodAutoscaler, PodDisruptionBudget)
+"""The kinds that would change the verdict on a valid workload. An invalid workload stays, to be reported in its row."""
+
+
+def withhold(objects: dict[type[Object], list[Object]]) -> list[Object]:
+    """Remove the rejected autoscalers and disruption budgets, and return them with only their metadata and errors."""
+    withheld = []
+    for model in filter(objects.__contains__, _WITHHELD):
+        withheld += [_without_content(obj) for obj in objects[model] if obj.rejections]
+        objects[model] = [obj for obj in objects[model] if not obj.rejections]
+    return withheld
+
+
+def _without_content(obj: Object) -> Object:
+    return Object(**{field: getattr(obj, field) for field in Object.__struct_fields__})
+
+
+def doubt(snapshot: Snapshot, objects: Iterable[Object]) -> str:
+    """Return which rejected manifest makes it doubtful that these objects behave as modelled, or an empty string.
+
+    That is one of them, or a withheld object of their namespace: a cluster may still have its earlier version.
+    """
+    withheld = snapshot.derive(_withheld_by_namespace)
+    for obj in () if snapshot.live else objects:
+        if rejected := obj if obj.rejections else withheld.get(obj.namespace):
+            return f"the API server would reject {rejected.reference}; correct {rejected.rejections[0].path}"
+    return ""
+
+
+def _withheld_by_namespace(snapshot: Snapshot) -> dict[str, Object]:
+    kinds = {model.__name__ for model in _WITHHELD}
+    return {obj.namespace: obj for obj in snapshot.other_objects if obj.kind in kinds and obj.rejections}

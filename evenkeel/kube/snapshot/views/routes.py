@@ -1,0 +1,78 @@
+"""Routes into the cluster: Ingresses and the Gateway API's, with the Services that they name."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+
+from evenkeel.base.profile import Profile
+from evenkeel.kube.objects.base import Object, with_field_paths
+from evenkeel.kube.objects.gateway_api import ROUTES, BackendReference, Route, RouteRule
+from evenkeel.kube.objects.networking import Ingress
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable, View
+
+ANNOTATION_BACKEND_PORT = "use-annotation"  # the port of a backend that the AWS controller reads from an annotation
+
+
+@dataclass(frozen=True)
+class RouteTarget:
+    """A route's reference to a Service, as (namespace, name). `port` is a number, a name, or None if not given."""
+
+    route: Object
+    path: str
+    service: tuple[str, str]
+    port: int | str | None
+
+
+class Routes(View):
+    """Ingresses and Gateway API routes."""
+
+    def gateway_api_routes(self) -> Iterator[Route]:
+        """Yield the HTTPRoutes and other Gateway API routes, including those of a service mesh."""
+        for kind in ROUTES:
+            yield from self.list_objects(kind)
+
+    def targets(self) -> Iterator[RouteTarget]:
+        """Yield every reference from an Ingress or a Gateway API route to a Service."""
+        for ingress in self.list_objects(Ingress):
+            for path, backend in ingress.backends:
+                service = backend.service
+                # Such a backend names an action that an annotation defines, not a Service.
+                if backend.resource is None and (service is None or service.port.name != ANNOTATION_BACKEND_PORT):
+                    name, port = (service.name, service.port.name or service.port.number) if service else ("", None)
+                    yield RouteTarget(ingress, f"{path}.service", (ingress.namespace, name), port)
+        for route in self.gateway_api_routes():
+            for rule_path, rule in with_field_paths("spec.rules", route.spec.rules):
+                for path, reference in _backends(rule, rule_path):
+                    if reference.kind == "Service" and reference.group in ("", "core"):
+                        key = reference.namespace or route.namespace, reference.name
+                        yield RouteTarget(route, path, key, reference.port)
+
+
+def routed_services(snapshot: Snapshot, profile: Profile) -> set[tuple[str, str]]:
+    """Return the namespace and name of the Services that a route is known to send outside requests to."""
+    return set(routed_ports(snapshot, profile))
+
+
+def routed_ports(snapshot: Snapshot, profile: Profile) -> dict[tuple[str, str], set[int | str | None]]:
+    """Return the `RouteTarget.port` values of the routes for outside requests, by the key of their Service."""
+    ports: dict[tuple[str, str], set[int | str | None]] = {}
+    with suppress(Unreadable):
+        for target in Routes(snapshot, profile).targets():
+            if not (isinstance(target.route, Route) and is_mesh_route(target.route)):
+                ports.setdefault(target.service, set()).add(target.port)
+    return ports
+
+
+def is_mesh_route(route: Route) -> bool:
+    """Return whether the route applies to calls between services, not to traffic through a gateway."""
+    parents = route.spec.parent_refs or []
+    return bool(parents) and all(p.kind == "Service" for p in parents)
+
+
+def _backends(rule: RouteRule, path: str) -> Iterator[tuple[str, BackendReference]]:
+    yield from with_field_paths(f"{path}.backendRefs", rule.backend_refs)
+    for filter_path, route_filter in with_field_paths(f"{path}.filters", rule.filters):
+        if route_filter.request_mirror is not None:
+            yield f"{filter_path}.requestMirror.backendRef", route_filter.request_mirror.backend_ref

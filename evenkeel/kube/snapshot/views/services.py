@@ -1,0 +1,102 @@
+"""A view of Services, the pods that they select, and their endpoints."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from evenkeel.kube.objects.base import Metadata
+from evenkeel.kube.objects.networking import Endpoint, EndpointSlice, Service
+from evenkeel.kube.objects.pod import Pod, PodSpec
+from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.snapshot.snapshot import Snapshot, View, cached_per_snapshot
+from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, workloads_by_labels
+
+POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name"
+CONTROLLER_ADDED_LABELS = frozenset(
+    {POD_NAME_LABEL, "apps.kubernetes.io/pod-index", "pod-template-hash", "controller-revision-hash"}
+)
+"""Labels that controllers add to pods, and that are therefore missing from pod templates."""
+
+
+def namespaces_with_unexposed_workloads(snapshot: Snapshot) -> frozenset[str]:
+    """Return the namespaces with a workload, other than a Job or CronJob, that no Service selects."""
+    workloads = (w for w in snapshot.derive(all_workloads) if w.kind not in ("Job", "CronJob"))
+    return frozenset(w.namespace for w in workloads if not w.services)
+
+
+class Services(View):
+    """A view of the Services of a snapshot and their backends."""
+
+    @cached_per_snapshot
+    def with_selector(self) -> Sequence[Service]:
+        """Return the Services in scope whose endpoints come from a selector, which excludes ExternalName Services."""
+        return [svc for svc in self.list_objects(Service) if svc.spec.selector and svc.spec.type != "ExternalName"]
+
+    def workloads(self, service: Service) -> list[Workload]:
+        """Return the workloads whose pods the Service selects."""
+        return self.snapshot.derive(_workloads, service)
+
+    def pods(self, service: Service) -> list[Pod]:
+        """Return the unfinished pods that the Service selects. Manifests contain only bare pods."""
+        return self.snapshot.derive(_pods, service)
+
+    def backends(self, service: Service) -> list[PodSpec]:
+        """Return the pod specs behind the Service: the templates of its workloads, and the specs of all other pods."""
+        workloads = self.workloads(service)
+        workload_keys = {(w.namespace, w.kind, w.name) for w in workloads}
+        owners = self.snapshot.derive(indexes.owners)
+        other_pods = [p for p in self.pods(service) if owners.get(id(p)) not in workload_keys]
+        return [w.spec for w in workloads] + [pod.spec for pod in other_pods]
+
+    def slices(self, service: Service) -> Sequence[EndpointSlice]:
+        """Return the Service's EndpointSlices."""
+        return self.snapshot.derive(indexes.slices_by_service).get(service.key, ())
+
+    def _ready(self, service: Service) -> Iterator[tuple[str, str, Endpoint]]:
+        """Yield the address family, first address and endpoint of each endpoint that receives traffic."""
+        for endpoint_slice in self.slices(service):
+            for endpoint in endpoint_slice.endpoints or ():
+                ready = endpoint.conditions.ready is not False
+                if service.spec.publish_not_ready_addresses:  # then `ready` is always true, and `serving` tells
+                    ready = endpoint.conditions.serving is not False and endpoint.conditions.terminating is not True
+                if ready and endpoint.addresses:
+                    yield endpoint_slice.address_type, endpoint.addresses[0], endpoint
+
+    def get_or_empty(self, namespace: str, name: str) -> Service:
+        """Return the named Service, or a placeholder with an empty spec if it does not exist."""
+        service = self.snapshot.get_object(Service, namespace, name)
+        return service or Service(kind="Service", metadata=Metadata(name=name, namespace=namespace))
+
+    def ready_endpoints(self, service: Service) -> dict[str, Endpoint]:
+        """Return the ready endpoints by address. For a dual-stack Service, the family with more of them is used."""
+        families: dict[str, dict[str, Endpoint]] = defaultdict(dict)
+        for family, address, endpoint in self._ready(service):
+            families[family][address] = endpoint
+        return max(families.values(), key=len, default={})
+
+    def ready_endpoint_names(self, service: Service) -> set[str]:
+        """Return the pod names of the ready endpoints, or the address for an endpoint without a pod."""
+        return {endpoint.name for _, _, endpoint in self._ready(service)}
+
+    def selects_single_pod(self, service: Service) -> bool:
+        """Return whether the Service deliberately selects one pod of a StatefulSet by its name label."""
+        return POD_NAME_LABEL in (service.spec.selector or {})
+
+
+def _pods(snapshot: Snapshot, service: Service) -> list[Pod]:
+    candidates = snapshot.derive(indexes.pods_by_labels).candidates(service.namespace, service.spec.selector or {})
+    return [pod for pod in candidates if indexes.selects(service, pod.labels) and not pod.finished]
+
+
+def _workloads(snapshot: Snapshot, service: Service) -> list[Workload]:
+    selector = service.spec.selector or {}
+    if not selector or service.spec.type == "ExternalName":
+        return []
+    required = {key: value for key, value in selector.items() if key not in CONTROLLER_ADDED_LABELS}
+    candidates = snapshot.derive(workloads_by_labels).candidates(service.namespace, required)
+    workloads = [workload for workload in candidates if required.items() <= workload.pod_labels.items()]
+    if pod_name := selector.get(POD_NAME_LABEL):
+        workloads = [w for w in workloads if isinstance(w.object, StatefulSet) and pod_name.startswith(f"{w.name}-")]
+    return workloads

@@ -1,0 +1,292 @@
+"""A common interface to all workload kinds: replicas, autoscaler, pods, Services and PodDisruptionBudgets."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from evenkeel.kube.matching import LabelIndex
+from evenkeel.kube.objects.base import Object, with_field_paths
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Container, LabelSelector, Pod, PodSpec, PodTemplate, Volume
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget, ScaledObject
+from evenkeel.kube.objects.workload import (
+    CronJob,
+    DaemonSet,
+    Deployment,
+    Job,
+    ReplicaSet,
+    ReplicationController,
+    StatefulSet,
+    WorkloadStatus,
+)
+from evenkeel.kube.snapshot import custom_scalers
+from evenkeel.kube.snapshot.snapshot import Snapshot, View, cached_per_snapshot
+from evenkeel.kube.snapshot.views import indexes
+
+WorkloadObject = Deployment | StatefulSet | ReplicaSet | ReplicationController | DaemonSet | Job | CronJob
+REPLICATED_KINDS = (Deployment, StatefulSet, ReplicaSet, ReplicationController)
+"""The workload kinds that have `spec.replicas`."""
+
+HELM_HOOK_ANNOTATION = "helm.sh/hook"
+ARGO_HOOK_ANNOTATION = "argocd.argoproj.io/hook"
+
+ContainersWithPaths = Sequence[tuple[str, Container]]
+"""Pairs of a field path, such as `spec.template.spec.containers[0]`, and the container there."""
+
+
+class Workload:
+    """A Deployment, StatefulSet, DaemonSet, Job or other workload, with its related objects."""
+
+    def __init__(self, snapshot: Snapshot, obj: WorkloadObject) -> None:
+        self.snapshot = snapshot
+        self.object = obj
+        # Plain attributes, because every control reads them for every workload.
+        self.reference = obj.reference
+        self.file = obj.file
+        self.line = obj.line
+        self.unplaced = obj.unplaced
+        self.kind = obj.kind
+        self.name = obj.name
+        self.namespace = obj.namespace
+        self.key = obj.key
+        self.labels = obj.labels
+        self.annotations = obj.annotations
+        self.template: PodTemplate = (
+            obj.spec.job_template.spec.template if isinstance(obj, CronJob) else obj.spec.template
+        )
+        self.spec: PodSpec = self.template.spec
+        self.pod_labels = self.template.metadata.labels or {}
+        self.replicated = isinstance(obj, REPLICATED_KINDS)
+        # The field path of the pod spec, for findings.
+        self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(obj, CronJob) else "spec.template.spec"
+        self.containers = _long_running_containers(self.spec, self.spec_path)
+
+    @property
+    def volumes(self) -> list[tuple[int, Volume]]:
+        """The pod's volumes with their indexes, except those that a StatefulSet's claim templates replace."""
+        volumes = list(enumerate(self.spec.volumes or ()))
+        if not isinstance(self.object, StatefulSet):
+            return volumes
+        replaced = {claim.name for claim in self.object.spec.volume_claim_templates or ()}
+        return [(index, volume) for index, volume in volumes if volume.name not in replaced]
+
+    @property
+    def selector(self) -> LabelSelector | None:
+        """The selector of the workload's pods, or None for a Job or CronJob."""
+        if isinstance(self.object, Job | CronJob):
+            return None
+        selector = self.object.spec.selector
+        return LabelSelector(match_labels=selector) if isinstance(selector, dict) else selector
+
+    @property
+    def replicas(self) -> int:
+        """The value of `spec.replicas`, which defaults to 1. It is 0 for kinds without replicas."""
+        if not isinstance(self.object, REPLICATED_KINDS):
+            return 0
+        replicas = self.object.spec.replicas
+        return 1 if replicas is None else replicas
+
+    @property
+    def autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
+        """The HorizontalPodAutoscaler or ScaledObject that targets this workload, or None."""
+        return self.snapshot.derive(indexes.autoscalers).get((self.namespace, self.kind, self.name))
+
+    @property
+    def custom_scaler(self) -> custom_scalers.CustomScaler | None:
+        """The custom resource that scales this workload. Beside an `autoscaler`, it counts only with a minimum."""
+        scaler = self.snapshot.derive(custom_scalers.by_target).get((self.namespace, self.kind, self.name))
+        if scaler is None or not self.replicated:
+            return None
+        return scaler if scaler.minimum or (self._active_autoscaler is None and not self.snapshot.live) else None
+
+    @property
+    def replicas_doubt(self) -> str:
+        """Why the number of replicas is unknown, or an empty string."""
+        scaler = self.custom_scaler
+        if scaler is None or scaler.minimum:
+            return ""
+        return f"{scaler.reference} decides the number of pods of {self.reference}, and states no minimum above 0"
+
+    @property
+    def _active_autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
+        """The autoscaler, if it controls the replicas. Only KEDA scales a workload up from zero."""
+        scaler = self.autoscaler
+        return scaler if self.replicas or isinstance(scaler, ScaledObject) else None
+
+    @property
+    @cached_per_snapshot
+    def effective_replicas(self) -> int:
+        """The minimum number of replicas: the active autoscaler's minimum, or else `spec.replicas`.
+
+        With a `replicas_doubt` it is only a placeholder, of at least 1.
+        """
+        if (custom := self.custom_scaler) is not None:
+            return custom.minimum or max(1, self.replicas)
+        scaler = self._active_autoscaler
+        return self.replicas if scaler is None else scaler.min_replicas
+
+    @property
+    def scaled_to_zero(self) -> bool:
+        """Whether the workload is replicated and its minimum number of replicas is 0."""
+        return self.replicated and self.effective_replicas == 0
+
+    @property
+    def replicas_evidence(self) -> tuple[str, int | None]:
+        """The path and value of the field that `effective_replicas` comes from."""
+        if (custom := self.custom_scaler) is not None and custom.minimum:
+            return f"{custom.reference} {custom.path}", custom.minimum
+        match self._active_autoscaler:
+            case ScaledObject() as scaled:
+                return f"{scaled.reference} spec.minReplicaCount", scaled.spec.min_replica_count
+            case HorizontalPodAutoscaler() as scaler:
+                return f"{scaler.reference} spec.minReplicas", scaler.spec.min_replicas
+        return "spec.replicas", self.object.spec.replicas if isinstance(self.object, REPLICATED_KINDS) else None
+
+    @property
+    def observed_status(self) -> WorkloadStatus | None:
+        """The status that the controller last reported, or None for kinds without replicas."""
+        return self.object.status if isinstance(self.object, REPLICATED_KINDS) else None
+
+    @property
+    def pods(self) -> Sequence[Pod]:
+        """The workload's pods that are neither finished nor terminating. It is empty for manifests."""
+        return self.snapshot.derive(indexes.pods_by_owner).get((self.namespace, self.kind, self.name), ())
+
+    @property
+    @cached_per_snapshot
+    def ready_pods(self) -> list[Pod]:
+        """The workload's pods that are Ready."""
+        return [pod for pod in self.pods if pod.ready]
+
+    @property
+    def services(self) -> list[Service]:
+        """The Services that select the workload's pods."""
+        return self.snapshot.derive(_services_by_workload).get(self, [])
+
+    @property
+    def budgets(self) -> list[PodDisruptionBudget]:
+        """The PodDisruptionBudgets that select the workload's pods."""
+        return self.snapshot.derive(_budgets_by_workload).get(self, [])
+
+
+def _long_running_containers(spec: PodSpec, path: str) -> ContainersWithPaths:
+    """Return the regular containers and then the sidecars, each with its field path."""
+    containers = with_field_paths(f"{path}.containers", spec.containers)
+    for field_path, container in with_field_paths(f"{path}.initContainers", spec.init_containers):
+        if container.restart_policy == "Always":
+            containers.append((field_path, container))
+    return containers
+
+
+class Workloads(View):
+    """A view of the workloads of a snapshot. The SYS controls cover those outside the policy's scope."""
+
+    def in_all_namespaces(self) -> Sequence[Workload]:
+        """Return all top-level workloads, ignoring the policy's scope.
+
+        Raises:
+            Unreadable: Only one namespace was read.
+        """
+        self.snapshot.require_cluster()
+        return self.snapshot.derive(all_workloads)
+
+    @cached_per_snapshot
+    def all(self) -> Sequence[Workload]:
+        """Return all workloads in scope, including Jobs and DaemonSets, but not hooks and tests."""
+        workloads = self.snapshot.derive(all_workloads)
+        return [w for w in workloads if self.profile.in_scope(w.namespace) and not is_hook(w.object)]
+
+    @cached_per_snapshot
+    def in_tenant_namespaces(self) -> Sequence[Workload]:
+        """Return the workloads in scope, except those in the namespaces that come with the cluster."""
+        built_in = {name for name in {w.namespace for w in self.all()} if self.profile.scope.is_system(name)}
+        return [w for w in self.all() if w.namespace not in built_in]
+
+    @cached_per_snapshot
+    def replicated(self) -> Sequence[Workload]:
+        """Return the workloads in scope that have replicas, even if scaled to zero, except those of Knative."""
+        return [w for w in self.all() if w.replicated and not _owned_by_knative(w)]
+
+    @cached_per_snapshot
+    def replicated_nonzero(self) -> Sequence[Workload]:
+        """Return the replicated workloads in scope that are not scaled to zero."""
+        self.snapshot.derive(indexes.autoscalers)  # records their kinds as read, even without workloads
+        return [w for w in self.replicated() if w.effective_replicas > 0]
+
+    @cached_per_snapshot
+    def long_running(self) -> Sequence[Workload]:
+        """Return the workloads in scope that should run continuously: DaemonSets and those with replicas."""
+        with_replicas = set(self.replicated_nonzero())
+        return [w for w in self.all() if w.kind == "DaemonSet" or w in with_replicas]
+
+
+def is_hook(obj: Object) -> bool:
+    """Return whether the object is a Helm or Argo CD hook or test that does not keep running after an installation.
+
+    Source: Helm documentation, "Chart Hooks"; Argo CD documentation, "Resource Hooks".
+    """
+    annotations = obj.annotations
+    events = annotations.get(HELM_HOOK_ANNOTATION) or annotations.get(ARGO_HOOK_ANNOTATION, "Skip")
+    if events == "Skip":
+        return False
+    policies = [annotations.get(f"{key}-delete-policy", "") for key in (HELM_HOOK_ANNOTATION, ARGO_HOOK_ANNOTATION)]
+    is_deleted = "succeeded" in "".join(policies).lower()
+    return (
+        obj.kind in ("Pod", "Job") or is_deleted or not any(word in events for word in ("install", "upgrade", "Sync"))
+    )
+
+
+def _owned_by_knative(workload: Workload) -> bool:
+    """Return whether a Knative Revision owns the workload. Knative scales it itself, down to zero."""
+    owner = workload.object.controller
+    return owner is not None and owner.kind == "Revision"
+
+
+def all_workloads(snapshot: Snapshot) -> list[Workload]:
+    """Return all top-level workloads, which excludes ReplicaSets and Jobs that have a controller."""
+    objects: list[WorkloadObject] = []
+    for model in (Deployment, StatefulSet, DaemonSet, CronJob):
+        objects.extend(snapshot.list_objects(model))
+    for owned in (ReplicaSet, ReplicationController, Job):
+        # a Deployment's ReplicaSets and a CronJob's Jobs are parts of it
+        objects.extend(candidate for candidate in snapshot.list_objects(owned) if candidate.controller is None)  # type: ignore[misc]
+    if not snapshot.live:
+        objects = [obj for obj in objects if isinstance(obj, Job) or not is_hook(obj)]
+    return [snapshot.derive(Workload, obj) for obj in objects]
+
+
+def workloads_by_labels(snapshot: Snapshot) -> LabelIndex[Workload]:
+    """Return an index of all workloads by the labels of their pod templates."""
+    return LabelIndex((w.namespace, w.pod_labels, w) for w in snapshot.derive(all_workloads))
+
+
+def workloads_by_budget(snapshot: Snapshot) -> dict[int, list[Workload]]:
+    """Map `id(budget)` to the workloads whose pods that PodDisruptionBudget selects."""
+    index = snapshot.derive(workloads_by_labels)
+    selected = {}
+    for budget in snapshot.list_objects(PodDisruptionBudget):
+        candidates = indexes.budget_candidates(budget, index)
+        selected[id(budget)] = [
+            workload for workload in candidates if indexes.budget_selects(budget, workload.pod_labels)
+        ]
+    return selected
+
+
+def _budgets_by_workload(snapshot: Snapshot) -> dict[Workload, list[PodDisruptionBudget]]:
+    selected = snapshot.derive(workloads_by_budget)
+    budgets = defaultdict(list)
+    for budget in snapshot.list_objects(PodDisruptionBudget):
+        for workload in selected[id(budget)]:
+            budgets[workload].append(budget)
+    return budgets
+
+
+def _services_by_workload(snapshot: Snapshot) -> dict[Workload, list[Service]]:
+    index = snapshot.derive(workloads_by_labels)
+    services = defaultdict(list)
+    for service in snapshot.list_objects(Service):
+        for workload in index.candidates(service.namespace, service.spec.selector) if service.spec.selector else ():
+            if indexes.selects(service, workload.pod_labels):
+                services[workload].append(service)
+    return services

@@ -1,0 +1,277 @@
+"""Infers that a workload needs the Services whose addresses are in its variables, arguments and ConfigMaps."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import chain
+from typing import NamedTuple
+
+from evenkeel.base.result.dependencies import Edge, Labels
+from evenkeel.base.result.matrix import Strength
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Container
+from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.snapshot.views.services import POD_NAME_LABEL
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.model.dependencies import addresses, telemetry
+from evenkeel.model.dependencies.addresses import Mention
+from evenkeel.model.dependencies.controllers import Controllers
+from evenkeel.model.dependencies.data_stores import is_backing_service
+from evenkeel.model.dependencies.detections import Detection, Gap, ProxyRoute
+from evenkeel.model.dependencies.hosts import is_cluster_host
+from evenkeel.model.dependencies.inventory import Component, Inventory
+from evenkeel.model.dependencies.settings import TOO_LARGE, Setting, annotation_settings, container_settings
+from evenkeel.model.dependencies.text_search import TextSearch
+
+MAX_ADDRESSES_PER_WORKLOAD = 500
+MAX_SEARCH_DOMAINS = 32
+MIN_DIRECTORY_SIZE = 3
+"""A ConfigMap that names this many of its own users is a directory of services, not a list of what each one calls."""
+
+NOT_CALLED_WORDS = frozenset(
+    {"cors", "origins", "allowed", "allow", "whitelist", "allowlist", "trusted", "listen", "bind", "advertise"}
+    | {"advertised", "audience", "audiences", "san", "sans", "sni", "noproxy", "referer"}
+)
+"""Words of keys whose hosts are never connected to, as in `ALLOWED_HOSTS`."""
+BROWSER_WORDS = frozenset({"public", "redirect", "callback", "origin", "link", "browser", "return"})
+"""Words of keys whose URLs are usually handed to a browser."""
+ROUTING_WORDS = frozenset({"pass", "upstream", "upstreams", "backend", "backends", "reverse", "routes", "clusters"})
+PROXY_IMAGES = frozenset(
+    {"nginx", "nginx-unprivileged", "openresty", "envoy", "haproxy", "traefik", "caddy", "krakend"}
+)
+
+ROUTED_STORES = ("elasticsearch", "opensearch", "mongo")
+"""How the images of data stores begin whose nodes without data only forward requests, unless they coordinate."""
+COORDINATOR_WORDS = frozenset({"master", "masters", "manager", "discovery", "configsvr"})
+
+INIT_CONTAINER = "init container"
+TELEMETRY = "telemetry"
+UNKNOWN_SERVICE = "addresses name Services that were not found"
+DIRECTORY = "shared ConfigMaps don't show which of their users call each other, so declare those dependencies"
+
+
+class Address(NamedTuple):
+    """A Service that a setting of a container names."""
+
+    container: Container
+    setting: Setting
+    mention: Mention
+    service: Service
+
+
+def detect(inventory: Inventory) -> Iterator[Detection]:
+    """Yield an edge from each workload to each Service that its configuration names as an address."""
+    search = TextSearch(inventory.services)
+    controllers = Controllers(inventory)
+    addresses_by_component: dict[Component, list[Address]] = defaultdict(list)
+    users: dict[tuple[str, str], set[Component]] = defaultdict(set)  # of whole ConfigMaps that hold addresses
+    for component in inventory.components:
+        for found in _addresses(inventory, component, search):
+            if isinstance(found, Gap):
+                yield found
+                continue
+            if len(addresses_by_component[component]) == MAX_ADDRESSES_PER_WORKLOAD:
+                yield Gap(TOO_LARGE, component.reference)
+                break
+            addresses_by_component[component].append(found)
+            if found.setting.config_map:
+                users[component.namespace, found.setting.config_map].add(component)
+    shared = {key: SharedConfigMap(inventory, each) for key, each in users.items() if len(each) > 1}
+    for component, component_addresses in addresses_by_component.items():
+        for address in component_addresses:
+            if config_map := shared.get((component.namespace, address.setting.config_map)):
+                config_map.add(address)
+    for component, component_addresses in addresses_by_component.items():
+        stateful_sets = _stateful_sets_of_members(inventory, component_addresses)
+        for address, labels in zip(component_addresses, _target_labels(inventory, component_addresses), strict=True):
+            target = stateful_sets.get(address.service.key) or address.service.reference
+            config_map = shared.get((component.namespace, address.setting.config_map))
+            if _is_peer_without_data(inventory, component, address.service):
+                continue
+            ingress = inventory.services.ingress_by_host.get(address.mention.host)
+            proxies = controllers.of_ingress(ingress) if ingress is not None else None
+            for each in (target, *(proxies.targets if proxies is not None else ())):
+                yield from _edge(component, address, each, labels, config_map)
+
+
+def _is_peer_without_data(inventory: Inventory, member: Component, service: Service) -> bool:
+    """Return whether a member of a data store names a router or ingest node of the same product, as seed lists do."""
+    if not _has_own_volumes(member) or not COORDINATOR_WORDS.isdisjoint(addresses.key_words(service.name)):
+        return False
+    product = _main_image(member)
+    if not product.startswith(ROUTED_STORES):
+        return False
+    peers = inventory.behind(service)
+    return bool(peers) and all(_main_image(peer) == product and not _has_own_volumes(peer) for peer in peers)
+
+
+def _has_own_volumes(component: Component) -> bool:
+    return isinstance(component.object, StatefulSet) and bool(component.object.spec.volume_claim_templates)
+
+
+def _main_image(component: Component) -> str:
+    return next((image_name(container.image) for container in component.spec.containers or ()), "")
+
+
+def _target_labels(inventory: Inventory, found: Sequence[Address]) -> Iterator[Labels]:
+    """Yield for each address the labels of its pod, such as `db-0`, unless it is a Service or one of a list of pods.
+
+    Keys that differ only in a number form one list, and so do all the files of a container.
+    """
+    members = [_member(inventory, address) for address in found]
+    list_keys = [(each.service.key, each.container.name, addresses.key_words(each.setting.key)) for each in found]
+    lists: dict[object, set[str]] = defaultdict(set)
+    for key, member in zip(list_keys, members, strict=True):
+        if member:
+            lists[key].add(member)
+    for key, member in zip(list_keys, members, strict=True):
+        yield ((POD_NAME_LABEL, member),) if member and len(lists[key]) == 1 else ()
+
+
+def _member(inventory: Inventory, address: Address) -> str:
+    """Return the name of the Service's pod that the address begins with, or an empty string."""
+    name = address.mention.host.partition(".")[0]
+    owner_name, _, ordinal = name.rpartition("-")
+    if name == address.service.name or not ordinal.isdigit():
+        return ""
+    return name if any(each.object.name in (owner_name, name) for each in inventory.behind(address.service)) else ""
+
+
+def _stateful_sets_of_members(inventory: Inventory, found: Sequence[Address]) -> dict[tuple[str, str], str]:
+    """Map the Services of single pods to their StatefulSet's reference, if the client knows several of its pods.
+
+    Such a list, as of brokers or sentinels, exists so that the client can do without any one of them.
+    """
+    members: dict[str, set[tuple[str, str]]] = defaultdict(set)
+    for address in found:
+        if POD_NAME_LABEL in (address.service.spec.selector or ()):
+            for backend in inventory.behind(address.service):
+                members[backend.reference].add(address.service.key)
+    return {key: reference for reference, keys in members.items() if len(keys) > 1 for key in keys}
+
+
+class SharedConfigMap:
+    """A ConfigMap whose keys several workloads all get, although each may use only some."""
+
+    def __init__(self, inventory: Inventory, users: set[Component]) -> None:
+        self._user_names = {user.object.name for user in users}
+        applications = [user for user in users if not is_backing_service(user)]
+        self._user_services = {service.key for user in applications for service in inventory.services_of(user)}
+        self._named_users: set[tuple[str, str]] = set()
+
+    def add(self, address: Address) -> None:
+        """Record an address that the ConfigMap gives to one of its users."""
+        if address.service.key in self._user_services and not self._file_owner(address):
+            self._named_users.add(address.service.key)
+
+    def is_ignored(self, user: Component, address: Address) -> bool:
+        """Return whether the address is in a file for another user, or the user is a data store."""
+        owner = self._file_owner(address)
+        return owner not in ("", user.object.name) or is_backing_service(user)
+
+    def is_directory_entry(self, address: Address) -> bool:
+        """Return whether the address is one of a list in which the users name each other."""
+        return len(self._named_users) >= MIN_DIRECTORY_SIZE and address.service.key in self._named_users
+
+    def _file_owner(self, address: Address) -> str:
+        """Return the name of the user that the address's file is named after, or an empty string."""
+        stem = address.setting.file.partition(".")[0]
+        return stem if stem in self._user_names else ""
+
+
+def _addresses(inventory: Inventory, component: Component, search: TextSearch) -> Iterator[Address | Gap]:
+    dns_config = component.spec.dns_config
+    domains = (dns_config.searches or [])[:MAX_SEARCH_DOMAINS] if dns_config is not None else []
+    annotations = annotation_settings(component)  # they are read once, with the first container
+    for container in (*(component.spec.containers or ()), *(component.spec.init_containers or ())):
+        if search.is_exhausted:
+            yield Gap(TOO_LARGE, component.reference)
+            return
+        for setting in chain(container_settings(inventory.snapshot, component, container), annotations):
+            if isinstance(setting, Gap):
+                yield setting
+                continue
+            mentions, is_complete = search.search(setting.key, setting.text)
+            if not is_complete:
+                yield Gap(TOO_LARGE, f"{component.reference} {setting.field}")
+            for mention in mentions:
+                if _is_never_called(mention):
+                    continue
+                named = inventory.services.search(mention.host, component.namespace, domains)
+                service = inventory.services.follow_aliases(named)
+                if named is None and _is_missing_dependency(mention):
+                    yield Gap(UNKNOWN_SERVICE, f"{component.reference} {setting.field}")
+                elif service is not None and (mention.certain or _has_port(service, mention.port)):
+                    yield Address(container, setting, mention, service)
+
+
+def _own_context(mention: Mention) -> frozenset[str]:
+    """Return the words of the keys without those of the host: `PUBLIC_API_URL` is an ordinary key for `public-api`."""
+    return mention.context.difference(addresses.key_words(mention.host))
+
+
+def _is_never_called(mention: Mention) -> bool:
+    context = _own_context(mention)
+    return not NOT_CALLED_WORDS.isdisjoint(context) or ("proxy" in context and not context.isdisjoint(("no", "non")))
+
+
+def _is_missing_dependency(mention: Mention) -> bool:
+    if not is_cluster_host(mention.host) or mention.host.startswith("kubernetes.default."):
+        return False
+    return not telemetry.is_telemetry("", mention.context)
+
+
+def _has_port(service: Service, port: int) -> bool:
+    """Return whether clients can connect to this port. Those of a headless Service connect to its pods directly."""
+    ports = service.spec.ports or ()
+    return any(port in (each.port, each.target) for each in ports) or (service.headless and port >= 80)
+
+
+def _edge(
+    component: Component, address: Address, target: str, labels: Labels, shared: SharedConfigMap | None
+) -> Iterator[Detection]:
+    container, setting, mention, service = address
+    if component.is_behind(service) or (shared is not None and shared.is_ignored(component, address)):
+        return
+    soft_reason = _soft_reason(component, address)
+    if not soft_reason and shared is not None and shared.is_directory_entry(address):
+        soft_reason = "a shared list of services"
+        yield Gap(DIRECTORY, f"{component.namespace}/{setting.config_map}")
+    # Only the Service's own name and port are quoted, because the text around them may be a credential.
+    name = service.name if service.namespace == component.namespace else f"{service.name}.{service.namespace}"
+    port = f":{mention.port}" if any(each.port == mention.port for each in service.spec.ports or ()) else ""
+    evidence = f"{component.reference}: {setting.field} names {name}{port}"
+    if soft_reason:
+        # An init container that gets all variables of a ConfigMap probably uses few of them.
+        at_start = soft_reason == INIT_CONTAINER and bool(setting.file or not setting.config_map)
+        evidence = f"{evidence} ({soft_reason})"
+        edge = Edge(component.reference, target, Strength.SOFT, evidence, target_labels=labels, at_start=at_start)
+        yield replace(edge, may_be_unused=soft_reason != TELEMETRY)
+        return
+    edge = Edge(component.reference, target, Strength.INFERRED, evidence, target_labels=labels)
+    is_route = image_name(container.image) in PROXY_IMAGES or not ROUTING_WORDS.isdisjoint(mention.context)
+    yield ProxyRoute(edge) if setting.file and is_route else edge
+
+
+def _soft_reason(component: Component, address: Address) -> str:
+    """Return why running pods keep serving without the Service, or an empty string if they probably don't."""
+    container = address.container
+    context = address.mention.context
+    if telemetry.is_telemetry(component.object.name, context):
+        return TELEMETRY
+    if not BROWSER_WORDS.isdisjoint(_own_context(address.mention)) and context.isdisjoint(("backend", "upstream")):
+        return "a URL for browsers"
+    is_init = any(each is container for each in component.spec.init_containers or ())
+    runs_once = is_init and container.restart_policy != "Always"
+    return INIT_CONTAINER if runs_once and not _is_template(component, address) else ""
+
+
+def _is_template(component: Component, address: Address) -> bool:
+    """Return whether an init container probably copies the address's file to a volume that the application reads."""
+    if not address.setting.file or address.setting.file.endswith((".sh", ".py")):
+        return False
+    empty_dirs = {volume.name for volume in component.spec.volumes or () if volume.empty_dir is not None}
+    read = {mount.name for container in component.spec.containers or () for mount in container.volume_mounts or ()}
+    return any(mount.name in empty_dirs and mount.name in read for mount in address.container.volume_mounts or ())

@@ -1,0 +1,77 @@
+"""Applies the measurements of evenkeel-dependencies.yaml to the dependency graph.
+
+Where sources disagree, the stronger one counts, because a wrong `soft` hides an outage: a measured `hard` overrides a
+declaration, and a measured `soft` overrides only an inference. A measurement expires when its caller changes. The call
+is then still known, so the dependency is inferred until it is measured again.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+
+from evenkeel.base.profile.fields import MeasuredDependency
+from evenkeel.base.result.dependencies import Edge
+from evenkeel.base.result.dependency_outcomes import Recovery, Response
+from evenkeel.base.result.matrix import Strength
+from evenkeel.model.dependencies.declarations import Declaration
+from evenkeel.model.dependencies.detections import Gap
+from evenkeel.model.dependencies.inventory import Component, Inventory
+from evenkeel.model.dependencies.workload_digest import workload_digest
+
+EXPIRED = "measured dependencies have expired, because these callers changed or are redacted; measure them again"
+UNKNOWN_TARGET = "these Services were measured as hard dependencies, but were not found"
+BEHAVIORS = {
+    Response.UNAFFECTED: "is unaffected",
+    Response.DEGRADES: "degrades",
+    Response.FAILS: "fails",
+    Response.HANGS: "hangs",
+}
+
+
+def from_measurements(
+    inventory: Inventory,
+    entries: Iterable[MeasuredDependency],
+    edges: Sequence[Edge],
+    declared: Iterable[Declaration | Gap],
+) -> Iterator[Declaration | Gap]:
+    """Yield a declaration for each measurement that changes `edges`, and a gap for each that can't be used.
+
+    `declared` is what annotations and the profile say. Callers that the snapshot lacks belong to another environment,
+    and dependencies outside the cluster are not part of the graph, so both are skipped.
+    """
+    strengths: dict[tuple[str, str], set[Strength]] = defaultdict(set)
+    for edge in edges:
+        strengths[edge.source, edge.target].add(edge.strength)
+    declared_ends = {(each.source.reference, each.target) for each in declared if isinstance(each, Declaration)}
+    for entry in entries:
+        caller = inventory.by_reference.get(entry.caller)
+        if caller is None or not entry.dependency.startswith("Service "):
+            continue
+        is_current = entry.workload_digest == workload_digest(caller.spec)
+        if not is_current:
+            yield Gap(EXPIRED, entry.caller)
+        if inventory.services.by_reference(entry.dependency) is None:
+            if is_current and entry.strength is Strength.HARD:
+                unresolved = Edge(entry.caller, entry.dependency, Strength.HARD, "measured, but it was not found")
+                yield Gap(UNKNOWN_TARGET, entry.dependency, (unresolved,))
+            continue
+        ends = _ends(inventory, caller, entry.dependency)
+        if not (is_current and entry.strength is Strength.HARD):
+            if any(Strength.HARD in strengths[each] for each in ends):
+                continue
+            if not is_current and not declared_ends.isdisjoint(ends):
+                continue
+        strength = entry.strength if is_current else Strength.INFERRED
+        yield Declaration(caller, entry.dependency, strength, _evidence(entry, is_current=is_current))
+
+
+def _ends(inventory: Inventory, caller: Component, target: str) -> list[tuple[str, str]]:
+    return [(caller.reference, target), *((service.reference, target) for service in inventory.services_of(caller))]
+
+
+def _evidence(entry: MeasuredDependency, *, is_current: bool) -> str:
+    if not is_current:
+        return f"measured as {entry.strength} on {entry.date}, but {entry.caller} has changed since"
+    recovery = ", and does not recover" if entry.recovers is Recovery.NO else ""
+    return f"measured on {entry.date}: {entry.caller} {BEHAVIORS[entry.response]} without it{recovery}"

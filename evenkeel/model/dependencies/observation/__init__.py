@@ -1,0 +1,67 @@
+"""Finds dependencies in a cluster's real traffic, without installing anything.
+
+`observe_dependencies` returns them, and `Snapshot.with_observations` adds them to the graph that the simulator uses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from evenkeel.base.result.dependencies import Edge, Observations
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.dependencies.detections import Gap, gap_sentences
+from evenkeel.model.dependencies.inventory import Inventory, readable_part
+from evenkeel.model.dependencies.observation import connections, istio, opentelemetry
+from evenkeel.model.dependencies.observation.conntrack import ConnectionSamples
+
+__all__ = ["ConnectionSamples", "Observations", "observe_dependencies"]
+
+METRIC_SOURCES = (istio, opentelemetry)
+METRIC_WINDOW = "1h"
+PROMETHEUS_UNREADABLE = "dependencies were not observed through Prometheus"
+NO_METRICS = "Prometheus has no Istio or OpenTelemetry service graph metrics, so it shows no dependencies"
+
+Connect = Callable[[], Prometheus | None]
+"""Returns the client of the configured Prometheus, or None without one. It may raise `PrometheusError`."""
+
+
+def observe_dependencies(
+    snapshot: Snapshot, connect: Connect | None = None, samples: ConnectionSamples | None = None
+) -> Observations:
+    """Return the dependencies that the given sources show among the objects of `snapshot`.
+
+    `samples` come from `conntrack.sample_connections`, and must have been taken just before the snapshot was read. A
+    source that can't be read becomes a gap, so nothing is raised.
+    """
+    inventory = Inventory(readable_part(snapshot))
+    detections: list[Edge | Gap] = []
+    try:
+        if connect is not None and (prometheus := connect()) is not None:
+            detections.extend(_from_prometheus(snapshot, inventory, prometheus))
+    except PrometheusError as error:
+        detections.append(Gap(PROMETHEUS_UNREADABLE, str(error)))
+    if samples is not None:
+        detections += connections.detect(inventory, samples)
+    edges: dict[tuple[str, str], Edge] = {}
+    for edge in detections:
+        if isinstance(edge, Edge):
+            edges.setdefault((edge.source, edge.target), edge)
+    gaps = gap_sentences(gap for gap in detections if isinstance(gap, Gap))
+    return Observations([edges[ends] for ends in sorted(edges)], gaps)
+
+
+def _from_prometheus(snapshot: Snapshot, inventory: Inventory, prometheus: Prometheus) -> Iterator[Edge | Gap]:
+    has_series = False
+    for source in METRIC_SOURCES:
+        for metric in source.METRICS:
+            # Not `increase`: a connection that was opened before the window, and is still in use, would be missed.
+            query = f"count by ({', '.join(source.LABELS)}) (max_over_time({metric}[{METRIC_WINDOW}]) > 0)"
+            series = prometheus.instant(query)
+            has_series = has_series or bool(series)
+            for sample in series:
+                labels = {name: sample.labels.get(name, "") for name in source.LABELS}
+                if snapshot.has_namespace(labels[source.CALLER_NAMESPACE]):
+                    yield from source.detect(inventory, labels, f"observed in Prometheus ({metric})")
+    if not has_series:
+        yield Gap(NO_METRICS, prometheus.address)

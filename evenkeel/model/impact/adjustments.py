@@ -1,0 +1,55 @@
+"""Corrects the simulated cells of a service for what the simulation does not see."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Cell, Effect
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.objects.policy import ScaledObject
+from evenkeel.kube.snapshot import rejected_objects
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.impact import unseen_remedies
+from evenkeel.model.simulation.builders.quota_excess import quota_excess
+from evenkeel.model.simulation.model import Backend
+
+SCALED_FROM_ZERO = "KEDA scales it from zero, so the number of its pods depends on the load"
+
+
+def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot) -> list[Cell]:
+    """Return the cells with `?` for each `ok` that is in doubt."""
+    cells = [unseen_remedies.with_doubt(cell, backend, snapshot) for cell in cells]
+    doubt = SCALED_FROM_ZERO if is_idle(backend) else _exceeded_quota(backend, snapshot)
+    doubt = doubt or rejected_objects.doubt(snapshot, (*backend.services, *(each.object for each in backend.workloads)))
+    return [
+        replace(cell, effect=Effect.UNKNOWN, reason=doubt, reason_code=ReasonCode.NOT_MODELLED)
+        if doubt and cell.effect is Effect.OK
+        else cell
+        for cell in cells
+    ]
+
+
+def is_idle(backend: Backend) -> bool:
+    """Return whether the backend has no pods because KEDA starts them on demand."""
+    return not backend.pods and is_scaled_from_zero(backend)
+
+
+def is_scaled_from_zero(backend: Backend) -> bool:
+    """Return whether KEDA starts the backend's pods on demand. In a cluster, that matters only while it has some."""
+    return any(
+        workload.scaled_to_zero
+        and isinstance(workload.autoscaler, ScaledObject)
+        and (backend.pods or not workload.snapshot.live)
+        for workload in backend.workloads
+    )
+
+
+def _exceeded_quota(backend: Backend, snapshot: Snapshot) -> str:
+    """Return why some of the pods in the manifests would never be created, or an empty string."""
+    own_namespace = backend.services[0].namespace if backend.services else backend.workloads[0].namespace
+    for namespace, quota, resource in () if snapshot.live else snapshot.derive(quota_excess):
+        if namespace == own_namespace:
+            return f"the pods of the namespace exceed {resource} of {quota}, so some are never created; raise the quota"
+    return ""

@@ -1,0 +1,253 @@
+"""Estimates what a disruption does to each service by itself, before dependencies are considered."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from math import isinf
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.reasons import Reason, ReasonCode
+from evenkeel.model.impact import diagnosis
+from evenkeel.model.impact.causes import leaders, rollouts
+from evenkeel.model.impact.estimate import (
+    INDEFINITE_S,
+    NEGLIGIBLE_OUTAGE_S,
+    NO_IMPACT,
+    Estimate,
+    full_outage,
+    worst_estimate,
+)
+from evenkeel.model.impact.outages import worst_outage
+from evenkeel.model.simulation.model import Backend, Cluster, Doubt, Owner, Traffic, Trigger
+from evenkeel.model.simulation.simulate import Disruption, simulate
+from evenkeel.model.simulation.timeline import ObstacleKind, Timeline
+from evenkeel.model.software.shared_data import SharedData, data_shared_in_surge
+
+HANDOVER_S = 5.0
+"""The assumed seconds from the graceful end of a leader until a Service selects the next one."""
+MAX_VARIANTS = 16
+"""How often a contested disruption is simulated, with different orders of events, in a small cluster."""
+VARIANT_BUDGET = 20_000
+"""The product of variants and pods of a cluster, which reduces the variants for large clusters to at least two."""
+
+
+class Impact(NamedTuple):
+    """`outage` is what callers inside the cluster see. `overall` is the service's cell, such as a blocked drain."""
+
+    overall: Estimate = NO_IMPACT
+    outage: Estimate = NO_IMPACT
+
+
+def assess(cluster: Cluster, disruption: Disruption, scenario: Scenario) -> dict[str, Impact]:
+    """Return the impact on each affected backend, by its key.
+
+    If the outcome depends on races or on the scheduler's choices, the worst of several variants is `possible`.
+    """
+    timeline = simulate(cluster, disruption)
+    timelines = [timeline, *(simulate(cluster, disruption, variant) for variant in other_variants(timeline, cluster))]
+    target = "" if cluster.from_manifests else disruption.target
+    return combine_alternatives([read_timeline(each, cluster, scenario, target) for each in timelines])
+
+
+def other_variants(nominal: Timeline, cluster: Cluster) -> range:
+    """Return the variants to simulate besides the nominal one. There are none unless that is contested."""
+    count = max(2, min(MAX_VARIANTS, VARIANT_BUDGET // max(1, cluster.pod_count)))
+    return range(1, count if nominal.contested else 1)
+
+
+def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[str, Impact]:
+    """Return the worst of several courses that the same event may take. It is `possible` unless all are as bad."""
+    if len(alternatives) == 1:
+        return dict(alternatives[0])
+    combined = {}
+    for key in dict.fromkeys(key for impacts in alternatives for key in impacts):
+        outcomes = [impacts.get(key, Impact()) for impacts in alternatives]
+        combined[key] = Impact(*map(_worst_alternative, zip(*outcomes, strict=True)))
+    return combined
+
+
+def _worst_alternative(estimates: Sequence[Estimate]) -> Estimate:
+    worst = max(estimates, key=lambda estimate: estimate.severity.rank)
+    varies = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
+    return replace(worst, possible=True) if varies and worst.effect is not Effect.UNKNOWN else worst
+
+
+def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str) -> dict[str, Impact]:
+    """Return the impact on each backend, by its key, that is affected in one timeline."""
+    involved: dict[Backend, dict[Owner, None]] = {
+        backend: dict.fromkeys(change.pod.owner for change in changes) for backend, changes in timeline.changes.items()
+    }
+    shared_data = {
+        owner: data
+        for owner in timeline.surged
+        if owner.workload is not None
+        and owner not in timeline.blocked
+        and (data := data_shared_in_surge(owner.workload))
+    }
+    for owner in (*timeline.blocked, *timeline.unknown_operators, *shared_data):
+        for backend in dict.fromkeys(backend for pod in owner.pods for backend in pod.backends):
+            involved.setdefault(backend, {})[owner] = None
+    impacts = {}
+    for backend, owners in involved.items():
+        outage = _outage(backend, timeline, cluster, scenario, target) if backend.serving else NO_IMPACT
+        overall = outage
+        if backend.node_health_checked and outage is not NO_IMPACT:
+            overall = _outage(backend, timeline, cluster, scenario, target, from_outside=True)
+        if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline):
+            outage, overall = (_in_doubt(each, backend.doubt, target) for each in (outage, overall))
+        for owner in filter(shared_data.__contains__, owners):
+            overall = _with_shared_data(overall, owner, shared_data[owner], target)
+        if timeline.blocked:
+            overall = worst_estimate([overall, *_blockages(owners, timeline, cluster, scenario, target)])
+        if scenario.traits.maintenance and (inferred := next((owner for owner in owners if owner.inferred), None)):
+            outage = _unless_certain(outage, inferred, target)
+            overall = _unless_certain(overall, inferred, target)
+        overall = _earned(overall, owners, timeline, cluster, target)
+        if overall is not NO_IMPACT or outage is not NO_IMPACT:
+            impacts[backend.key] = Impact(overall, _earned(outage, owners, timeline, cluster, target))
+    return impacts
+
+
+def _exceeds(doubt: Doubt, backend: Backend, timeline: Timeline) -> bool:
+    """Return whether the backend loses a pod, and then lacks more than it is known to tolerate."""
+    missing = len(backend.pods) - backend.serving
+    for change in timeline.changes.get(backend, ()):
+        lost = (change.old is Traffic.SERVING) - (change.new is Traffic.SERVING)
+        missing += lost
+        if lost > 0 and (missing > doubt.tolerated or not doubt.tolerated):
+            return True
+    return False
+
+
+def _in_doubt(estimate: Estimate, doubt: Doubt, target: str) -> Estimate:
+    """Return an unknown estimate, unless the service is down whatever the doubt."""
+    if estimate.effect in (Effect.OUT, Effect.STUCK) and not (estimate.system and doubt.outlasts_election):
+        return estimate
+    return Estimate(Effect.UNKNOWN, 0, 1.0, target, reason=Reason(doubt.code, doubt.reason))
+
+
+def _with_shared_data(estimate: Estimate, owner: Owner, data: SharedData, target: str) -> Estimate:
+    """Return the estimate for an update that Kubernetes allows, but in which two pods write to the same data."""
+    if not data.exclusive_because:
+        return _in_doubt(estimate, Doubt(0, rollouts.surge_doubt(owner, data)), target)
+    causes = [rollouts.surge_pod_opens_data(owner, data)]
+    return worst_estimate([estimate, Estimate(Effect.STUCK, INDEFINITE_S, 0.0, target, causes, True, blocked=True)])
+
+
+def _unless_certain(estimate: Estimate, owner: Owner, target: str) -> Estimate:
+    """Return an unknown estimate, unless the service is down with any update strategy of the owner."""
+    if estimate.effect is Effect.OUT and owner.replicas == 1:
+        return estimate
+    reason = Reason(ReasonCode.UNREADABLE, f"{owner.reference} is not in the dump, only its pods")
+    return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)
+
+
+def _outage(
+    backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str, from_outside: bool = False
+) -> Estimate:
+    """Return the outage that clients see. A load balancer in front may notice a failed node before Kubernetes does."""
+    changes = timeline.changes.get(backend, ())
+    outage = worst_outage(backend, changes) if changes else None
+    if outage is None or (outage.fraction < 1 and not backend.gets_requests):  # background work goes on with fewer pods
+        return _leader_failure(backend, timeline, target)
+    trigger = outage.first.trigger
+    seconds = outage.seconds
+    if outage.fraction < 1 and trigger is Trigger.NODE_FAILED and from_outside:
+        seconds = cluster.timings.load_balancer_detection_s
+    effect = Effect.PART if outage.fraction < 1 else Effect.STUCK if isinf(seconds) else Effect.OUT
+    possible = (
+        (effect is Effect.PART and trigger in (Trigger.PROXY_EXITED, Trigger.STILL_ROUTED))  # up to the application
+        or (backend.serving > 1 and diagnosis.registers_late(backend, timeline))
+        or (isinf(seconds) and backend.serving > 0 and _may_be_avoided(outage.first.pod.owner, timeline, cluster))
+    )
+    all_causes = diagnosis.outage_causes(outage._replace(seconds=seconds), backend, timeline, cluster, scenario)
+    if effect is Effect.OUT and (cause := diagnosis.data_left_behind(outage, backend, timeline)):
+        return Estimate(Effect.STUCK, INDEFINITE_S, 1.0, target, [*all_causes[:1], cause], possible=True)
+    estimate = Estimate(effect, seconds, outage.fraction, target, all_causes, possible)
+    if effect is not Effect.PART or (backend.election is None and seconds > NEGLIGIBLE_OUTAGE_S):
+        return estimate
+    return worst_estimate(
+        [estimate if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT, _leader_failure(backend, timeline, target)]
+    )
+
+
+def _leader_failure(backend: Backend, timeline: Timeline, target: str) -> Estimate:
+    """Return the outage if a member that ended abruptly was the leader. One that is deleted hands over first."""
+    election = backend.election
+    if election is None:
+        return NO_IMPACT
+    for change in timeline.changes.get(backend, ()):
+        if change.old is Traffic.SERVING and change.trigger in (Trigger.KILLED, Trigger.NODE_FAILED):
+            seconds = election.timeout_s
+            if change.trigger is Trigger.KILLED:  # its replacement may resume as leader before an election
+                seconds = min(election.crash_detection_s, change.pod.lifecycle.startup_s)
+            cause = leaders.leader_election(change.pod.owner, seconds, election.product.timeout_setting)
+            if backend.follows_leader and election.rerouting_s:
+                seconds += election.rerouting_s
+                cause = leaders.slow_rerouting(change.pod.owner, seconds)
+            estimate = full_outage(seconds, target, cause)
+            return estimate if estimate is NO_IMPACT else replace(estimate, possible=True, system=election.product.name)
+    if backend.follows_leader and timeline.changes.get(backend):
+        seconds = election.rerouting_s or HANDOVER_S
+        handover = full_outage(seconds, target, leaders.leader_handover(backend.pods[0].owner, seconds))
+        return replace(handover, possible=True, system=election.product.name)
+    return NO_IMPACT
+
+
+def _blockages(
+    owners: Iterable[Owner], timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str
+) -> Iterable[Estimate]:
+    for owner in owners:
+        if obstacle := timeline.blocked.get(owner):
+            all_causes = diagnosis.blockage_causes(obstacle, timeline, scenario)
+            possible = _may_be_avoided(owner, timeline, cluster)
+            yield Estimate(Effect.STUCK, INDEFINITE_S, 0.0, target, all_causes, possible, blocked=True)
+
+
+def _is_unschedulable(owner: Owner, timeline: Timeline) -> bool:
+    obstacle = timeline.obstacles.get(owner)
+    return obstacle is not None and obstacle.kind is ObstacleKind.UNSCHEDULABLE
+
+
+def _may_be_avoided(owner: Owner, timeline: Timeline, cluster: Cluster) -> bool:
+    """Return whether a pod of the owner is stuck by the scheduler's choice, or only because the nodes are made up."""
+    if owner in timeline.obstacles and timeline.obstacles[owner].by_chance:
+        return True
+    if not cluster.from_manifests or not _is_unschedulable(owner, timeline):
+        return False
+    return not any(claim.node_local for claim in timeline.obstacles[owner].pod.info.claims)
+
+
+def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, cluster: Cluster, target: str) -> Estimate:
+    """Return the estimate, or an unknown one if it rests on something that was not modelled or not read."""
+    for owner in owners:
+        if owner.workload is not None and (doubt := owner.workload.replicas_doubt):
+            return Estimate(
+                Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=Reason(ReasonCode.NOT_MODELLED, doubt)
+            )
+        if owner.misplaced and estimate.effect is Effect.PART:  # the share would follow from an impossible placement
+            return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=_unmodelled(owner))
+    if estimate.effect is Effect.PART:
+        return estimate  # the remaining pods serve, whatever becomes of the others
+    for owner in owners:
+        reason = None
+        if owner in timeline.unknown_operators:
+            reason = Reason(ReasonCode.NOT_MODELLED, timeline.unknown_operators[owner])
+        elif owner.unmodelled and (estimate is NO_IMPACT or _is_unschedulable(owner, timeline)):
+            reason = _unmodelled(owner)
+        elif estimate is NO_IMPACT and owner in timeline.awaited:
+            reason = cluster.unknown_admission
+        elif estimate.effect is Effect.STUCK and _is_unschedulable(owner, timeline):
+            if len(cluster.state.nodes) == 1 and cluster.unknown_nodes and not estimate.blocked:
+                return replace(estimate, possible=True)  # it is down, and nothing shows a node to come back on
+            reason = cluster.unknown_nodes
+        if reason:
+            return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)
+    return estimate
+
+
+def _unmodelled(owner: Owner) -> Reason:
+    return Reason(ReasonCode.NOT_MODELLED, f"{owner.reference}: {owner.unmodelled}")

@@ -1,0 +1,51 @@
+"""Builds causes. Each names an object, its problem, the remedy, and the controls that check for it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import Cause, Patch
+from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.simulation.model import Owner
+from evenkeel.model.simulation.registry import adapter_for
+
+MEMBER_CONTROLS = ("APP-01", "LCM-12", "LCM-16", "LCM-17", "LCM-18")  # which one reports it depends on the product
+SCALING_CHECK = "first check that the operator supports scaling a running cluster"
+
+
+def cluster_cause(code: CauseCode, name: str, problem: str, remedy: str = "", *controls: str) -> Cause:
+    """Return a cause that lies in the cluster component `name` and cannot be fixed in a workload."""
+    return Cause(code=code, object=name, what=problem, remedy=remedy, controls=list(controls))
+
+
+def workload_cause(
+    code: CauseCode,
+    owner: Owner,
+    problem: str,
+    remedy: str = "",
+    *controls: str,
+    patch: Callable[[Workload], Patch | None] = lambda _: None,
+) -> Cause:
+    """Return a cause that lies in the owner. `patch` is offered only for a workload that no operator manages."""
+    return Cause(
+        code=code,
+        object=owner.reference,
+        what=problem,
+        remedy=remedy,
+        controls=list(controls),
+        patch=patch(owner.workload) if owner.workload is not None and owner.operator is None else None,
+    )
+
+
+def scaling_remedy(owner: Owner, general_remedy: str) -> str:
+    """Return what the adapter of the owner's operator advises for too few members, or else `general_remedy`."""
+    if owner.operator is None:
+        return general_remedy
+    adapter = adapter_for(owner)
+    return (adapter.scaling_remedy(owner) if adapter else "") or f"{general_remedy}; {SCALING_CHECK}"
+
+
+def with_reason(problem: str, reason: str) -> str:
+    """Return the problem, followed by the scheduler's reason if there is one."""
+    return f"{problem} ({reason})" if reason else problem

@@ -1,0 +1,82 @@
+"""Causes for drains that evict too many pods or none."""
+
+from __future__ import annotations
+
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import Cause
+from evenkeel.model.impact import patches
+from evenkeel.model.impact.causes.common import SCALING_CHECK, cluster_cause, workload_cause
+from evenkeel.model.simulation.model import Budget, Owner
+
+
+def do_not_disrupt(owner: Owner) -> Cause:
+    """Return the cause for a pod whose annotation keeps Karpenter from replacing its node."""
+    remedy = "Use a disruption budget instead of the annotation, or set terminationGracePeriod on the NodePool"
+    return workload_cause(
+        CauseCode.DO_NOT_DISRUPT, owner, "keeps Karpenter from replacing its node: karpenter.sh/do-not-disrupt", remedy
+    )
+
+
+def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
+    """Return the cause for a PodDisruptionBudget that allows no eviction."""
+    resource = budget.object
+    problem = f"allows no eviction: {reason}"
+    if operator := resource.controller:
+        remedy = (
+            "Add an instance in the operator's resource, or restore its health, so that its budget allows an eviction; "
+            f"{SCALING_CHECK}"
+        )
+        return cluster_cause(
+            CauseCode.BUDGET_BLOCKS_EVICTIONS,
+            resource.reference,
+            f"of {operator.kind} {operator.name} {problem}",
+            remedy,
+            "APP-13",
+        )
+    if not budget.problem and not budget.problem_at_minimum:
+        return cluster_cause(
+            CauseCode.BUDGET_BLOCKS_EVICTIONS, resource.reference, problem, "Fix the pods that are not Ready"
+        )
+    return Cause(
+        code=CauseCode.BUDGET_BLOCKS_EVICTIONS,
+        object=resource.reference,
+        what=problem,
+        remedy="Let the disruption budget allow one eviction",
+        controls=["APP-13"],
+        patch=patches.allow_one_eviction(resource),
+    )
+
+
+def lax_disruption_budget(budget: Budget) -> Cause:
+    """Return the cause for a PodDisruptionBudget that lets a drain evict all pods of a service at once."""
+    return Cause(
+        code=CauseCode.LAX_DISRUPTION_BUDGET,
+        object=budget.object.reference,
+        what="lets a drain evict all pods of the service at once",
+        remedy="Let the disruption budget allow only one eviction at a time",
+        controls=["APP-14"],
+        patch=patches.allow_one_eviction(budget.object),
+    )
+
+
+def overlapping_budgets(owner: Owner, names: str) -> Cause:
+    """Return the cause for a pod that several PodDisruptionBudgets select, which the API server refuses to evict.
+
+    Source: Kubernetes documentation, "API-initiated Eviction".
+    """
+    problem = f"can't be evicted: the disruption budgets {names} select the same pods"
+    return workload_cause(
+        CauseCode.OVERLAPPING_BUDGETS, owner, problem, "Let only one disruption budget select each pod", "APP-15"
+    )
+
+
+def no_disruption_budget(owner: Owner) -> Cause:
+    """Return the cause for a workload whose pods a drain may all evict at once.
+
+    Source: Kubernetes documentation, "Disruptions".
+    """
+    problem = "has no disruption budget, so that a drain stops all its pods on a node at once"
+    remedy = "Add a disruption budget with maxUnavailable 1"
+    return workload_cause(
+        CauseCode.NO_DISRUPTION_BUDGET, owner, problem, remedy, "APP-12", patch=patches.disruption_budget
+    )

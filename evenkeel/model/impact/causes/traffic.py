@@ -1,0 +1,110 @@
+"""Causes for requests that reach a pod or node which cannot serve them."""
+
+from __future__ import annotations
+
+from functools import cache, partial
+
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import Cause
+from evenkeel.model.impact import patches
+from evenkeel.model.impact.causes.common import cluster_cause, workload_cause
+from evenkeel.model.simulation.builders.load_balancers import DEREGISTRATION_S, INJECT_GATE_LABEL
+from evenkeel.model.simulation.model import Owner
+
+
+@cache  # all services share this cause
+def slow_node_failure_detection(seconds: float, managed: bool) -> Cause:
+    """Return the cause for requests that are still routed to a failed node for `seconds`.
+
+    The users of a `managed` control plane cannot change that, so there is no remedy.
+
+    Source: Kubernetes documentation, "Nodes".
+    """
+    problem = f"sends requests to a dead node's pods for {seconds:g} s"
+    if managed:
+        return cluster_cause(
+            CauseCode.SLOW_NODE_FAILURE_DETECTION, "the control plane", f"{problem}; clients must retry"
+        )
+    return cluster_cause(
+        CauseCode.SLOW_NODE_FAILURE_DETECTION,
+        "the control plane",
+        problem,
+        "Detect dead nodes sooner, or let clients retry another pod",
+        "SYS-30",
+    )
+
+
+def no_node_health_check(owner: Owner) -> Cause:
+    """Return the cause for external traffic that reaches a node with no Ready pod under externalTrafficPolicy Local.
+
+    Source: Kubernetes documentation, "Virtual IPs and Service Proxies".
+    """
+    problem = "leaves its node without an endpoint: the traffic policy Local does not forward to other nodes"
+    remedy = "Use the traffic policy Cluster, update with maxSurge, or have a load balancer health-check each node"
+    return workload_cause(CauseCode.NO_NODE_HEALTH_CHECK, owner, problem, remedy)
+
+
+def no_readiness_probe(owner: Owner) -> Cause:
+    """Return the cause for a pod that receives requests as soon as its containers start.
+
+    Source: Kubernetes documentation, "Pod Lifecycle".
+    """
+    problem = "gets requests before it can serve: it has no readiness probe"
+    return workload_cause(
+        CauseCode.NO_READINESS_PROBE, owner, problem, "Add readiness probes", "APP-04", patch=patches.readiness_probe
+    )
+
+
+def no_readiness_gate(owner: Owner) -> Cause:
+    """Return the cause for old pods that stop before a cloud load balancer has registered the new ones."""
+    problem = "stops old pods before the load balancer has registered the new ones: it has no readiness gate"
+    remedy = f"Add readiness gates: label the namespace {INJECT_GATE_LABEL}=enabled"
+    return workload_cause(CauseCode.NO_READINESS_GATE, owner, problem, remedy)
+
+
+def stops_before_deregistration(owner: Owner) -> Cause:
+    """Return the cause for a pod that stops while a cloud load balancer still sends it requests."""
+    problem = "stops while it is still a target of the load balancer"
+    remedy = f"Keep serving after deletion: add a preStop sleep of at least {DEREGISTRATION_S:g} s"
+    patch = partial(patches.shutdown_delay, seconds=DEREGISTRATION_S)
+    return workload_cause(CauseCode.STOPS_BEFORE_DEREGISTRATION, owner, problem, remedy, "APP-20", patch=patch)
+
+
+def killed_while_registered(seconds: float) -> Cause:
+    """Return the cause for requests that a cloud load balancer sends to a killed pod for `seconds`."""
+    return cluster_cause(
+        CauseCode.KILLED_WHILE_REGISTERED,
+        "the load balancer",
+        f"sends requests to a killed pod for {seconds:g} s; clients must retry",
+    )
+
+
+def no_shutdown_delay(owner: Owner) -> Cause:
+    """Return the cause for a pod that may stop before an ingress or gateway controller has stopped routing to it."""
+    problem = "may stop while a proxy or load balancer still sends it requests: it has no preStop hook"
+    remedy = f"Keep serving after deletion: add a preStop sleep of {patches.SHUTDOWN_DELAY_S} s"
+    patch = partial(patches.shutdown_delay, seconds=patches.SHUTDOWN_DELAY_S)
+    return workload_cause(CauseCode.NO_SHUTDOWN_DELAY, owner, problem, remedy, "APP-20", patch=patch)
+
+
+def proxy_exits_first(owner: Owner) -> Cause:
+    """Return the cause for a proxy container that stops while the application beside it is still serving.
+
+    Source: Kubernetes documentation, "Sidecar Containers".
+    """
+    problem = "stops its proxy container while the application is still serving"
+    remedy = (
+        "Stop the proxy last: make it an init container with restartPolicy Always, or give it the same preStop hook"
+    )
+    return workload_cause(CauseCode.PROXY_EXITS_FIRST, owner, problem, remedy)
+
+
+def node_agent_restarts(owner: Owner) -> Cause:
+    """Return the cause for clients that call the DaemonSet's pod on their own node."""
+    remedy = "Make its clients retry or call another node's pod, and update it with maxSurge if it has no host port"
+    return workload_cause(
+        CauseCode.NODE_AGENT_RESTARTS,
+        owner,
+        "leaves the clients on a node without a pod while that pod is replaced",
+        remedy,
+    )

@@ -1,0 +1,125 @@
+"""Simulates every disruption of each scenario, and collects the impact on each service."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from evenkeel.base.extensions import collect_by_key
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.reasons import Reason
+from evenkeel.kube.snapshot.snapshot import NotApplicable, Unreadable
+from evenkeel.model.impact.assessment import Impact, assess, combine_alternatives
+from evenkeel.model.impact.estimate import Estimate, worst_estimate
+from evenkeel.model.impact.propagation import ServiceGraph
+from evenkeel.model.simulation import scenarios
+from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.simulate import Disruption, ScenarioModel
+
+SCENARIOS: Mapping[Scenario, ScenarioModel] = collect_by_key(scenarios, "SCENARIOS")
+MAX_NODES_WITH_TARGETS = 100
+"""In a larger cluster, only the worst case of each cell is kept, and not the impact of each node and zone."""
+_SIMULATED_AS = {Scenario.CONTROL_PLANE: Scenario.NODE, Scenario.UPGRADE: Scenario.DRAIN}
+
+
+@dataclass
+class Column:
+    """The impact of one scenario, by the keys of the affected backends.
+
+    `candidates` has the estimates among which a cell is the worst. `by_target` has the worst one for each node or zone,
+    and is None if that was not kept. If `unknown` is set, it says why the scenario could not be simulated.
+    """
+
+    candidates: dict[str, list[Estimate]] = field(default_factory=lambda: defaultdict(list))
+    by_target: dict[str, dict[str, Estimate]] | None = None
+    unknown: Reason | None = None
+
+
+class Columns:
+    """Computes the columns for the placements of one snapshot. Scenarios share the simulations that they have in
+    common.
+    """
+
+    def __init__(self, clusters: Sequence[Cluster], graph: ServiceGraph) -> None:
+        self._clusters = clusters
+        self._graph = graph
+        self._impacts: dict[Disruption, dict[str, Impact]] = {}
+
+    def compute(self, scenario: Scenario) -> Column | None:
+        """Return the column of a scenario, or None if the scenario cannot happen."""
+        model = SCENARIOS.get(scenario)
+        if model is None:
+            return None
+        cluster = self._clusters[0]
+        try:
+            disruptions = [list(model.disruptions(each)) for each in self._clusters]
+        except NotApplicable:
+            return None
+        except Unreadable as error:
+            return Column(unknown=error.reason)
+        if model.evicts and cluster.unknown_budgets:
+            return Column(unknown=cluster.unknown_budgets)
+        if cluster.from_manifests:
+            return self._column([self._over_placements(disruptions, scenario)])
+        impacts = self._assess(cluster, disruptions[0], scenario)
+        column = self._column(impacts)
+        if model.cluster_wide and len(cluster.state.nodes) <= MAX_NODES_WITH_TARGETS:
+            column.by_target = defaultdict(dict)
+            for disruption, impact in zip(disruptions[0], impacts, strict=True):
+                for key, estimates in self._column([impact]).candidates.items() if disruption.target else ():
+                    column.by_target[key][disruption.target] = worst_estimate(estimates)
+        return column
+
+    def of_disruption(self, disruption: Disruption, scenario: Scenario) -> Column:
+        """Return the column of one disruption of a cluster. Where it blocks a drain, that hides no outage."""
+        [impacts] = self._assess(self._clusters[0], [disruption], scenario)
+        unblocked = {key: each._replace(overall=each.outage) for key, each in impacts.items() if each.overall.blocked}
+        return self._column([impacts | unblocked])
+
+    def _over_placements(self, disruptions: Sequence[Sequence[Disruption]], scenario: Scenario) -> dict[str, Impact]:
+        """Return the worst impact on manifests. It is only `possible` if another placement avoids it."""
+        placements: list[dict[str, Impact]] = []
+        for cluster, all_ways in zip(self._clusters, disruptions, strict=True):
+            placements.append(_worst(self._assess(cluster, all_ways, scenario)))
+            if all(impact.overall.effect is Effect.PART for impact in placements[0].values()):
+                break  # even the worst placement takes no service down
+        return combine_alternatives(placements)
+
+    def _assess(
+        self, cluster: Cluster, disruptions: Sequence[Disruption], scenario: Scenario
+    ) -> list[dict[str, Impact]]:
+        if cluster.from_manifests or not SCENARIOS[scenario].cluster_wide:
+            return [assess(cluster, disruption, scenario) for disruption in disruptions]
+        for disruption in disruptions:
+            if disruption not in self._impacts:
+                self._impacts[disruption] = assess(cluster, disruption, _SIMULATED_AS.get(scenario, scenario))
+        return [self._impacts[disruption] for disruption in disruptions]
+
+    def _column(self, impacts: Sequence[Mapping[str, Impact]]) -> Column:
+        """Return each backend's own estimates and those that it inherits from the worst outages of its dependencies."""
+        column = Column()
+        outages: dict[str, list[Estimate]] = defaultdict(list)
+        for impact_by_key in impacts:
+            for key, impact in impact_by_key.items():
+                column.candidates[key].append(impact.overall)
+                if impact.outage.effect is not Effect.OK:
+                    outages[key].append(impact.outage)
+        worst_outages = {key: max(estimates, key=lambda each: each.severity) for key, estimates in outages.items()}
+        for key, inherited in self._graph.propagate(worst_outages | self._graph.down_now).items():
+            column.candidates[key] += inherited
+        # The impact on manifests is merged from several disruptions, whose outages do not coincide.
+        for impact_by_key in () if self._clusters[0].from_manifests else impacts:
+            together = {key: impact.outage for key, impact in impact_by_key.items()}
+            for key, estimate in self._graph.compound(together).items():
+                column.candidates[key].append(estimate)
+        return column
+
+
+def _worst(impacts: Iterable[Mapping[str, Impact]]) -> dict[str, Impact]:
+    worst: dict[str, Impact] = {}
+    for impact_by_key in impacts:
+        for key, impact in impact_by_key.items():
+            pairs = zip(worst.get(key, impact), impact, strict=True)
+            worst[key] = Impact(*(max(pair, key=lambda each: each.severity) for pair in pairs))
+    return worst

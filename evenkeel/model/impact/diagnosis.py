@@ -1,0 +1,216 @@
+"""Explains an outage or a blocked operation in a timeline by causes that a user can act on."""
+
+from __future__ import annotations
+
+from evenkeel.base.result.matrix import Cause, Scenario
+from evenkeel.kube.node_matching import HOSTNAME_LABEL
+from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.kube.quantities import InvalidValueError
+from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.snapshot.views.rollout import rollout_bounds
+from evenkeel.model.impact.causes import evictions, leaders, redundancy, replacement, rollouts, traffic
+from evenkeel.model.impact.outages import Outage
+from evenkeel.model.scheduling import spread
+from evenkeel.model.simulation.model import Backend, Cluster, Owner, SimulatedPod, Traffic, Trigger
+from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
+from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind, Timeline
+from evenkeel.model.software import singletons
+from evenkeel.model.software.replication import data_on_node
+
+_NODE_LEFT = (Trigger.NODE_FAILED, Trigger.EVICTED)
+_TRAFFIC_PATH_CAUSES = {
+    Trigger.NOT_LISTENING: traffic.no_readiness_probe,
+    Trigger.STILL_REGISTERED: traffic.stops_before_deregistration,
+    Trigger.STILL_ROUTED: traffic.no_shutdown_delay,
+    Trigger.PROXY_EXITED: traffic.proxy_exits_first,
+}
+_SIMPLE_OBSTACLES = {
+    ObstacleKind.UNMANAGED: redundancy.unmanaged_pod,
+    ObstacleKind.POD_IDENTITY: replacement.statefulset_pod_not_replaced,
+    ObstacleKind.PROGRESS_DEADLINE: rollouts.stalled_rollout,
+    ObstacleKind.DO_NOT_DISRUPT: evictions.do_not_disrupt,
+    ObstacleKind.PAUSED: rollouts.paused,
+    ObstacleKind.NODE_BOUND: replacement.daemonset_pod_not_replaced,
+    ObstacleKind.ORDERED_STARTUP: replacement.waits_for_unready_pod,
+    ObstacleKind.EVICTIONS_SUSPENDED: replacement.evictions_suspended,
+}
+
+
+def outage_causes(
+    outage: Outage, backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario
+) -> list[Cause]:
+    """Return the causes of an outage. The first is what to fix, and a second says what prolongs it."""
+    owner = outage.first.pod.owner
+    trigger = outage.first.trigger
+    obstacle = timeline.obstacles.get(owner)
+    delays = [obstacle_cause(obstacle, scenario)] if obstacle is not None else []
+    if trigger is Trigger.STILL_REGISTERED and scenario is Scenario.POD and outage.fraction < 1:
+        return [traffic.killed_while_registered(outage.seconds)]
+    if trigger in _TRAFFIC_PATH_CAUSES and (outage.fraction < 1 or trigger is Trigger.NOT_LISTENING):
+        return [_TRAFFIC_PATH_CAUSES[trigger](owner)]
+    if outage.fraction < 1:
+        if backend.subset_of and backend.needs_pod_per_node:
+            return [traffic.node_agent_restarts(owner)]
+        if trigger is not Trigger.NODE_FAILED:
+            return [traffic.no_node_health_check(owner)]
+        control_plane_down = obstacle is not None and obstacle.kind is ObstacleKind.CONTROL_PLANE_DOWN
+        return delays if control_plane_down else [traffic.slow_node_failure_detection(outage.seconds, cluster.managed)]
+    if owner in timeline.preemptors:
+        return [replacement.preempted(owner, timeline.preemptors[owner]), *delays]
+    if Trigger.FAILOVER in outage.triggers and outage.seconds != float("inf"):
+        return [leaders.failover(owner, outage.seconds)]
+    if registers_late(backend, timeline) and (backend.serving > 1 or scenario is Scenario.ROLLOUT):
+        return [traffic.no_readiness_gate(owner)]
+    shortage = _redundancy_cause(outage, backend, cluster, scenario)
+    if outage.seconds == float("inf") and trigger is not Trigger.NODE_FAILED:
+        return [*delays, shortage]
+    return [shortage, *delays]
+
+
+def data_left_behind(outage: Outage, backend: Backend, timeline: Timeline) -> Cause | None:
+    """Return the cause if the backend's only pod must leave the node that has its data, and otherwise None."""
+    pod = outage.first.pod
+    if len(backend.pods) > 1 or pod.owner.workload is None:
+        return None
+    moves = (move for move in timeline.moves if move.pod is pod and move.trigger in _NODE_LEFT)
+    directory = data_on_node(pod.owner.workload) if any(move.destination != move.source for move in moves) else ""
+    return replacement.data_on_host(pod.owner, directory) if directory else None
+
+
+def registers_late(backend: Backend, timeline: Timeline) -> bool:
+    """Return whether old pods were stopped while a load balancer had not registered their Ready replacements."""
+    changes = timeline.changes.get(backend, ())
+    unregistered = [change.time_s for change in changes if change.trigger is Trigger.NOT_REGISTERED]
+    stopped = [c.time_s for c in changes if c.old is Traffic.SERVING and c.trigger is not Trigger.NODE_FAILED]
+    return bool(unregistered and stopped) and unregistered[0] <= stopped[-1]
+
+
+def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenario: Scenario) -> Cause:
+    """Return why no pod was left."""
+    pod = outage.first.pod
+    owner = pod.owner
+    if backend.subset_name == pod.name:
+        return redundancy.addressed_by_pod_name(owner, pod.name)
+    if scenario is Scenario.SPOT:
+        return redundancy.on_spot_nodes(owner)
+    if scenario is Scenario.ROLLOUT and backend.selects_revision:
+        return rollouts.selects_one_revision(backend.key)
+    if len(backend.pods) == 1 and len(owner.pods) > 1:
+        if _is_promoted_by_operator(pod):
+            return leaders.primary_restarted(owner) if scenario is Scenario.ROLLOUT else leaders.no_promotion(owner)
+        return redundancy.selects_one_pod(backend.key, owner)
+    if scenario is Scenario.ROLLOUT and owner.kind == "DaemonSet" and backend.serving > 1:
+        return rollouts.daemonset_updates_all_pods(owner)
+    if scenario is Scenario.ROLLOUT and (cause := _update_cause(owner)):
+        return cause
+    if outage.lost_quorum:
+        return leaders.quorum_lost(owner, backend.election)
+    if backend.serving == 1:
+        return redundancy.single_replica(owner) if len(backend.pods) == 1 else redundancy.single_ready_pod(owner)
+    if owner.workload is not None and spread.is_kept_on_one_node(owner.workload):
+        return redundancy.kept_on_one_node(owner)
+    if len(cluster.state.nodes) == 1 and scenario is Scenario.NODE:
+        return redundancy.no_other_node(owner)
+    if scenario is Scenario.DRAIN:
+        return evictions.lax_disruption_budget(pod.budgets[0]) if pod.budgets else evictions.no_disruption_budget(owner)
+    topology = "zone" if scenario is Scenario.ZONE else "node"
+    if cluster.from_manifests and len(owner.pods) == 1:
+        return redundancy.no_rule_between_workloads(owner, topology)
+    return (
+        redundancy.no_spread_rule(owner, topology)
+        if cluster.from_manifests
+        else redundancy.colocated_pods(owner, topology)
+    )
+
+
+def _is_promoted_by_operator(pod: SimulatedPod) -> bool:
+    """Return whether the pod is a primary whose operator would give its role to a replica."""
+    custom = CUSTOM_WORKLOADS.get(pod.owner.kind)
+    return custom is not None and matches_map(custom.switchover_labels, pod.info.labels)
+
+
+def _update_cause(owner: Owner) -> Cause | None:
+    """Return the update strategy that stops all pods of the owner, or None if that is not the reason."""
+    try:
+        bounds = rollout_bounds(owner.workload, owner.replicas) if owner.workload is not None else None
+    except InvalidValueError:
+        return None
+    if owner.workload is None or bounds is None or not bounds.problem or bounds.unavailable < bounds.replicas:
+        return None
+    if bounds.replicas == 1 and singletons.second_replica_risk(owner.workload):
+        return rollouts.update_stops_singleton(owner, bounds)
+    return rollouts.update_stops_all_pods(owner, bounds.problem)
+
+
+def blockage_causes(obstacle: Obstacle, timeline: Timeline, scenario: Scenario) -> list[Cause]:
+    """Return why a drain or rollout never ends.
+
+    If a budget only waits for a replacement pod, the first cause is what holds up that pod.
+    """
+    cause = obstacle_cause(obstacle, scenario)
+    holdup = timeline.obstacles.get(obstacle.pod.owner)
+    if obstacle.kind is ObstacleKind.BUDGET and obstacle.budget and not obstacle.budget.problem and holdup:
+        return [obstacle_cause(holdup, scenario), cause]
+    return [cause]
+
+
+def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:
+    """Return the cause that stands for an obstacle in the given scenario."""
+    owner = obstacle.pod.owner
+    in_rollout = scenario is Scenario.ROLLOUT
+    match obstacle.kind:
+        case ObstacleKind.TOLERATION:
+            return replacement.long_toleration(owner, obstacle.seconds)
+        case ObstacleKind.CONTROL_PLANE_DOWN:
+            return replacement.control_plane_down(obstacle.subject)
+        case ObstacleKind.WEBHOOK:
+            own = any(backend.key == obstacle.detail for pod in owner.pods[:1] for backend in pod.backends)
+            return (
+                replacement.webhook_deadlock(obstacle.subject)
+                if own
+                else replacement.webhook_down(obstacle.subject, obstacle.detail)
+            )
+        case ObstacleKind.DEFECT:
+            return replacement.cannot_start_pods(owner, obstacle.detail)
+        case ObstacleKind.QUOTA:
+            return replacement.quota_exceeded(obstacle.subject, obstacle.detail, owner)
+        case ObstacleKind.QUOTA_UNSPECIFIED:
+            return replacement.quota_needs_value(obstacle.subject, obstacle.detail, owner)
+        case ObstacleKind.VOLUME_ATTACHED:
+            return (rollouts.volume_blocks_update if in_rollout else replacement.volume_still_attached)(
+                owner, obstacle.subject
+            )
+        case ObstacleKind.INIT_CONTAINER:
+            return replacement.init_container_waits(owner, obstacle.subject)
+        case ObstacleKind.UNSCHEDULABLE:
+            return _unschedulable_cause(obstacle, in_rollout)
+        case ObstacleKind.BUDGET_OVERLAP:
+            return evictions.overlapping_budgets(owner, obstacle.detail)
+        case ObstacleKind.BUDGET if obstacle.budget is not None:
+            return evictions.budget_blocks_evictions(obstacle.budget, obstacle.detail)
+    return _SIMPLE_OBSTACLES[obstacle.kind](owner)
+
+
+def _unschedulable_cause(obstacle: Obstacle, in_rollout: bool) -> Cause:
+    pod = obstacle.pod
+    if in_rollout:
+        return rollouts.unschedulable_surge_pod(pod.owner, obstacle.detail)
+    if claim := next((claim for claim in pod.info.claims if claim.node_local), None):
+        return replacement.node_local_volume(pod.owner, claim.name)
+    claim = next((claim for claim in pod.info.claims if claim.node_affinity is not None), None)
+    if claim is not None and obstacle.volume_bound:
+        return replacement.zonal_volume(pod.owner, claim.name)
+    if pod.owner.workload is not None and (node := _only_node(pod.owner.workload.spec)):
+        return replacement.pinned_to_node(pod.owner, node)
+    return replacement.unschedulable_replacement(pod.owner, obstacle.detail)
+
+
+def _only_node(spec: PodSpec) -> str:
+    """Return the one node that the node selector or the required node affinity names, or an empty string."""
+    if node := (spec.node_selector or {}).get(HOSTNAME_LABEL):
+        return node
+    affinity = spec.affinity.node_affinity
+    terms = (affinity.required.node_selector_terms or []) if affinity and affinity.required else []
+    requirements = (terms[0].match_expressions or []) if len(terms) == 1 else []
+    lists = (each.values or [] for each in requirements if each.key == HOSTNAME_LABEL and each.operator == "In")
+    return next((names[0] for names in lists if len(names) == 1), "")

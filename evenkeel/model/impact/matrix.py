@@ -1,0 +1,272 @@
+"""Builds the failure matrix: simulate every scenario, propagate along dependencies, and keep each worst case."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from functools import cache, partial
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import STANDARD_TIER, Cell, Matrix, Row, Scenario
+from evenkeel.base.result.model import NEEDS_CLUSTER
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.storage import PersistentVolume
+from evenkeel.kube.ownership import owner
+from evenkeel.kube.snapshot import gc_pause
+from evenkeel.kube.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
+from evenkeel.kube.snapshot.views.control_plane import NAMESPACE
+from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.dependencies.detections import Gap, gap_sentences
+from evenkeel.model.impact import adjustments, control_plane, dns, open_connections
+from evenkeel.model.impact.cells import CellBuilder
+from evenkeel.model.impact.columns import Column, Columns
+from evenkeel.model.impact.estimate import Estimate
+from evenkeel.model.impact.propagation import ServiceGraph
+from evenkeel.model.impact.single_node import blame_single_node
+from evenkeel.model.simulation import cloud
+from evenkeel.model.simulation.builders import roles
+from evenkeel.model.simulation.builders.custom_resources import is_placeholder, stands_for_resource
+from evenkeel.model.simulation.builders.inferred_workloads import NO_SERVICES
+from evenkeel.model.simulation.builders.model import Model, build_model
+from evenkeel.model.simulation.builders.synthetic import desired_replicas
+from evenkeel.model.simulation.model import Backend, Cluster
+from evenkeel.model.simulation.registry import controller_for
+from evenkeel.model.simulation.timings import NODE_DELETION_S, NODE_PROVISIONING_S
+
+NO_READY_POD = "no pod is Ready"
+Estimator = Callable[[Scenario], Estimate]
+"""Estimates the impact of a scenario on a part of the control plane. It may raise `NotApplicable` or `Unreadable`."""
+
+
+def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -> Matrix:
+    """Return the impact of each scenario on each service. What cannot be read is reported as unknown, not raised.
+
+    Services with the same pods share a row. It is named after `preferred` (NAMESPACE/NAME) if that is one of them.
+    """
+    with gc_pause.paused():
+        try:
+            model = build_model(snapshot, profile)
+        except Unreadable as error:
+            return Matrix(reason=error.reason.text, reason_code=error.reason.code)
+        graph = service_graph(model, preferred)
+        simulations = Columns(model.clusters, graph)
+        columns = {scenario: column for scenario in Scenario if (column := simulations.compute(scenario))}
+        rows = RowBuilder(model, profile, graph, columns).rows(
+            [backend for backend in model.cluster.backends if has_row(backend, profile)],
+            api=partial(control_plane.estimate_api, snapshot=model.snapshot, profile=profile),
+            controllers=partial(control_plane.estimate_controllers, snapshot=model.snapshot, profile=profile),
+        )
+    assumed = [
+        *assumptions(model.cluster, model.snapshot),
+        *model.dependencies.gaps,
+        *open_connections.assumptions(model.cluster),
+    ]
+    if not rows:
+        return Matrix(assumed_defaults=assumed, reason="there is no workload", reason_code=ReasonCode.NO_WORKLOAD)
+    return Matrix(rows=rows, assumed_defaults=assumed)
+
+
+def service_graph(model: Model, preferred: str = "") -> ServiceGraph:
+    """Return the dependencies between the model's backends, which have the names of their rows."""
+    names = {backend.key: row_name(backend, preferred) for backend in model.cluster.backends}
+    return ServiceGraph(model.cluster.links, names)
+
+
+def find_dns(model: Model, profile: Profile) -> Backend | None:
+    """Return the backend of cluster DNS, or None if it is not visible."""
+    with suppress(Unreadable):
+        service = ClusterDNS(model.snapshot, profile).service
+        return next((b for b in model.cluster.backends if b.pods and any(s is service for s in b.services)), None)
+    return None
+
+
+def _subject(backend: Backend, preferred: str = "") -> Service | Workload:
+    """Return the object after which a backend is named."""
+    if not backend.services:
+        return backend.workloads[0]
+    return next((service for service in backend.services if "/".join(service.key) == preferred), backend.services[0])
+
+
+def row_name(backend: Backend, preferred: str = "") -> str:
+    """Return the name of the backend's row: that of its first Service, or of its workload if it has none."""
+    subject = _subject(backend, preferred)
+    return subject.name if subject.unplaced or not subject.namespace else f"{subject.namespace}/{subject.name}"
+
+
+def has_row(backend: Backend, profile: Profile) -> bool:
+    """Return whether the backend is in scope and should have pods. DaemonSets without a Service have no row."""
+    if not profile.in_scope(_subject(backend).namespace):
+        return False
+    if adjustments.is_scaled_from_zero(backend):
+        return True
+    if not backend.services:
+        return backend.workloads[0].replicated and backend.workloads[0].effective_replicas > 0
+    if backend.selects_one_member and backend.pods:
+        siblings = {other for pod in backend.pods[0].owner.pods for other in pod.backends if not other.subset_of}
+        if 1 < sum(other.selects_one_member for other in siblings) < len(siblings):
+            return False  # each member has such a Service beside the common one, as brokers do
+    return bool(backend.pods) or any(map(desired_replicas, backend.workloads))
+
+
+def assumptions(cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
+    """Yield what the simulation takes for granted about settings that it could not read."""
+    if snapshot.unread_namespaces:
+        yield "other nodes have capacity for replacements: outages may be longer"
+    yield from cluster.timings.assumptions
+    pods = (pod for owner in cluster.owners for pod in owner.pods)
+    if PersistentVolume in snapshot.unreadable and any(not c.node_local for pod in pods for c in pod.info.claims):
+        yield "volumes, which were not read, can be attached to another node: outages may be longer"
+    if cluster.autoscaler is not None:
+        yield f"{cluster.autoscaler.name} can get a new node in {NODE_PROVISIONING_S:g} s"
+    if any(map(cloud.is_cloud_instance, cluster.state.nodes.values())):
+        yield f"the cloud deletes a failed node after {NODE_DELETION_S:g} s"
+    by_owner = {each.reference: controller_for(each).assumption(each) for each in cluster.owners if each.operator}
+    yield from gap_sentences(Gap(assumption, name) for name, assumption in by_owner.items() if assumption)
+
+
+class RowBuilder:
+    """Builds rows from simulated columns: those of all disruptions for the matrix, or that of one for a prediction."""
+
+    def __init__(self, model: Model, profile: Profile, graph: ServiceGraph, columns: Mapping[Scenario, Column]) -> None:
+        self._model = model
+        self._snapshot = model.snapshot
+        self._profile = profile
+        self._graph = graph
+        self._columns = columns
+        teams = ((each.reference, self._owner(each.workload or each.resource)) for each in model.cluster.owners)
+        owners = {reference: team for reference, team in teams if team}
+        self._cells = cache(lambda tier: CellBuilder(model.snapshot, profile, tier, owners))
+
+    def rows(self, backends: Iterable[Backend], *, api: Estimator, controllers: Estimator) -> list[Row]:
+        """Return the rows of the backends, and for a cluster also those of the API, the controllers and DNS."""
+        shared_rows = list(self._shared_rows(api, controllers)) if self._snapshot.live else []
+        dns_out = dns.outage_scenarios(shared_rows)
+        ordered = sorted(
+            backends, key=lambda each: (not each.services, _subject(each).namespace, self._graph.name(each.key))
+        )
+        rows = [self._service_row(backend, dns_out) for backend in ordered]
+        return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
+
+    def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
+        objective = backend.election.product.name if backend.election is not None else "app"
+        is_idle = adjustments.is_idle(backend)
+        services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
+        tier = self._profile.tier_of(services, workloads)
+        cells = self._simulated_cells(backend, objective, tier) if backend.serving or is_idle else []
+        cells = adjustments.adjust(cells, backend, self._snapshot)
+        return Row(
+            name=self._graph.name(backend.key),
+            backend_summary="scaled from zero" if is_idle else self._summary(backend),
+            workloads=[workload.reference for workload in backend.workloads],
+            shares_workload=_shares_workload(backend),
+            tier=tier,
+            owner=next(filter(None, map(self._owner, (*backend.services, *backend.workloads))), ""),
+            probed_as="app" if backend.services else "",
+            down_reason="" if backend.serving or is_idle else NO_READY_POD,
+            entry_point=any(service.reference in self._model.dependencies.entry_points for service in backend.services),
+            depends_on=self._graph.dependencies(backend.key),
+            cells=dns.mark_dns_dependent(cells, (pod.info.spec for pod in backend.pods), dns_out),
+        )
+
+    def _owner(self, subject: object) -> str:
+        return owner(subject, self._profile.owner_label)
+
+    def _summary(self, backend: Backend) -> str:
+        if any(map(is_placeholder, backend.workloads)):
+            return "by an operator"
+        desired = sum(map(desired_replicas, backend.workloads))
+        if any(len(backend.pods) < w.replicas and stands_for_resource(w) for w in backend.workloads):
+            desired = len(backend.pods)  # the Service selects the pods with one role
+        if not backend.serving:
+            return f"0 of {desired or len(backend.pods)} pods"
+        count = _format_pod_count(backend.serving if self._snapshot.live else max(desired, backend.serving))
+        if not backend.services and NO_SERVICES in self._snapshot.problems:
+            return count
+        if not backend.services:
+            return count + ", no Service"
+        arbiters = self._snapshot.derive(roles.find_arbiters).items()
+        voters = sum(arbiter.effective_replicas for arbiter, data_store in arbiters if data_store in backend.workloads)
+        return count + (f", {voters} more without data" if voters else "")
+
+    def _simulated_cells(self, backend: Backend, objective: str, tier: str = STANDARD_TIER) -> list[Cell]:
+        namespace = _subject(backend).namespace
+        cells = []
+        for scenario, column in self._columns.items():
+            if column.unknown:
+                cells.append(self._cells(tier).unknown(scenario, objective, column.unknown))
+                continue
+            if scenario is Scenario.SPOT and not self._snapshot.live and backend.key not in column.candidates:
+                continue  # manifests don't show whether these pods end up on spot nodes too
+            if scenario is Scenario.ROLLOUT and _has_no_rollout(backend) and not column.candidates.get(backend.key):
+                continue
+            by_target = column.by_target and column.by_target.get(backend.key)
+            cells.append(
+                self._cells(tier).worst_of(
+                    scenario, objective, namespace, column.candidates.get(backend.key, ()), by_target or None
+                )
+            )
+        return cells
+
+    def _shared_rows(self, api: Estimator, controllers: Estimator) -> Iterator[Row]:
+        """Yield the rows of the components that all services depend on: the API, the controllers and DNS."""
+        if self._snapshot.namespace:
+            for name in ("API", "DNS"):
+                cells = self._estimated_cells(_outside_namespace, name)
+                yield Row(name=name, backend_summary="not read", shared=True, cells=cells)
+            return
+        for name, description, estimate, probed_as in (
+            ("API", "changes", api, "api-write"),
+            ("Controllers", "replace lost pods", controllers, ""),
+        ):
+            if cells := self._estimated_cells(estimate, probed_as or "takeover"):
+                yield Row(name=name, backend_summary=description, shared=True, probed_as=probed_as, cells=cells)
+        if backend := find_dns(self._model, self._profile):
+            yield self._dns_row(backend)
+
+    def _dns_row(self, backend: Backend) -> Row:
+        return Row(
+            name="DNS",
+            backend_summary=self._summary(backend),
+            shared=True,
+            probed_as="dns",
+            down_reason="" if backend.serving else NO_READY_POD,
+            cells=self._simulated_cells(backend, "dns") if backend.serving else [],
+        )
+
+    def _estimated_cells(self, estimate: Estimator, objective: str) -> list[Cell]:
+        cells = []
+        for scenario in Scenario:
+            try:
+                cells.append(self._cells(STANDARD_TIER).worst_of(scenario, objective, NAMESPACE, [estimate(scenario)]))
+            except NotApplicable:
+                continue
+            except Unreadable as error:
+                cells.append(self._cells(STANDARD_TIER).unknown(scenario, objective, error.reason))
+        return cells
+
+
+def _shares_workload(backend: Backend) -> bool:
+    """Return whether an operator also puts other Services in front of the backend's workload, such as one per role."""
+    owners = {pod.owner for pod in backend.pods if pod.owner.workload and stands_for_resource(pod.owner.workload)}
+    return any(other is not backend for owner in owners for pod in owner.pods for other in pod.backends)
+
+
+def _has_no_rollout(backend: Backend) -> bool:
+    """Return whether all pods belong to bare ReplicaSets or ReplicationControllers, which never update their pods."""
+    owners = {pod.owner for pod in backend.pods}
+    return bool(owners) and all(
+        each.kind in ("ReplicaSet", "ReplicationController") and each.operator is None and not each.inferred
+        for each in owners
+    )
+
+
+def _outside_namespace(scenario: Scenario) -> Estimate:
+    if scenario in (Scenario.BALANCER, Scenario.SPOT):
+        raise NotApplicable("this scenario is not known to apply to a service in the namespace")
+    raise Unreadable(NEEDS_CLUSTER, ReasonCode.NEEDS_CLUSTER)
+
+
+def _format_pod_count(count: int) -> str:
+    return "1 pod" if count == 1 else f"{count} pods"

@@ -1,0 +1,130 @@
+"""Turns the changes to a backend's endpoints into the worst outage that its clients see."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from math import inf
+from typing import NamedTuple
+
+from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
+from evenkeel.model.simulation.model import Backend, Traffic, Trigger
+from evenkeel.model.simulation.timeline import EndpointChange
+
+_NODE_LEAVES = (Trigger.NODE_FAILED, Trigger.NODE_RESTARTED, Trigger.EVICTED)
+
+
+class Outage(NamedTuple):
+    """A period of `seconds` in which up to a `fraction` of the requests fail.
+
+    `first` is the change that began it, and `triggers` are the reasons of all changes during it. `lost_quorum` is true
+    if some pods were left, but too few.
+    """
+
+    seconds: float
+    fraction: float
+    first: EndpointChange
+    triggers: frozenset[Trigger]
+    lost_quorum: bool
+
+
+class _Interval(NamedTuple):
+    start_s: float
+    end_s: float
+    fraction: float
+    changes: Sequence[EndpointChange]
+    serving: int
+
+
+def worst_outage(backend: Backend, changes: Sequence[EndpointChange]) -> Outage | None:
+    """Return the longest total outage, or else the longest partial one, or None if none is long enough to count."""
+    partial = [interval for interval in _intervals(backend, changes) if interval.fraction]
+    if not partial:
+        return None
+    total = [interval for interval in partial if interval.fraction == 1]
+    period = _longest_period(total) or _longest_period(partial)
+    return _outage(period) if period else None
+
+
+def _longest_period(intervals: Sequence[_Interval]) -> list[_Interval]:
+    """Return the longest run of adjacent intervals. It is empty if that is negligible."""
+    longest: list[_Interval] = []
+    period: list[_Interval] = []
+    for interval in intervals:
+        if period and period[-1].end_s != interval.start_s:
+            period = []
+        period.append(interval)
+        if _duration_s(period) > (_duration_s(longest) if longest else NEGLIGIBLE_OUTAGE_S):
+            longest = period
+    return longest
+
+
+def _duration_s(period: Sequence[_Interval]) -> float:
+    return round(period[-1].end_s - period[0].start_s, 1)
+
+
+def _outage(period: Sequence[_Interval]) -> Outage:
+    opening = period[0].changes
+    first = next((change for change in reversed(opening) if change.new is Traffic.FAILING), None)
+    first = first or next((change for change in opening if change.new is not Traffic.SERVING), opening[0])
+    longest = max(
+        period, key=lambda interval: (interval.end_s - interval.start_s > NEGLIGIBLE_OUTAGE_S, interval.fraction)
+    )
+    return Outage(
+        _duration_s(period),
+        longest.fraction,
+        first,
+        frozenset(change.trigger for interval in period for change in interval.changes),
+        period[0].fraction == 1 and period[0].serving > 0,
+    )
+
+
+def _intervals(backend: Backend, changes: Sequence[EndpointChange]) -> Iterator[_Interval]:
+    """Yield the periods between changes, each with the fraction of requests that fail in it. The last never ends."""
+    pods = {Traffic.NONE: 0, Traffic.SERVING: backend.serving, Traffic.FAILING: 0, Traffic.DRAINING: 0}
+    coverage = _NodeCoverage(backend) if backend.needs_pod_per_node else None
+    first = 0
+    for end, change in enumerate(changes, 1):
+        pods[change.old] -= 1
+        pods[change.new] += 1
+        if coverage is not None:
+            coverage.apply(change)
+        end_s = changes[end].time_s if end < len(changes) else inf
+        if end_s == change.time_s:
+            continue
+        serving = pods[Traffic.SERVING]
+        fraction = _failed_fraction(backend, serving, pods[Traffic.FAILING], pods[Traffic.DRAINING])
+        if coverage is not None:
+            fraction = max(fraction, coverage.uncovered_fraction)
+        yield _Interval(change.time_s, end_s, fraction, changes[first:end], serving)
+        first = end
+
+
+def _failed_fraction(backend: Backend, serving: int, failing: int, draining: int) -> float:
+    if serving + draining < backend.required:
+        return 1.0
+    return failing / (serving + failing) if failing else 0.0
+
+
+class _NodeCoverage:
+    """Counts the nodes that still get requests but no longer have a pod to serve them."""
+
+    def __init__(self, backend: Backend) -> None:
+        self._pods = Counter(pod.node.name for pod in backend.pods if pod.ready and pod.node is not None)
+        self._needed = set(self._pods)
+        self._total = self._covered = len(self._pods)
+
+    def apply(self, change: EndpointChange) -> None:
+        if change.trigger in _NODE_LEAVES:
+            self._needed.discard(change.node)
+        was_covered = self._pods[change.node] > 0
+        self._pods[change.node] += _responds(change.new) - _responds(change.old)
+        self._covered += (self._pods[change.node] > 0) - was_covered
+
+    @property
+    def uncovered_fraction(self) -> float:
+        return max(0, len(self._needed) - self._covered) / max(1, self._total)
+
+
+def _responds(traffic: Traffic) -> bool:
+    return traffic in (Traffic.SERVING, Traffic.DRAINING)

@@ -1,0 +1,242 @@
+"""Ready-to-apply fixes, as strategic merge patches for `kubectl patch` and Kustomize.
+
+The functions return None where no patch can be generated for the workload.
+"""
+
+from __future__ import annotations
+
+import re
+from math import ceil
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Patch
+from evenkeel.kube import selectors
+from evenkeel.kube.node_matching import HOSTNAME_LABEL
+from evenkeel.kube.objects.base import KINDS, Object
+from evenkeel.kube.objects.pod import LabelSelector, Requirement
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionBudget
+from evenkeel.kube.objects.workload import Deployment, ReplicaSet, StatefulSet
+from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS
+from evenkeel.kube.snapshot.views.mounts import has_persistent_mount
+from evenkeel.kube.snapshot.views.ports import (
+    is_metrics_port,
+    serving_containers,
+    targets_container_port,
+    uses_host_port,
+)
+from evenkeel.kube.snapshot.views.workloads import Workload, workloads_by_labels
+from evenkeel.model.simulation.builders.synthetic import REVISION_LABELS
+from evenkeel.model.software import singletons
+from evenkeel.model.software.replication import state_sign
+
+DEFAULT_GRACE_S = 30
+SHUTDOWN_DELAY_S = 5
+"""The preStop sleep that lets an ingress or gateway controller notice a deletion."""
+TOLERATION_SECONDS = 2
+"""The tolerationSeconds that the patch sets: long enough for a kubelet to restart."""
+_CHANGING_LABEL = re.compile(r"version|chart|hash|checksum|revision")
+_OPTIONAL_PORT = re.compile(r"debug|jdwp|jmx|pprof|profil")
+_MAIN_PORT = re.compile(r"\b(http|web|api|grpc)\b")
+
+
+def two_replicas(workload: Workload) -> Patch | None:
+    """Return a patch for two replicas. If there is a HorizontalPodAutoscaler, which would undo that, patch it instead.
+
+    There is none for a workload that may hold state or must run only once.
+
+    Source: Kubernetes documentation, "Horizontal Pod Autoscaling".
+    """
+    if singletons.second_replica_risk(workload) or workload.custom_scaler:
+        return None
+    scaler = workload.autoscaler
+    if isinstance(scaler, HorizontalPodAutoscaler):
+        return _patch_spec(scaler, {"minReplicas": 2})
+    if scaler is None and isinstance(workload.object, Deployment | StatefulSet | ReplicaSet):
+        return _patch_spec(workload.object, {"replicas": 2})
+    return None
+
+
+def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
+    """Return a patch that adds a topology spread constraint for `topology_key`.
+
+    Spreading over zones is only preferred, because a required constraint excludes nodes without a zone label. So is
+    spreading pods with volumes, which may be unable to move. The selector is the workload's own, because a scheduler
+    that ignores matchLabelKeys counts no pod for an empty one. There is no patch if it would be merged into a
+    constraint with another selector.
+
+    Source: Kubernetes documentation, "Pod Topology Spread Constraints".
+    """
+    selector = _own_selector(workload)
+    existing = [each for each in workload.spec.topology_spread_constraints or () if each.topology_key == topology_key]
+    if workload.kind not in REVISION_LABELS or selector is None:
+        return None
+    if len(existing) > 1 or any(
+        not selectors.matches(each.label_selector or selector, workload.pod_labels) for each in existing
+    ):
+        return None
+    has_volumes = any(has_persistent_mount(workload, container) for container in workload.spec.running_containers)
+    is_required = topology_key == HOSTNAME_LABEL and not has_volumes
+    is_required |= any(each.when_unsatisfiable == "DoNotSchedule" for each in existing)
+    constraint: dict[str, Any] = {
+        "topologyKey": topology_key,
+        "maxSkew": 1,
+        "whenUnsatisfiable": "DoNotSchedule" if is_required else "ScheduleAnyway",
+        "nodeTaintsPolicy": "Honor",  # a failed node must not count as an empty domain
+        "labelSelector": msgspec.to_builtins(selector),
+    }
+    if workload.kind == "Deployment":  # the pods that an update is about to stop must not count
+        constraint["matchLabelKeys"] = [REVISION_LABELS[workload.kind]]
+    return _patch_pod_spec(workload, {"topologySpreadConstraints": [constraint]})
+
+
+def readiness_probe(workload: Workload) -> Patch | None:
+    """Return a patch that adds a TCP readiness probe on a port to which a Service sends requests.
+
+    An HTTP probe's path cannot be guessed. Nothing may listen on another port, so that the pod would never be Ready.
+    The same goes for the port of a debugger or profiler.
+    """
+    service_ports = [port for service in workload.services for port in service.spec.ports or ()]
+    service_ports = [port for port in service_ports if not is_metrics_port(port, workload.containers)]
+    for container in workload.spec.containers or ():
+        ports = [
+            (port.container_port, f"{service_port.name} {port.name}")
+            for port in container.ports or ()
+            for service_port in service_ports
+            if port.protocol == "TCP" and targets_container_port(service_port, port)
+        ]
+        ports = [(number, names) for number, names in ports if not _OPTIONAL_PORT.search(names)]
+        if ports and container.readiness_probe is None:
+            number = next((number for number, names in ports if _MAIN_PORT.search(names)), ports[0][0])
+            probe = {"tcpSocket": {"port": number}, "periodSeconds": 2}
+            return _patch_pod_spec(workload, {"containers": [{"name": container.name, "readinessProbe": probe}]})
+    return None
+
+
+def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
+    """Return a patch for a preStop sleep in the serving containers. A hook that does something else is never replaced.
+
+    The sleep counts towards the grace period, so one that was set on purpose grows by as much.
+
+    Source: Kubernetes documentation, "Container Lifecycle Hooks". The sleep action is on by default since 1.30.
+    """
+    names = {container.name for container in workload.spec.containers or ()}
+    serving = [container for _, container in serving_containers(workload) if container.name in names]
+    hooks = [container.lifecycle.pre_stop for container in serving if container.lifecycle is not None]
+    if not serving or any(hook is not None and hook.sleep is None for hook in hooks):
+        return None
+    lifecycle = {"preStop": {"sleep": {"seconds": ceil(seconds)}}}
+    spec: dict[str, Any] = {"containers": [{"name": container.name, "lifecycle": lifecycle} for container in serving]}
+    if workload.spec.grace_seconds != DEFAULT_GRACE_S or seconds > SHUTDOWN_DELAY_S:
+        spec["terminationGracePeriodSeconds"] = workload.spec.grace_seconds + ceil(seconds)
+    return _patch_pod_spec(workload, spec)
+
+
+def short_tolerations(workload: Workload) -> Patch | None:
+    """Return a patch that shortens the tolerations for failed nodes. It repeats the others, as it replaces the list.
+
+    There is none for a workload that may hold state or must run only once: a short network outage would then delete its
+    data, or start a second pod while the first still runs.
+
+    Source: Kubernetes documentation, "Update API Objects in Place Using kubectl patch".
+    """
+    if singletons.second_replica_risk(workload):
+        return None
+    unrelated = [
+        msgspec.to_builtins(toleration)
+        for toleration in workload.spec.tolerations or ()
+        if toleration.key not in NODE_FAILURE_TAINTS
+    ]
+    short = [
+        {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": TOLERATION_SECONDS}
+        for key in NODE_FAILURE_TAINTS
+    ]
+    return _patch_pod_spec(workload, {"tolerations": [*short, *unrelated]})  # the first that matches decides
+
+
+def rolling_update(workload: Workload) -> Patch | None:
+    """Return a patch for a rolling update: surge first for a Deployment, and one pod at a time for a StatefulSet.
+
+    There is none for a Deployment that may hold state. Pods that can't share a node are stopped first, because there
+    may be no node for another one.
+    """
+    resource = workload.object
+    if isinstance(resource, Deployment) and state_sign(workload) is None:
+        needs_own_node = uses_host_port(workload) or workload.spec.affinity.pod_anti_affinity.required
+        unavailable = 1 if needs_own_node and workload.effective_replicas > 1 else 0
+        strategy = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": unavailable}}
+        return _patch_spec(resource, {"strategy": strategy})
+    if isinstance(resource, StatefulSet):
+        return _patch_spec(
+            resource, {"updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}}
+        )
+    return None
+
+
+def allow_one_eviction(budget: PodDisruptionBudget) -> Patch:
+    """Return a patch that lets the budget allow the eviction of one healthy pod, and of any that is not Ready."""
+    spec: dict[str, Any] = {"maxUnavailable": 1}
+    if budget.spec.min_available is not None:
+        spec["minAvailable"] = None
+    if budget.spec.unhealthy_pod_eviction_policy is None:
+        spec["unhealthyPodEvictionPolicy"] = "AlwaysAllow"
+    return _patch_spec(budget, spec)
+
+
+def disruption_budget(workload: Workload) -> Patch | None:
+    """Return a new PodDisruptionBudget that lets a drain evict one of the workload's pods at a time.
+
+    There is none if it would also select other pods, because a pod with two budgets can't be evicted, or if it would
+    replace a budget of the same name.
+
+    Source: Kubernetes documentation, "Specifying a Disruption Budget for your Application".
+    """
+    selector = _own_selector(workload)
+    if selector is None or workload.snapshot.get_object(PodDisruptionBudget, *workload.key) is not None:
+        return None
+    spec = {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow", "selector": msgspec.to_builtins(selector)}
+    return Patch(manifest=_manifest(PodDisruptionBudget, workload, spec), new=True)
+
+
+def _own_selector(workload: Workload) -> LabelSelector | None:
+    """Return a selector for the pods of this workload and of no other, or None if their labels allow none.
+
+    If the workload's selector also matches other pods, it excludes them by a label that only they have.
+    """
+    selector = workload.selector
+    if selector is None or not (selector.match_labels or selector.match_expressions):
+        return None
+    candidates = workload.snapshot.derive(workloads_by_labels).candidates(
+        workload.namespace, selector.match_labels or {}
+    )
+    for other in candidates:
+        if other.reference == workload.reference or not selectors.matches(selector, other.pod_labels):
+            continue
+        differing = (key for key, value in other.pod_labels.items() if workload.pod_labels.get(key) != value)
+        key = next((key for key in differing if not _CHANGING_LABEL.search(key)), None)
+        if key is None:
+            return None
+        exclusion = Requirement(key=key, operator="NotIn", values=[other.pod_labels[key]])
+        selector = replace(selector, match_expressions=[*(selector.match_expressions or ()), exclusion])
+    return selector
+
+
+def _patch_pod_spec(workload: Workload, spec: dict[str, Any]) -> Patch | None:
+    if workload.spec_path != "spec.template.spec":
+        return None
+    return _patch_spec(workload.object, {"template": {"spec": spec}})
+
+
+def _patch_spec(resource: Object, spec: dict[str, Any]) -> Patch:
+    return Patch(manifest=_manifest(type(resource), resource, spec))
+
+
+def _manifest(model: type[Object], target: Object | Workload, spec: dict[str, Any]) -> dict[str, Any]:
+    kind = KINDS[model]
+    version = f"{kind.group}/{kind.versions[0]}" if kind.group else kind.versions[0]
+    metadata = {"name": target.name}
+    if target.namespace and not target.unplaced:  # otherwise it goes wherever the manifests are applied
+        metadata["namespace"] = target.namespace
+    return {"apiVersion": version, "kind": kind.name, "metadata": metadata, "spec": spec}

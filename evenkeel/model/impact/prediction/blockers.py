@@ -1,0 +1,66 @@
+"""Finds what keeps a drain from starting or from ending."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.prediction import Blocker, DrainFlag
+from evenkeel.model.impact import diagnosis
+from evenkeel.model.simulation.model import Cluster, Owner, SimulatedPod
+from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind, Timeline
+
+
+def find_blockers(timelines: Sequence[Timeline], pods: Sequence[SimulatedPod], cluster: Cluster) -> list[Blocker]:
+    """Return the workloads of all namespaces that block the drain in any of its variants, the certain ones first.
+
+    `pods` are those on the drained nodes.
+    """
+    pods_by_owner: dict[Owner, list[SimulatedPod]] = defaultdict(list)
+    for pod in pods:
+        pods_by_owner[pod.owner].append(pod)
+    blockers: dict[Owner, Blocker] = {}
+    for timeline in timelines:
+        moved = {move.pod for move in timeline.moves}
+        for owner, obstacle in timeline.blocked.items():
+            if owner in blockers:
+                continue
+            always = all(owner in other.blocked for other in timelines)
+            blockers[owner] = Blocker(
+                workload=owner.reference,
+                pods=sorted(pod.qualified_name for pod in pods_by_owner[owner] if pod not in moved),
+                possible=not always or _rests_on_unknowns(obstacle, timeline, cluster),
+                causes=diagnosis.blockage_causes(obstacle, timeline, Scenario.DRAIN),
+            )
+    return sorted(blockers.values(), key=lambda blocker: (blocker.possible, blocker.workload))
+
+
+def _rests_on_unknowns(obstacle: Obstacle, timeline: Timeline, cluster: Cluster) -> bool:
+    """Return whether something that is not modelled or was not read could lift the refusal."""
+    owner = obstacle.pod.owner
+    replacement = timeline.obstacles.get(owner)
+    unschedulable = replacement is not None and replacement.kind is ObstacleKind.UNSCHEDULABLE
+    return owner in timeline.unknown_operators or (unschedulable and bool(owner.unmodelled or cluster.unknown_nodes))
+
+
+def find_drain_flags(pods: Sequence[SimulatedPod]) -> list[DrainFlag]:
+    """Return the flags that `kubectl drain` needs for these pods. It skips static pods without one.
+
+    Source: Kubernetes documentation, "kubectl drain".
+    """
+    evicted = [pod for pod in pods if pod.owner.kind not in ("DaemonSet", "Node")]
+    pods_by_flag = {
+        "--force": [pod for pod in evicted if pod.owner.kind == "Pod"],
+        "--delete-emptydir-data": [pod for pod in evicted if _has_empty_dir(pod)],
+        "--ignore-daemonsets": [pod for pod in pods if pod.owner.kind == "DaemonSet"],
+    }
+    return [
+        DrainFlag(flag=flag, pods=sorted(pod.qualified_name for pod in affected))
+        for flag, affected in pods_by_flag.items()
+        if affected
+    ]
+
+
+def _has_empty_dir(pod: SimulatedPod) -> bool:
+    return any(volume.empty_dir is not None for volume in pod.info.spec.volumes or ())

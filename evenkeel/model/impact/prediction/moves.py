@@ -1,0 +1,79 @@
+"""Reads from a timeline where each pod goes, and why some are never replaced."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.prediction import PodMove
+from evenkeel.model.impact import diagnosis
+from evenkeel.model.simulation.model import Owner, SimulatedPod, Trigger
+from evenkeel.model.simulation.registry import controller_for
+from evenkeel.model.simulation.timeline import Move, Obstacle, ObstacleKind, Timeline
+
+
+def read_moves(
+    timeline: Timeline, pods: Sequence[SimulatedPod], scenario: Scenario, *, destinations_known: bool
+) -> list[PodMove]:
+    """Return the moves of an exhaustive timeline: pods without a Ready replacement first, then the slowest.
+
+    `pods` are those on the disrupted nodes. The pods of DaemonSets and static pods appear only if they are preempted.
+    """
+    moves = {move.pod: move for move in _final_moves(timeline)}
+    if scenario is not Scenario.DRAIN:  # a pod that is never deleted from its failed node is lost all the same
+        for pod in pods:
+            if pod.node is not None:
+                moves.setdefault(pod, Move(pod, pod.node.name, Trigger.NODE_FAILED))
+    described = [
+        _describe(move, timeline, scenario, destinations_known)
+        for move in moves.values()
+        if move.trigger is Trigger.PREEMPTED or controller_for(move.pod.owner).evictable
+    ]
+    return sorted(described, key=lambda move: (move.ready_s is not None, -(move.ready_s or 0), move.pod))
+
+
+def _final_moves(timeline: Timeline) -> Iterator[Move]:
+    """Yield one move for each existing pod. If replacements were displaced too, it ends where the last one did."""
+    moves = []
+    arrivals: dict[tuple[Owner, str], list[Move]] = defaultdict(list)
+    for move in timeline.moves:
+        if move.pod.node is not None:
+            whole = replace(move)
+            moves.append(whole)
+        elif earlier := arrivals[move.pod.owner, move.source]:
+            whole = earlier.pop()
+            whole.destination = move.destination
+            whole.ready_s = move.ready_s
+        else:
+            continue  # the pod was Pending before the disruption
+        arrivals[move.pod.owner, move.destination].append(whole)
+    yield from moves
+
+
+def _describe(move: Move, timeline: Timeline, scenario: Scenario, destinations_known: bool) -> PodMove:
+    owner = move.pod.owner
+    obstacle = timeline.obstacles.get(owner)
+    replaced = move.ready_s is not None
+    unschedulable = obstacle is not None and obstacle.kind is ObstacleKind.UNSCHEDULABLE
+    preemptor = timeline.preemptors.get(owner) if move.trigger is Trigger.PREEMPTED else None
+    return PodMove(
+        pod=move.pod.qualified_name,
+        workload=owner.reference,
+        source=move.source,
+        destination=move.destination if destinations_known else "",
+        ready_s=None if move.ready_s is None else round(move.ready_s, 1),
+        pending=unschedulable and not replaced and not move.destination,
+        reason="" if replaced else _reason(obstacle, scenario),
+        preempted_by=preemptor.reference if preemptor is not None else "",
+    )
+
+
+def _reason(obstacle: Obstacle | None, scenario: Scenario) -> str:
+    if obstacle is None:
+        return "nothing replaces it"
+    if obstacle.kind is ObstacleKind.UNSCHEDULABLE:
+        return obstacle.detail or "fits on no node"
+    cause = diagnosis.obstacle_cause(obstacle, scenario)
+    return cause.what if cause.object == obstacle.pod.owner.reference else f"{cause.object} {cause.what}"

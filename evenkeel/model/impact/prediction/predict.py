@@ -1,0 +1,102 @@
+"""Answers the question before maintenance: what moves where, what blocks, and which services are affected."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.base_types import Verdict
+from evenkeel.base.result.matrix import Effect, Row, Scenario
+from evenkeel.base.result.prediction import Blocker, Prediction, ServiceImpact
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.impact import matrix
+from evenkeel.model.impact.assessment import other_variants
+from evenkeel.model.impact.prediction import unknowns
+from evenkeel.model.impact.prediction.blockers import find_blockers, find_drain_flags
+from evenkeel.model.impact.prediction.moves import read_moves
+from evenkeel.model.impact.prediction.services import importance, predict_rows, service_impacts
+from evenkeel.model.impact.prediction.targets import Request, RequestError, disruption_of, find_nodes
+from evenkeel.model.simulation.builders.model import build_model
+from evenkeel.model.simulation.model import Cluster, pods_on
+from evenkeel.model.simulation.node_lifecycle import unavailable_component
+from evenkeel.model.simulation.simulate import Disruption, simulate
+from evenkeel.model.simulation.timeline import Timeline
+
+NEEDS_REAL_NODES = (
+    "manifests have no nodes to drain or lose: simulate a cluster, a dump or a --snapshot, or get the worst case for "
+    "any node with `evenkeel audit PATH`"
+)
+
+
+def predict(
+    snapshot: Snapshot, profile: Profile, request: Request, accept: Callable[[list[Row]], list[Row]] = list
+) -> Prediction:
+    """Return what the requested disruption would do to the cluster of a live or saved snapshot.
+
+    `accept` marks the cells that a waiver or the baseline accepts.
+
+    Raises:
+        RequestError: The snapshot is of manifests, or the request does not match its nodes.
+        Unreadable: The pods, workloads or Services could not be read.
+    """
+    if not snapshot.live:
+        raise RequestError(NEEDS_REAL_NODES)
+    model = build_model(snapshot, profile)
+    snapshot, cluster = model.snapshot, model.cluster
+    scenario = request.scenario
+    draining = scenario is Scenario.DRAIN
+    nodes = find_nodes(request, cluster)
+    names = {node.name for node in nodes}
+    pods = [pod for node in nodes for pod in pods_on(node)]
+    disruption = disruption_of(scenario, nodes)
+
+    timeline = simulate(cluster, disruption, exhaustive=True)
+    blockers = find_blockers(_variants(timeline, cluster, disruption), pods, cluster) if draining else []
+
+    rows = accept(predict_rows(model, profile, scenario, disruption, names))
+    services = sorted(service_impacts(rows, model, profile), key=lambda service: service.name)
+    services.sort(key=importance, reverse=True)
+
+    gaps = list(unknowns.unread_objects(scenario, cluster, snapshot))
+    if profile.control_plane != "hidden" and not snapshot.namespace:
+        gaps += unknowns.hidden_control_plane(scenario, nodes, cluster)
+    gaps += unknowns.unmodelled_workloads(timeline, pods)
+
+    irrelevant = cluster.timings.assumptions if draining else ()  # they time the reaction to a failed node
+    assumptions = [sentence for sentence in matrix.assumptions(cluster, snapshot) if sentence not in irrelevant]
+    destinations_known = not (snapshot.unread_namespaces or cluster.unknown_nodes)
+    return Prediction(
+        verdict=_verdict(blockers, services, gaps),
+        scenario=scenario,
+        nodes=sorted(names),
+        zones=sorted(set(request.names)) if scenario is Scenario.ZONE else [],
+        blockers=blockers,
+        services=services,
+        moves=read_moves(timeline, pods, scenario, destinations_known=destinations_known),
+        contested=timeline.contested,
+        added_nodes=timeline.added_nodes,
+        drain_flags=find_drain_flags(pods) if draining else [],
+        down_now=sorted(row.name for row in rows if row.down_reason),
+        unknowns=gaps,
+        warnings=list(_shutdown_warnings(names, cluster)) if draining else [],
+        assumptions=[*assumptions, *model.dependencies.gaps],
+    )
+
+
+def _variants(nominal: Timeline, cluster: Cluster, disruption: Disruption) -> list[Timeline]:
+    """Return the nominal timeline and, if it is contested, as many others as `assess` considers."""
+    variants = other_variants(nominal, cluster)
+    return [nominal, *(simulate(cluster, disruption, variant, exhaustive=True) for variant in variants)]
+
+
+def _verdict(blockers: Sequence[Blocker], services: Sequence[ServiceImpact], gaps: Sequence[str]) -> Verdict:
+    if blockers or any(service.cell.fails for service in services):
+        return Verdict.FAIL
+    if gaps or any(service.cell.effect is Effect.UNKNOWN for service in services):
+        return Verdict.UNKNOWN
+    return Verdict.PASS
+
+
+def _shutdown_warnings(drained_nodes: set[str], cluster: Cluster) -> Iterator[str]:
+    if component := unavailable_component(cluster, drained_nodes):
+        yield f"{component} keeps running during the drain, but stops working if the drained nodes are shut down"

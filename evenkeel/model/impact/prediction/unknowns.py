@@ -1,0 +1,53 @@
+"""Lists what a prediction could not read or does not model. Each entry rules out the verdict `pass`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.control_plane import ETCD
+from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation.model import Cluster, SimulatedPod
+from evenkeel.model.simulation.registry import controller_for
+from evenkeel.model.simulation.timeline import Timeline
+
+
+def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
+    """Yield a sentence for each part of the cluster that matters to the scenario and was not read."""
+    if snapshot.namespace:
+        yield (
+            f"only namespace {snapshot.namespace} was read: other pods on the nodes, free capacity, DNS and the "
+            "control plane are not known"
+        )
+    elif cluster.unknown_admission:
+        yield f"replacement pods may be refused or find no node: {cluster.unknown_admission}"
+    if scenario is Scenario.DRAIN and cluster.unknown_budgets:
+        yield f"PodDisruptionBudgets may block the drain: {cluster.unknown_budgets}"
+    for problem in snapshot.problems:
+        yield redact.text(str(problem))
+
+
+def hidden_control_plane(scenario: Scenario, nodes: Sequence[NodeInfo], cluster: Cluster) -> Iterator[str]:
+    """Yield a sentence if the failure may hit a control plane whose components are not visible."""
+    may_be_hit = scenario is Scenario.ZONE or any(node.node.control_plane for node in nodes)
+    if may_be_hit and scenario is not Scenario.DRAIN and not cluster.control_plane:
+        yield "the control plane is not visible and may fail too; if a provider runs it, use --profile managed"
+    external = [host for host in cluster.control_plane.get(ETCD, ()) if host not in cluster.state.nodes]
+    if scenario is Scenario.ZONE and external:
+        yield f"etcd runs outside the cluster, at {', '.join(external)}, and may lose its quorum with this zone"
+
+
+def unmodelled_workloads(timeline: Timeline, pods: Iterable[SimulatedPod]) -> Iterator[str]:
+    """Yield a sentence for each displaced workload whose replacement is not modelled, with or without a Service.
+
+    `pods` are those on the disrupted nodes.
+    """
+    displaced = [pod for pod in pods if controller_for(pod.owner).evictable]
+    displaced += [move.pod for move in timeline.moves]
+    for owner in dict.fromkeys(pod.owner for pod in displaced):
+        if reason := timeline.unknown_operators.get(owner):
+            yield f"{owner.reference}: {reason}"
+        elif owner.unmodelled:
+            yield f"{owner.reference}: {owner.unmodelled}"

@@ -1,0 +1,185 @@
+"""Groups pods into backends: those behind the same Services, and those of a workload that serves no requests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.kube.matching import LabelIndex
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.ports import is_metrics_port_name
+from evenkeel.kube.snapshot.views.services import CONTROLLER_ADDED_LABELS, POD_NAME_LABEL, Services
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
+from evenkeel.model.simulation.builders import roles
+from evenkeel.model.simulation.builders.custom_resources import stands_for_resource
+from evenkeel.model.simulation.builders.doubts import declared_ports, find_doubt
+from evenkeel.model.simulation.builders.synthetic import REVISION_LABELS
+from evenkeel.model.simulation.elections import LeaderElection, declared_election, find_election, other_members
+from evenkeel.model.simulation.model import Backend, Owner, SimulatedPod
+from evenkeel.model.simulation.registry import controller_for
+
+BATCH_KINDS = ("Job", "CronJob")
+
+
+def build_backends(
+    snapshot: Snapshot, profile: Profile, owners: Sequence[Owner], pods: LabelIndex[SimulatedPod]
+) -> list[Backend]:
+    """Return the backends of all namespaces, and add each to its pods.
+
+    Raises:
+        Unreadable: The Services or workloads could not be read.
+    """
+    services = Services(snapshot, profile)
+    arbiters = snapshot.derive(roles.find_arbiters)
+    groups: dict[object, tuple[list[SimulatedPod], list[Service], list[Workload]]] = {}
+    for service in sorted(snapshot.list_objects(Service), key=_naming_order):
+        if not service.spec.selector:
+            continue
+        selected = [pod for pod in _selected_pods(service, pods, snapshot) if pod.owner.workload not in arbiters]
+        members = _without_other_programs(_with_named_ports(selected, service), service)
+        excluded = {pod.owner.workload for pod in selected} - {pod.owner.workload for pod in members} | arbiters.keys()
+        workloads = [w for w in services.workloads(service) if w.kind not in BATCH_KINDS and w not in excluded]
+        # Labels that are in no template, such as a database role, can move. Each such selector is a service of its own.
+        role = () if workloads else tuple(sorted(service.spec.selector.items()))
+        if members or workloads:
+            groups.setdefault((frozenset(members or workloads), role), (members, [], workloads))[1].append(service)
+    backends = [_service_backend(*group, profile) for group in groups.values()]
+    served = {workload for backend in backends for workload in backend.workloads} | arbiters.keys()
+    pods_by_workload = {owner.workload: owner.pods for owner in owners}
+    backends += [
+        Backend(workload.reference, pods_by_workload.get(workload, ()), (), [workload])
+        for workload in snapshot.derive(all_workloads)
+        if workload not in served
+        and workload.kind not in BATCH_KINDS
+        and (not workload.object.controller or stands_for_resource(workload))
+    ]
+    for backend in backends:
+        backend.serving = sum(pod.ready for pod in backend.pods)
+        backend.doubt = find_doubt(backend)
+        for pod in backend.pods:
+            pod.backends += (backend,)
+    return backends
+
+
+def _naming_order(service: Service) -> tuple[bool, bool, str]:
+    """Return a sort key that puts the Service of a backend's clients first, because its row is named after that."""
+    ports = service.spec.ports or ()
+    return service.headless, bool(ports) and all(is_metrics_port_name(port.name) for port in ports), service.name
+
+
+def _selected_pods(service: Service, pods: LabelIndex[SimulatedPod], snapshot: Snapshot) -> Iterable[SimulatedPod]:
+    selector = service.spec.selector or {}
+    if snapshot.live:
+        return (
+            pod for pod in pods.candidates(service.namespace, selector) if indexes.selects(service, pod.info.labels)
+        )
+    required = {
+        key: value for key, value in selector.items() if key not in CONTROLLER_ADDED_LABELS or key == POD_NAME_LABEL
+    }
+    candidates = pods.candidates(service.namespace, required) if service.spec.type != "ExternalName" else ()
+    return (pod for pod in candidates if required.items() <= pod.info.labels.items())
+
+
+def _with_named_ports(pods: list[SimulatedPod], service: Service) -> list[SimulatedPod]:
+    """Return the pods that have each port that the Service targets by name. Others are no endpoints for that port.
+
+    If each pod lacks some port, all are returned, and their owners are marked as not modelled.
+    """
+    wanted = {port.target for port in service.spec.ports or () if isinstance(port.target, str)}
+    if not wanted:
+        return pods
+    served = {pod: wanted & _port_names(pod) for pod in pods}
+    wanted = set().union(*served.values())  # a port that no pod has fails with or without a disruption
+    if complete := [pod for pod in pods if served[pod] == wanted]:
+        return complete
+    for pod in pods:
+        pod.owner.unmodelled = pod.owner.unmodelled or f"the ports of {service.reference} are served by different pods"
+    return pods
+
+
+def _without_other_programs(pods: list[SimulatedPod], service: Service) -> list[SimulatedPod]:
+    """Return the pods without those that a loose selector matches: they run other images, and declare other ports.
+
+    Those are endpoints too, but the requests that reach them fail with or without a disruption.
+    """
+    if service.headless or len({pod.owner for pod in pods}) < 2:
+        return pods
+    wanted = {port.target for port in service.spec.ports or ()}
+    wanted &= set().union(*map(declared_ports, pods))
+    serving = {pod for pod in pods if wanted and wanted <= declared_ports(pod)}
+    images = {image for pod in serving for image in _image_names(pod)}
+    others = {pod for pod in pods if pod not in serving and declared_ports(pod) and not _image_names(pod) <= images}
+    return [pod for pod in pods if pod not in others] if serving else pods
+
+
+def _image_names(pod: SimulatedPod) -> set[str]:
+    return {image_name(container.image) for container in pod.info.spec.running_containers}
+
+
+def _port_names(pod: SimulatedPod) -> set[str]:
+    return {port.name for container in pod.info.spec.running_containers for port in container.ports or ()}
+
+
+def _service_backend(
+    pods: list[SimulatedPod], services: list[Service], workloads: list[Workload], profile: Profile
+) -> Backend:
+    owners = list(dict.fromkeys(pod.owner for pod in pods))
+    election = declared_election(services, len(pods)) or next(filter(None, map(_election, owners)), None)
+    selector = services[0].spec.selector or {}
+    if POD_NAME_LABEL in selector:
+        election = None
+    unfiltered = [service for service in services if not service.headless and service.spec.publish_not_ready_addresses]
+    if len(pods) > 1 and unfiltered:
+        for owner in owners:
+            reason = (
+                f"{unfiltered[0].reference} has publishNotReadyAddresses, so pods get requests that they can't serve"
+            )
+            owner.unmodelled = owner.unmodelled or reason
+    follows_leader = election is not None and len(owners) == 1 and len(pods) == 1 < len(owners[0].pods)
+    if election is not None and len(owners) == 1 and len(pods) < len(owners[0].pods):
+        pods = owners[0].pods  # any member can take over the role that the Service selects
+    if not workloads:
+        workloads = [owner.workload for owner in owners if owner.workload and owner.kind not in BATCH_KINDS]
+    external = [
+        service
+        for service in services
+        if service.spec.external_traffic_policy == "Local" and service.spec.type in ("LoadBalancer", "NodePort")
+    ]
+    unchecked = not profile.access.node_ports_health_checked and any(s.spec.type == "NodePort" for s in external)
+    return Backend(
+        services[0].reference,
+        pods,
+        services,
+        workloads,
+        election=election,
+        follows_leader=follows_leader or (election is not None and election.has_proxy),
+        needs_pod_per_node=unchecked or any(s.spec.internal_traffic_policy == "Local" for s in services),
+        selects_revision=not selector.keys().isdisjoint(REVISION_LABELS.values()) and not services[0].controller,
+        node_health_checked=bool(external)
+        and (profile.access.node_ports_health_checked or profile.access_detection_s > 0),
+    )
+
+
+def _election(owner: Owner) -> LeaderElection | None:
+    try:
+        return controller_for(owner).election(owner) or _configured_election(owner)
+    except Unreadable as error:
+        owner.unmodelled = owner.unmodelled or f"its failover settings are unknown: {error}"
+        return None
+
+
+def _configured_election(owner: Owner) -> LeaderElection | None:
+    workload = owner.workload
+    election = find_election(workload) if workload is not None else None
+    if workload is None or election is None:
+        return None
+    if workload in workload.snapshot.derive(roles.find_arbiters).values():
+        return replace(election, required=1)  # `member_links` counts the votes together with the arbiter's
+    if others := other_members(workload):
+        owner.unmodelled = owner.unmodelled or f"it forms one quorum with {others[0].reference}, which is not modelled"
+        return None
+    return election

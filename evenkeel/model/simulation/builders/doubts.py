@@ -1,0 +1,91 @@
+"""Finds the backends, mostly data stores, of which it is not known how many pods they can lose."""
+
+from __future__ import annotations
+
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.simulation.builders.custom_resources import stands_for_resource
+from evenkeel.model.simulation.elections import LeaderElection
+from evenkeel.model.simulation.model import Backend, Doubt, SimulatedPod
+from evenkeel.model.software import replication
+
+_ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION}: replicated)"
+
+
+def find_doubt(backend: Backend) -> Doubt | None:
+    """Return what is unknown about the loss of the backend's pods, or None if the simulation decides that."""
+    if not backend.services or len(backend.pods) < 2:
+        return None
+    workloads = [workload for workload in backend.workloads if workload.replicated]
+    if reason := replication.unreplicated_state(workloads):
+        owner = backend.pods[0].owner
+        if owner.unmodelled:
+            return Doubt(0, f"{owner.reference}: {owner.unmodelled}", code=ReasonCode.NOT_MODELLED)
+        return Doubt(0, reason)
+    for workload in sorted(workloads, key=lambda workload: workload.effective_replicas):
+        if replication.is_state_declared(workload):
+            continue
+        if stands_for_resource(workload):
+            if backend.election is not None and backend.election.doubt:
+                reason = f"{backend.election.doubt} (add the KafkaTopics to the manifests)"
+                return Doubt(_tolerated(backend.election), reason, outlasts_election=True, code=ReasonCode.NOT_MODELLED)
+            continue
+        if backend.election is not None:
+            return _doubt_about_product(workload, backend.election, len(backend.pods))
+        if doubt := _doubt_about_peers(workload):
+            return doubt
+    return _doubt_about_ports(backend)
+
+
+def _doubt_about_ports(backend: Backend) -> Doubt | None:
+    """A loose selector also matches other programs, whose pods are endpoints but may serve none of the requests."""
+    if len(backend.workloads) < 2 or backend.election is not None:
+        return None
+    for service in (service for service in backend.services if not service.headless):
+        for port in service.spec.ports or ():
+            others = [pod for pod in backend.pods if port.target not in declared_ports(pod)]
+            if 0 < len(others) < len(backend.pods):
+                reason = f"{service.reference} also selects {others[0].owner.reference}, which does not declare port"
+                advice = "narrow the selector, or declare the port"
+                return Doubt(
+                    len(backend.pods) - len(others) - 1,
+                    f"{reason} {port.target} ({advice})",
+                    code=ReasonCode.NOT_MODELLED,
+                )
+    return None
+
+
+def declared_ports(pod: SimulatedPod) -> set[int | str]:
+    """Return the numbers and names of the ports that the pod's containers declare."""
+    ports = [port for container in pod.info.spec.running_containers for port in container.ports or ()]
+    return {*(port.container_port for port in ports), *(port.name for port in ports)}
+
+
+def _tolerated(election: LeaderElection) -> int:
+    return max(0, election.members - election.at_most)
+
+
+def _doubt_about_product(workload: Workload, election: LeaderElection, members: int) -> Doubt | None:
+    if election.doubt:
+        tolerated = _tolerated(election) if members == election.members else min(1, _tolerated(election))
+        reason = f"{workload.reference} loses a member: {election.doubt} {_ADVICE}"
+        return Doubt(tolerated, reason, outlasts_election=True)
+    if members > election.members:  # the election is that of only one of them
+        reason = f"{workload.reference} shares its Service with other members, whose quorum is unknown {_ADVICE}"
+        return Doubt(min(1, election.members - election.quorum), reason, outlasts_election=True)
+    if election.product.sharded:
+        reason = f"{workload.reference} loses several members, which may hold most copies of some data {_ADVICE}"
+        return Doubt(1, reason, outlasts_election=True)
+    return None
+
+
+def _doubt_about_peers(workload: Workload) -> Doubt | None:
+    """Only the workload's own pods count: other StatefulSets behind the same Service may be other shards."""
+    if replication.has_primary(workload):
+        return Doubt(0, f"{workload.reference} may lose its primary, and no known failover is visible {_ADVICE}")
+    if not replication.may_need_quorum(workload):
+        return None
+    tolerated = 1 if workload.effective_replicas >= replication.SMALLEST_QUORUM_GROUP else 0
+    lost = "several members" if tolerated else "a member"
+    reason = f"{workload.reference} loses {lost}, which it may need for a quorum or a shard"
+    return Doubt(tolerated, f"{reason} {_ADVICE}")

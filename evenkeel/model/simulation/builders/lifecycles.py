@@ -1,0 +1,157 @@
+"""How long pods take to start and to stop, and what happens to their requests meanwhile."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from functools import cache
+from statistics import median_low
+
+from evenkeel.kube.objects.pod import Container, Pod, PodSpec
+from evenkeel.kube.snapshot.views.ports import is_metrics_port_name
+from evenkeel.kube.snapshot.views.shutdown import shutdown_config
+from evenkeel.kube.snapshot.views.software import image_name
+from evenkeel.kube.unstructured import parse_time
+from evenkeel.model.simulation.builders.load_balancers import (
+    DEREGISTRATION_S,
+    PROXY_SYNC_S,
+    REGISTRATION_S,
+    SLOW_REGISTRATION_S,
+    Registration,
+)
+from evenkeel.model.simulation.model import Lifecycle, Traffic, TrafficStep, Trigger
+
+TIMESTAMP_RESOLUTION_S = 1.0  # a pod that was Ready in the second of its creation still took time to start
+ENDPOINT_PROPAGATION_S = 1.0
+"""The seconds until every node routes to a newly Ready pod. By default kube-proxy syncs at most once a second.
+
+Source: Kubernetes documentation, "Virtual IPs and Service Proxies".
+"""
+ASSUMED_STARTUP_S = 5.0
+"""The assumed startup time in seconds, before probe delays, of a pod whose start has not been observed."""
+MAX_OBSERVED_STARTUP_S = 3600.0
+"""A pod that became Ready later than this after its creation is taken to have been unready in between."""
+ASSUMED_LISTEN_DELAY_S = 2.0
+"""The assumed seconds from the start of a container without probes until it can serve requests."""
+_PROXY_IMAGE = re.compile(
+    r"^(envoy(-.*)?|proxyv2|proxy|nginx(-unprivileged)?|haproxy|caddy|oauth2?-proxy|kube-rbac-proxy|pgbouncer|proxysql|"
+    r"cloud-?sql-proxy|gce-proxy|alloydb-auth-proxy|endpoints-runtime)$"
+)
+"""Images of containers that sit between the application and its clients or its database."""
+_MESH_PROXY_DRAIN_S = {"istio-proxy": 5.0}
+"""For how long a proxy keeps serving after SIGTERM by default.
+
+Source: Istio documentation, `terminationDrainDuration`.
+"""
+
+
+def build_lifecycle(spec: PodSpec, observed: Iterable[Pod], registration: Registration) -> Lifecycle:
+    """Return the lifecycle of pods with this spec.
+
+    The startup time is the median of the `observed` Ready pods where possible, and otherwise follows from the initial
+    delays of the probes. Of two medians the lower counts, because a failed readiness probe makes a start look longer.
+    """
+    serving = [*(spec.containers or ())[:1], *filter(_accepts_requests, spec.running_containers)]
+    probed = any(container.readiness_probe or container.startup_probe for container in serving)
+    listen_delay_s = 0 if probed else ASSUMED_LISTEN_DELAY_S
+    durations = [seconds for pod in observed if (seconds := _observed_startup_s(pod)) is not None]
+    if durations:
+        ready_after_s = max(median_low(durations), TIMESTAMP_RESOLUTION_S) + ENDPOINT_PROPAGATION_S
+    else:
+        ready_after_s = ASSUMED_STARTUP_S + max(map(_probe_delay_s, spec.containers or ()), default=0) - listen_delay_s
+        ready_after_s += REGISTRATION_S if registration is Registration.GATED else 0
+    return _lifecycle(ready_after_s, listen_delay_s, *_shutdown_s(spec), registration)
+
+
+@cache  # most workloads have the same few
+def _lifecycle(
+    ready_after_s: float, listen_delay_s: float, serves_s: float, exits_s: float, registration: Registration
+) -> Lifecycle:
+    on_ready: tuple[TrafficStep, ...] = (TrafficStep(0, Traffic.SERVING),)
+    if registration is Registration.UNGATED:
+        on_ready = (
+            TrafficStep(0, Traffic.NONE, Trigger.NOT_REGISTERED),
+            TrafficStep(SLOW_REGISTRATION_S, Traffic.SERVING),
+        )
+    elif listen_delay_s and registration is not Registration.GATED:
+        on_ready = (
+            TrafficStep(0, Traffic.FAILING, Trigger.NOT_LISTENING),
+            TrafficStep(listen_delay_s, Traffic.SERVING),
+        )
+    on_deletion = _shutdown_steps(serves_s, exits_s, registration)
+    # A proxy tries another pod when a connection is refused. A load balancer does not.
+    on_kill = _shutdown_steps(0, 0, Registration.NONE if registration is Registration.PROXIED else registration)
+    return Lifecycle(ready_after_s, exits_s, on_ready, on_deletion, on_kill)
+
+
+def _shutdown_steps(serves_s: float, exits_s: float, registration: Registration) -> tuple[TrafficStep, ...]:
+    """Return the traffic of a deleted pod that serves for `serves_s` seconds and whose last container ends later.
+
+    kube-proxy routes to a terminating pod while there is no Ready one. A cloud load balancer does not, but it keeps the
+    pod as a target until it is deregistered.
+
+    Source: Kubernetes documentation, "EndpointSlices" and "Pod Lifecycle".
+    """
+    steps = []
+    if registration in (Registration.GATED, Registration.UNGATED):
+        if serves_s:
+            steps.append(TrafficStep(0, Traffic.SERVING))
+        if serves_s < DEREGISTRATION_S:
+            steps.append(TrafficStep(serves_s, Traffic.FAILING, Trigger.STILL_REGISTERED))
+        return (*steps, TrafficStep(DEREGISTRATION_S, Traffic.NONE))
+    if serves_s:
+        steps.append(TrafficStep(0, Traffic.DRAINING))
+    if exits_s > serves_s:
+        steps.append(TrafficStep(serves_s, Traffic.FAILING, Trigger.PROXY_EXITED))
+    elif registration is Registration.PROXIED and not serves_s:
+        return TrafficStep(0, Traffic.FAILING, Trigger.STILL_ROUTED), TrafficStep(PROXY_SYNC_S, Traffic.NONE)
+    return (*steps, TrafficStep(exits_s, Traffic.NONE))
+
+
+def _shutdown_s(spec: PodSpec) -> tuple[float, float]:
+    """Return the seconds after deletion for which the pod can serve, and for which its application keeps trying.
+
+    All regular containers get SIGTERM at once, after their own preStop hooks. Sidecar containers stop after them.
+
+    Source: Kubernetes documentation, "Sidecar Containers".
+    """
+    containers = spec.containers or []
+    proxies = [container for container in containers[1:] if _is_proxy(container)]
+    if len(containers) > 1 and containers[0].name in _MESH_PROXY_DRAIN_S:  # injected first, to start first
+        proxies.append(containers[0])
+    applications = [container for container in containers if container not in proxies]
+    serving = [container for container in applications if container.ports] or applications[:1]
+    application_s = min(spec.grace_seconds, min(map(_serves_after_deletion_s, serving), default=0))
+    return min([application_s, *map(_serves_after_deletion_s, proxies)]), application_s
+
+
+def _accepts_requests(container: Container) -> bool:
+    """Return whether the container is a proxy or has a port that is not for metrics. Other probes prove nothing."""
+    is_exporter = re.search("exporter|metrics", f"{container.name} {image_name(container.image)}") is not None
+    has_port = any(not is_metrics_port_name(port.name) for port in container.ports or ())
+    return _is_proxy(container) or (has_port and not is_exporter)
+
+
+def _is_proxy(container: Container) -> bool:
+    return container.name in _MESH_PROXY_DRAIN_S or _PROXY_IMAGE.match(image_name(container.image)) is not None
+
+
+def _serves_after_deletion_s(container: Container) -> float:
+    return shutdown_config(container).serves_after_deletion_s + _MESH_PROXY_DRAIN_S.get(container.name, 0)
+
+
+def _probe_delay_s(container: Container) -> int:
+    return sum(probe.initial_delay_seconds for probe in (container.startup_probe, container.readiness_probe) if probe)
+
+
+def _observed_startup_s(pod: Pod) -> float | None:
+    """Return the seconds from the pod's creation until it was Ready, or None if unknown, such as after a restart."""
+    if pod.restarts or not pod.ready:
+        return None
+    created_at = parse_time(pod.metadata.creation_timestamp) or parse_time(pod.status.start_time)
+    ready = pod.status.condition("Ready")
+    ready_at = parse_time(ready.last_transition_time) if ready is not None else None
+    if created_at is None or ready_at is None:
+        return None
+    seconds = max(0.0, (ready_at - created_at).total_seconds())
+    return seconds if seconds <= MAX_OBSERVED_STARTUP_S else None

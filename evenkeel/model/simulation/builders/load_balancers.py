@@ -1,0 +1,104 @@
+"""Cloud load balancers and ingress controllers, which send requests straight to pods and learn of changes late.
+
+Source: AWS Load Balancer Controller documentation, "Pod readiness gate"; Google Kubernetes Engine documentation,
+"Container-native load balancing".
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+
+from evenkeel.base.profile import Profile
+from evenkeel.kube import unstructured
+from evenkeel.kube.matching import SelectorIndex
+from evenkeel.kube.objects.gateways import TargetGroupBinding
+from evenkeel.kube.objects.networking import Ingress, Service
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.routes import routed_services
+from evenkeel.model.scheduling.pods import PodInfo
+from evenkeel.model.simulation.builders.reading import list_if_readable
+
+REGISTRATION_S = 30.0
+"""The assumed seconds from a pod being Ready until it has passed the load balancer's health checks."""
+SLOW_REGISTRATION_S = 90.0
+"""The same at worst, which matters if nothing waits for it."""
+DEREGISTRATION_S = 10.0
+"""The assumed seconds for which a load balancer keeps sending requests to a deleted pod."""
+PROXY_SYNC_S = 2.0
+"""The same for an ingress or gateway controller, which watches EndpointSlices and then reconfigures its proxy."""
+INGRESS_TARGET_TYPE = "alb.ingress.kubernetes.io/target-type"
+SERVICE_ANNOTATIONS = {
+    INGRESS_TARGET_TYPE: "ip",
+    "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type": "ip",
+    "service.beta.kubernetes.io/aws-load-balancer-type": "nlb-ip",
+}
+NEG_STATUS_ANNOTATION = "cloud.google.com/neg-status"
+NEG_ANNOTATION = "cloud.google.com/neg"
+INJECT_GATE_LABEL = "elbv2.k8s.aws/pod-readiness-gate-inject"
+GATE_PREFIXES = ("target-health.", "cloud.google.com/load-balancer-neg-ready")
+
+
+class Registration(Enum):
+    """Whether a pod is a load balancer's target, and whether a readiness gate makes it wait for its registration."""
+
+    NONE = auto()
+    PROXIED = auto()  # behind an ingress or gateway controller
+    GATED = auto()
+    UNGATED = auto()
+
+
+def _services_with_pod_targets(snapshot: Snapshot) -> frozenset[tuple[str, str]]:
+    """Return the namespace and name of each Service whose pods are the targets of a cloud load balancer."""
+    keys: set[tuple[str, str]] = set()
+    routed: set[tuple[str, str]] = set()
+    for ingress in list_if_readable(snapshot, Ingress):
+        backends = {(ingress.namespace, backend.service.name) for _, backend in ingress.backends if backend.service}
+        routed |= backends
+        if ingress.annotations.get(INGRESS_TARGET_TYPE) == "ip":
+            keys |= backends
+    for binding in list_if_readable(snapshot, TargetGroupBinding):
+        if binding.spec.get("targetType") != "instance":
+            keys.add((binding.namespace, unstructured.text(binding.spec, "serviceRef.name")))
+    for service in snapshot.list_objects(Service):
+        annotations = service.annotations
+        exposed = service.key in routed or service.spec.type == "LoadBalancer"
+        on_aws = not annotations.items().isdisjoint(SERVICE_ANNOTATIONS.items())
+        # GKE annotates every Service with NEG_ANNOTATION, and reports a status for those that it has targets for.
+        on_google = NEG_ANNOTATION in annotations and service.key in routed and not snapshot.live
+        if (exposed and on_aws) or on_google or NEG_STATUS_ANNOTATION in annotations:
+            keys.add(service.key)
+    return frozenset(keys)
+
+
+def _is_balanced_by_node(service: Service) -> bool:
+    """Return whether a load balancer keeps sending to a node that has lost its pod, until a health check fails."""
+    return service.spec.type == "LoadBalancer" and service.spec.external_traffic_policy == "Local"
+
+
+class Targets:
+    """The Services whose pods get requests from something other than kube-proxy."""
+
+    def __init__(self, snapshot: Snapshot, profile: Profile) -> None:
+        self._balanced = _services_with_pod_targets(snapshot)
+        routed = routed_services(snapshot, profile)
+        services = [
+            service
+            for service in snapshot.list_objects(Service)
+            if service.key in self._balanced or service.key in routed or _is_balanced_by_node(service)
+        ]
+        self._services = SelectorIndex((s.namespace, s.spec.selector, s) for s in services if s.spec.selector)
+
+    def registration(self, pod: PodInfo) -> Registration:
+        """Return how such a pod is registered."""
+        candidates = self._services.candidates(pod.namespace, pod.labels)
+        services = [service for service in candidates if indexes.selects(service, pod.labels)]
+        balanced = [service for service in services if service.key in self._balanced]
+        if not balanced:
+            return Registration.PROXIED if services else Registration.NONE
+        gated = (
+            pod.namespace_labels.get(INJECT_GATE_LABEL) == "enabled"
+            or any(gate.condition_type.startswith(GATE_PREFIXES) for gate in pod.spec.readiness_gates or ())
+            or all({NEG_ANNOTATION, NEG_STATUS_ANNOTATION} & service.annotations.keys() for service in balanced)
+        )
+        return Registration.GATED if gated else Registration.UNGATED

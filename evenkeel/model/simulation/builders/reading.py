@@ -1,0 +1,27 @@
+"""Reads the kinds that a simulation can do without, and remembers what was missing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeVar
+
+from evenkeel.base.result.reasons import Reason
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+
+T = TypeVar("T", bound=Object)
+
+
+def list_if_readable(snapshot: Snapshot, model: type[T]) -> Sequence[T]:
+    """Return all objects of a kind, or none if it could not be listed."""
+    return () if model in snapshot.unreadable else snapshot.list_objects(model)
+
+
+def why_unreadable(snapshot: Snapshot, *models: type[Object]) -> Reason | None:
+    """Return why the first of these kinds that could not be listed is missing, or None."""
+    try:
+        for model in models:
+            snapshot.list_objects(model)
+    except Unreadable as error:
+        return error.reason
+    return None

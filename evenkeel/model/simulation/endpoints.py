@@ -1,0 +1,69 @@
+"""Counts the pods that serve each backend while a simulation runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from evenkeel.model.simulation.model import Backend, Traffic
+from evenkeel.model.simulation.timeline import EndpointChange, Timeline
+
+
+class Endpoints:
+    """Applies changes to the endpoints of backends, and records them in the timeline."""
+
+    def __init__(self, timeline: Timeline) -> None:
+        self._timeline = timeline
+        self._serving: dict[Backend, int] = {}
+        self._draining: dict[Backend, int] = {}
+        self._failing = 0
+        self._below_required: set[Backend] = set()
+
+    @property
+    def disrupted(self) -> bool:
+        """Whether requests are failing now, or would if terminating pods stopped."""
+        return bool(self._failing or self._below_required)
+
+    def is_up(self, backend: Backend) -> bool:
+        """Return whether a request to the backend can succeed."""
+        return self._serving.get(backend, backend.serving) + self._draining.get(backend, 0) >= backend.required
+
+    def has_ready_pod(self, backend: Backend) -> bool:
+        """Return whether a pod that is not terminating serves the backend."""
+        return self._serving.get(backend, backend.serving) > 0
+
+    def can_answer(self, backend: Backend, assume_worst: Callable[[], bool]) -> bool:
+        """Return whether the backend and all that it needs are up. `assume_worst` decides on inferred dependencies."""
+        return self._all_up(backend, certain_only=False) or (
+            self._all_up(backend, certain_only=True) and not assume_worst()
+        )
+
+    def _all_up(self, backend: Backend, *, certain_only: bool) -> bool:
+        pending = [backend]
+        seen = {backend}
+        while pending:
+            current = pending.pop()
+            if not self.is_up(current):
+                return False
+            needed = {each for each, certain in current.needs.items() if certain or not certain_only} - seen
+            seen |= needed
+            pending += needed
+        return True
+
+    def apply(self, change: EndpointChange, backends: Iterable[Backend]) -> None:
+        """Apply the change of one pod to these backends."""
+        old = change.old
+        new = change.new
+        for backend in backends:
+            self._timeline.changes.setdefault(backend, []).append(change)
+            serving = self._serving.get(backend, backend.serving) + (new is Traffic.SERVING) - (old is Traffic.SERVING)
+            draining = self._draining.get(backend, 0) + (new is Traffic.DRAINING) - (old is Traffic.DRAINING)
+            self._serving[backend] = serving
+            self._draining[backend] = draining
+            self._failing += (new is Traffic.FAILING) - (old is Traffic.FAILING)
+            if serving >= backend.required:
+                self._below_required.discard(backend)
+                continue
+            self._below_required.add(backend)
+            if draining:  # the replacement races against the end of the old pod
+                self._timeline.contested = True
+                self._timeline.awaited.add(change.pod.owner)

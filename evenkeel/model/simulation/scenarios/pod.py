@@ -1,0 +1,51 @@
+"""A pod is killed, is deleted without a grace period, or runs out of memory."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.model.simulation.engine import Simulation
+from evenkeel.model.simulation.model import Cluster, SimulatedPod, Trigger
+from evenkeel.model.simulation.simulate import ScenarioModel
+
+
+@dataclass(frozen=True)
+class PodFailure:
+    """The sudden end of one pod."""
+
+    pod: SimulatedPod
+
+    @property
+    def target(self) -> str:
+        return f"Pod {self.pod.qualified_name}"
+
+    def inject(self, simulation: Simulation) -> None:
+        simulation.delete(self.pod, Trigger.KILLED, graceful=False)
+
+
+def _disruptions(cluster: Cluster) -> Iterator[PodFailure]:
+    """Yield one pod of each workload and role, and every pod whose position decides the outcome."""
+    for owner in cluster.owners:
+        seen = set()
+        for pod in owner.pods:
+            if not pod.ready or not pod.backends or _is_redundant(pod, cluster):
+                continue
+            if pod.backends not in seen or any(backend.serving <= backend.required for backend in pod.backends):
+                seen.add(pod.backends)
+                yield PodFailure(pod)
+
+
+def _is_redundant(pod: SimulatedPod, cluster: Cluster) -> bool:
+    """Return whether the loss of the pod is sure to go unnoticed, so that it need not be simulated."""
+    owner = pod.owner
+    return (
+        owner.workload is not None
+        and not (owner.operator or owner.unmodelled or pod.has_side_effects)
+        and pod.replacement_info.priority <= cluster.state.lowest_priority
+        and all(backend.serving > 1 and not (backend.election or backend.doubt) for backend in pod.backends)
+    )
+
+
+SCENARIOS = {Scenario.POD: ScenarioModel(_disruptions, "F-01", cluster_wide=False)}

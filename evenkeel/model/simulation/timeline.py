@@ -1,0 +1,91 @@
+"""The result of one simulation: what happened to each pod and to the endpoints of each service."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from typing import NamedTuple
+
+from evenkeel.model.simulation.model import Backend, Budget, Owner, SimulatedPod, Traffic, Trigger
+
+
+class ObstacleKind(Enum):
+    """Why a pod was replaced late or never, or why it could not be evicted."""
+
+    UNMANAGED = auto()
+    UNKNOWN_OPERATOR = auto()
+    TOLERATION = auto()
+    EVICTIONS_SUSPENDED = auto()
+    POD_IDENTITY = auto()
+    ORDERED_STARTUP = auto()
+    NODE_BOUND = auto()
+    CONTROL_PLANE_DOWN = auto()
+    DEFECT = auto()
+    PAUSED = auto()
+    PROGRESS_DEADLINE = auto()
+    DO_NOT_DISRUPT = auto()
+    WEBHOOK = auto()
+    QUOTA = auto()
+    QUOTA_UNSPECIFIED = auto()  # as QUOTA, but a container omits the request or limit
+    UNSCHEDULABLE = auto()
+    VOLUME_ATTACHED = auto()
+    INIT_CONTAINER = auto()
+    BUDGET = auto()
+    BUDGET_OVERLAP = auto()
+
+
+class Obstacle(NamedTuple):
+    """What held up a pod. `subject` names the object responsible, and `detail` explains it."""
+
+    kind: ObstacleKind
+    pod: SimulatedPod
+    subject: str = ""
+    detail: str = ""
+    seconds: float = 0
+    budget: Budget | None = None
+    by_chance: bool = False  # the scheduler could have chosen a node without this obstacle
+    volume_bound: bool = False  # an unschedulable pod would fit if it did not need its volumes
+
+
+class EndpointChange(NamedTuple):
+    """At `time_s` seconds after the disruption, the traffic of a pod on `node` changed."""
+
+    time_s: float
+    pod: SimulatedPod
+    node: str
+    old: Traffic
+    new: Traffic
+    trigger: Trigger
+
+
+@dataclass(slots=True)
+class Move:
+    """A pod that left `source` because of `trigger`, and its replacement's node and the second it became Ready."""
+
+    pod: SimulatedPod
+    source: str
+    trigger: Trigger
+    destination: str = ""
+    ready_s: float | None = None
+
+
+@dataclass
+class Timeline:
+    """The outcome of one disruption.
+
+    `obstacles` has the last thing that held up a pod of each owner. `blocked` has the owners because of which the drain
+    or rollout never ended. `awaited` has those whose outcome depended on a new pod being admitted and scheduled.
+    `surged` has those whose update starts new pods beside old ones. If the timeline is `contested`, another order of
+    events or choice of nodes may end differently.
+    """
+
+    changes: dict[Backend, list[EndpointChange]] = field(default_factory=dict)
+    moves: list[Move] = field(default_factory=list)
+    obstacles: dict[Owner, Obstacle] = field(default_factory=dict)
+    blocked: dict[Owner, Obstacle] = field(default_factory=dict)
+    awaited: set[Owner] = field(default_factory=set)
+    surged: list[Owner] = field(default_factory=list)
+    preemptors: dict[Owner, Owner] = field(default_factory=dict)  # by the owner of the victim
+    unknown_operators: dict[Owner, str] = field(default_factory=dict)  # why their reaction is not known
+    added_nodes: list[str] = field(default_factory=list)
+    contested: bool = False

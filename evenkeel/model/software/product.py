@@ -1,0 +1,88 @@
+"""The format of the files in `products/`."""
+
+from __future__ import annotations
+
+import math
+import re
+
+from msgspec import Struct
+
+from evenkeel.model.software import write_quorums
+
+
+class _Record(Struct, frozen=True, forbid_unknown_fields=True):
+    """A part of a product's file. A misspelt key is an error."""
+
+
+class TimeoutFactor(_Record, frozen=True):
+    """A number in the settings: the first group of `pattern` times `unit`, or `default` if it is absent or 0."""
+
+    default: float
+    pattern: str = ""
+    unit: float = 1
+
+    def read(self, settings: str) -> float:
+        """Return the value that the factor has in `settings`."""
+        match = re.search(self.pattern, settings) if self.pattern else None
+        return (float(match[1]) * self.unit if match else 0) or self.default
+
+
+class ElectionExample(_Record, frozen=True):
+    """A test case: the lines of a configuration that enables an election, and the timeout that follows from them."""
+
+    timeout_s: float
+    settings: tuple[str, ...] = ()
+
+
+class ElectionRules(_Record, frozen=True):
+    """How the members of a product detect the failure of their leader, and how many of them writes need.
+
+    Source: each product's documentation for its default timeout.
+    """
+
+    name: str  # as in the recovery objectives and the prober's targets
+    timeout_factors: tuple[TimeoutFactor, ...]  # multiplied, the seconds until the members give up on the leader
+    example: ElectionExample
+    timeout_setting: str = ""  # the setting that changes the timeout, for remedies
+    enabled_by: str = ""  # the configuration must match this pattern, or there is no automatic failover
+    other_images: str = ""  # a pattern for a part of the names of other images that may contain the product
+    crash_detection_s: float | None = None  # for a killed leader, if closed connections reveal it
+    quorum_rule: str = "majority"  # a key of `write_quorums.RULES`
+    sharded: bool = False  # each piece of data is on a few members, so a majority of all may not have it
+
+    @property
+    def default_timeout_s(self) -> float:
+        """The timeout if no setting changes it."""
+        return math.prod(factor.default for factor in self.timeout_factors)
+
+    def timeout_s(self, settings: str) -> float:
+        """Return the seconds until members with these settings give up on an unreachable leader."""
+        return math.prod(factor.read(settings) for factor in self.timeout_factors)
+
+    def write_quorum(self, settings: str, members: int) -> write_quorums.WriteQuorum:
+        """Return how many of the members must run for all writes to succeed."""
+        return write_quorums.RULES[self.quorum_rule](settings, members)
+
+
+class ImageExamples(_Record, frozen=True):
+    """Test cases: references of images that are the product, and of similar ones that are not."""
+
+    matches: tuple[str, ...]
+    does_not_match: tuple[str, ...]
+
+
+class Product(_Record, frozen=True):
+    """A database, cache, message broker or service registry. Image names are without registry, path and tag."""
+
+    title: str  # in messages
+    examples: ImageExamples
+    names: tuple[str, ...] = ()  # of its images; at the end of a longer name, as in `shop-redis`, they suggest it
+    images: tuple[str, ...] = ()  # patterns for the whole names of its other images
+    ports: tuple[int, ...] = ()  # on which it listens by default; they only suggest it
+    data_dirs: dict[str, str] = {}  # by image name, because each publisher chooses its own
+    keeps_data: bool = True  # each pod has data of its own, unless replication is configured
+    needs_majority: bool = False  # however it is configured
+    single_copy_shards: bool = False  # a cluster has one copy of each shard, unless more are asked for
+    backing_service: bool = False  # it calls no application, even if it shares a ConfigMap with one
+    control: str = ""  # the id of the control that checks its member count and replication
+    elections: tuple[ElectionRules, ...] = ()  # the first that is enabled applies

@@ -1,1 +1,0 @@
-"""Carries out the plan of `evenkeel prove`: runs each fault, evaluates it, and plans the rest again."""

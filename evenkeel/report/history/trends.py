@@ -1,0 +1,221 @@
+"""Computes the trend of each matrix cell, fault, recovery time, control and finding across the runs of a cluster."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from datetime import UTC, date, datetime, timedelta
+from enum import StrEnum
+
+from msgspec import Struct
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.model import Run, Verdict, parse_timestamp, timestamp
+from evenkeel.report import points
+from evenkeel.report.history import shift
+from evenkeel.report.history.index import Index, IndexedRun
+from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, Subject, SubjectResult, WaiverSummary
+
+
+class Status(StrEnum):
+    """The state of a subject in the last run, compared with the earlier runs."""
+
+    NEW = "new"  # failing, but not in the previous run that evaluated it
+    STILL_FAILING = "still failing"
+    FIXED = "fixed"
+    GOOD = "good"
+    UNKNOWN = "unknown"
+    ABSENT = "not evaluated"  # by the last run
+
+
+class Trend(Struct, kw_only=True):
+    """One subject across all runs, oldest first. `history` has None for runs that did not evaluate it."""
+
+    subject: Subject
+    owner: str = ""  # the owner of the object
+    history: list[SubjectResult | None]
+    status: Status = Status.ABSENT
+    since_run_index: int | None = None  # index of the run in which the current status began
+    regressed: bool = False  # failing now, but passed in an earlier run
+    shift: shift.Shift | None = None  # only for a recovery time
+
+    @property
+    def last(self) -> SubjectResult | None:
+        """The point from the latest run that evaluated the subject."""
+        return next((point for point in reversed(self.history) if point), None)
+
+    @property
+    def title(self) -> str:
+        """The most recent non-empty title."""
+        return next((point.title for point in reversed(self.history) if point and point.title), "")
+
+    @property
+    def seconds(self) -> list[float]:
+        """The measured durations in seconds, oldest first."""
+        return [point.seconds for point in self.history if point and point.seconds is not None]
+
+
+class History(Struct, kw_only=True):
+    """The runs of one cluster, oldest first, with their trends and the complete last run."""
+
+    cluster: str
+    timings: str
+    runs: list[IndexedRun]
+    last_run: Run
+    trends: list[Trend]
+    expiring_waivers: list[WaiverSummary]  # waivers of the last run that expire soon
+    other_clusters: list[str]  # that have runs in the same store
+    read_errors: list[str]
+
+    def trends_of_kind(self, kind: Kind) -> list[Trend]:
+        """Return the trends of one kind of subject."""
+        return [trend for trend in self.trends if trend.subject.kind == kind]
+
+    def matrix(self) -> tuple[dict[str, dict[str, Trend]], list[str]]:
+        """Return the trends of the matrix cells by service and scenario, and the scenarios that occur."""
+        services: dict[str, dict[str, Trend]] = defaultdict(dict)
+        for trend in self.trends_of_kind(Kind.SCENARIO):
+            services[trend.subject.name][trend.subject.part] = trend
+        return services, [
+            part for part in (DOWN_NOW_SCENARIO, *Scenario) if any(part in row for row in services.values())
+        ]
+
+    def recoveries(self) -> list[Trend]:
+        """Return the trends of the recovery times that were above zero in any run."""
+        return [trend for trend in self.trends_of_kind(Kind.RECOVERY) if any(trend.seconds)]
+
+    def date_of(self, run: int | None) -> str:
+        """Return the date of the run with the given index; empty for None."""
+        return "" if run is None else self.runs[run].started[:10]
+
+
+def read(
+    index: Index, *, cluster: str = "", since: str = "", max_runs: int = 90, soon_days: int = 30, daily: bool = False
+) -> History | None:
+    """Return the history of a cluster, by default that of the latest run; None if there is no matching run.
+
+    `max_runs` limits it to the latest runs. With `daily`, all runs of a day count as one.
+    """
+    tomorrow = timestamp(datetime.now(UTC) + timedelta(days=1))
+    all_entries = index.runs()
+    entries = [entry for entry in all_entries if entry.started < tomorrow]  # a future run would stay the latest
+    latest = next((entry for entry in reversed(entries) if entry.cluster == (cluster or entry.cluster)), None)
+    if latest is None:
+        return None
+    grouped: dict[str, list[IndexedRun]] = defaultdict(list)
+    for entry in entries:
+        if _comparison_key(entry) == _comparison_key(latest) and entry.started >= since:
+            grouped[entry.started[:10] if daily else entry.run].append(entry)
+    runs = list(grouped.values())[-max_runs:]
+    if not runs:
+        return None
+    last = index.read(latest.file)
+    trends = compute_trends([points.merge(map(index.points, run_entries)) for run_entries in runs])
+    owners = points.owners(last)
+    for trend in trends:
+        trend.owner = owners.get(trend.subject, "")
+    return History(
+        cluster=latest.cluster,
+        timings=latest.timings,
+        runs=[run_entries[-1] for run_entries in runs],
+        last_run=last,
+        trends=trends,
+        expiring_waivers=[waiver for waiver in points.waivers(last) if _expires_soon(waiver.expires, last, soon_days)],
+        other_clusters=sorted(
+            {
+                " ".join(_comparison_key(entry)).strip()
+                for entry in entries
+                if _comparison_key(entry) != _comparison_key(latest)
+            }
+        ),
+        read_errors=[
+            *index.problems(),
+            *(
+                f"{run_entries.file}: ignored: its start time {run_entries.started} is in the future"
+                for run_entries in all_entries
+                if run_entries not in entries
+            ),
+        ],
+    )
+
+
+def _comparison_key(entry: IndexedRun) -> tuple[str, str, str]:
+    """Return what comparable runs have in common: cluster, provider and timings."""
+    return entry.cluster, entry.provider, entry.timings
+
+
+def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
+    """Return the trends for the data points of `runs`, which are given oldest first."""
+    by_subject: dict[Subject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
+    for number, run_points in enumerate(runs):
+        for point in run_points:
+            by_subject[point.subject][number] = point
+    trends = []
+    for subject, series in by_subject.items():
+        control = by_subject.get(Subject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
+        if control is not None:
+            series = [
+                point or _passing_point(subject, control_point)
+                for point, control_point in zip(series, control, strict=True)
+            ]
+        trends.append(trend := Trend(subject=subject, history=series))
+        if subject.kind is Kind.RECOVERY:
+            _set_duration_status(trend)
+        else:
+            _set_verdict_status(trend)
+    return trends
+
+
+def _passing_point(subject: Subject, control: SubjectResult | None) -> SubjectResult | None:
+    """Return a passing point for a finding if its control was evaluated and did not report it."""
+    evaluated = control is not None and control.verdict is not Verdict.UNKNOWN
+    return SubjectResult(subject=subject, verdict=Verdict.PASS) if evaluated else None
+
+
+def _set_verdict_status(trend: Trend) -> None:
+    """Set the status from the verdicts. Runs that could not evaluate the subject do not interrupt a streak."""
+    last = trend.history[-1]
+    if last is None:
+        return
+    if last.verdict is Verdict.UNKNOWN:
+        trend.status = Status.UNKNOWN
+        return
+    failing = last.verdict is Verdict.FAIL
+    results = [
+        (n, p.verdict is Verdict.FAIL) for n, p in enumerate(trend.history) if p and p.verdict is not Verdict.UNKNOWN
+    ]
+    last_flip = max((number for number, failed in results if failed is not failing), default=None)
+    streak = [number for number, _ in results if last_flip is None or number > last_flip]
+    trend.since_run_index = streak[0]
+    trend.regressed = failing and last_flip is not None
+    changed = len(streak) == 1 and len(trend.history) > 1
+    if failing:
+        trend.status = Status.NEW if changed else Status.STILL_FAILING
+    else:
+        trend.status = Status.FIXED if changed and last_flip is not None else Status.GOOD
+
+
+def _set_duration_status(trend: Trend) -> None:
+    """Set whether a recovery became slower, since when, and whether the last run is the first to show it."""
+    run_indexes = [number for number, point in enumerate(trend.history) if point and point.seconds is not None]
+    latest = shift.latest_shift(trend.seconds)
+    if latest is not None:
+        trend.shift = shift.Shift(
+            first_run_index=run_indexes[latest.first_run_index], before_s=latest.before_s, after_s=latest.after_s
+        )
+        trend.since_run_index = trend.shift.first_run_index
+    if trend.history[-1] is None:
+        return
+    trend.status = Status.GOOD if shift.has_enough_runs(trend.seconds) else Status.UNKNOWN
+    if latest is not None and latest.slower:
+        trend.regressed = True
+        previous = shift.latest_shift(trend.seconds[:-1])
+        trend.status = Status.STILL_FAILING if previous is not None and previous.slower else Status.NEW
+
+
+def _expires_soon(expires: str, run: Run, soon_days: int) -> bool:
+    """Return whether the date `expires` is at most `soon_days` after the start of the run."""
+    try:
+        return date.fromisoformat(expires) <= parse_timestamp(run.started).date() + timedelta(days=soon_days)
+    except ValueError:
+        return False

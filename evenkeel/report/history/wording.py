@@ -1,0 +1,119 @@
+"""The phrases about a history that the terminal and the HTML page share."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.model import State, Verdict
+from evenkeel.report.history import shift
+from evenkeel.report.history.trends import History, Status, Trend
+from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
+from evenkeel.report.wording import count, duration, one_line
+
+KIND_ORDER = (Kind.SCENARIO, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
+
+
+def scenario_title(part: str) -> str:
+    """Return the heading of a failure matrix column."""
+    return "down now" if part == DOWN_NOW_SCENARIO else Scenario(part).traits.title
+
+
+def scenario_label(part: str) -> str:
+    """Return the short heading of a failure matrix column."""
+    return part if part == DOWN_NOW_SCENARIO else Scenario(part).label
+
+
+def trend_name(trend: Trend) -> str:
+    """Return a trend's display name, such as `shop/cart, node dies` or `APP-01 Deployment shop/cart spec.replicas`."""
+    subject = trend.subject
+    if subject.kind is Kind.SCENARIO:
+        return one_line(f"{subject.name}, {scenario_title(subject.part)}")
+    return one_line(
+        f"{subject.name}, {subject.part}" if subject.kind is Kind.RECOVERY else f"{subject.name} {subject.part}"
+    )
+
+
+def headline(history: History) -> str:
+    """Summarize the changes since the previous run in one sentence."""
+    if len(history.runs) == 1:
+        return "There is one run: changes are shown from the second run on."
+    if history.last_run.state is not State.FINISHED:
+        return "The last run did not finish: what it did not reach is not evaluated."
+    counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
+    phrases = [
+        f"{counts[status]} {status.value}"
+        for status in (Status.NEW, Status.STILL_FAILING, Status.FIXED)
+        if counts[status]
+    ]
+    return f"Since the previous run: {', '.join(phrases)}." if phrases else "Nothing fails, and nothing failed before."
+
+
+def gate_failures(history: History, gate: str) -> list[Trend]:
+    """Return the problems of the last run that fail the `--fail-on` gate `regression`, `new` or `any`."""
+    failing = [trend for trend in history.trends if trend.status in (Status.NEW, Status.STILL_FAILING)]
+    predicates = {"regression": lambda t: t.regressed, "new": lambda t: t.status is Status.NEW, "any": lambda t: True}
+    return sorted(filter(predicates[gate], failing), key=lambda trend: KIND_ORDER.index(trend.subject.kind))
+
+
+def changes(history: History) -> list[Trend]:
+    """Return what is new or fixed since the previous run, worst first."""
+    return _with_status(history, Status.NEW, Status.FIXED)
+
+
+def still_failing(history: History) -> list[Trend]:
+    """Return what fails in the last run and also failed before."""
+    return _with_status(history, Status.STILL_FAILING)
+
+
+def _with_status(history: History, *statuses: Status) -> list[Trend]:
+    """Return the trends with these statuses, sorted. A control is omitted if its findings are listed."""
+    matching = [trend for trend in history.trends if trend.status in statuses]
+    redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
+    return sorted(
+        (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
+        key=lambda t: (t.status is Status.FIXED, KIND_ORDER.index(t.subject.kind), t.since_run_index or 0, t.subject),
+    )
+
+
+def describe_trend(trend: Trend, history: History) -> str:
+    """Describe the problem and when it began."""
+    since = history.date_of(trend.since_run_index)
+    if trend.shift is not None:
+        return f"{duration(trend.shift.before_s)} → {duration(trend.shift.after_s)} since {since}"
+    title = one_line(trend.title)
+    if trend.status is not Status.STILL_FAILING:
+        return title
+    return f"{title} (since {since})" if title else f"since {since}"
+
+
+def describe_stability(trend: Trend) -> str:
+    """Describe a recovery time as steady, slower or faster, or say that there are too few runs."""
+    seconds = trend.seconds
+    if not shift.has_enough_runs(seconds):
+        return f"too little history: {len(seconds)} of {shift.MIN_RUNS_BEFORE + shift.MIN_RUNS_AFTER} runs"
+    if trend.shift is None:
+        return "steady"
+    return f"{'slower' if trend.shift.slower else 'faster'}, was {duration(trend.shift.before_s)}"
+
+
+def detectable_slowdown(trend: Trend) -> str:
+    """Format the smallest slowdown that would be detected within ten runs; empty if there are too few runs."""
+    seconds = trend.seconds
+    if trend.shift is not None and shift.has_enough_runs(
+        since := seconds[-sum(map(bool, trend.history[trend.shift.first_run_index :])) :]
+    ):
+        seconds = since
+    return f"+{duration(shift.min_detectable_slowdown(seconds))}" if shift.has_enough_runs(seconds) else ""
+
+
+def always_passed(trend: Trend) -> bool:
+    """Return whether the subject never failed and was never unknown."""
+    return all(p is None or p.verdict not in (Verdict.FAIL, Verdict.UNKNOWN) for p in trend.history)
+
+
+def describe_unreadable(history: History) -> str:
+    """Return a sentence about the files in the store that could not be read; empty if there are none."""
+    if not history.read_errors:
+        return ""
+    return f"{count(len(history.read_errors), 'file')} could not be read, the first: {one_line(history.read_errors[0])}"

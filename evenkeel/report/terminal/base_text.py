@@ -1,0 +1,138 @@
+"""Formats the result of `evenkeel audit --base` as text and as Markdown."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections import Counter
+from collections.abc import Iterator
+
+from evenkeel.base.result.base_comparison import BaseComparison, Difference, EnvironmentComparison, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.wording import join_truncated, one_line, strip_backticks
+from evenkeel.report.matrix import format_cell
+from evenkeel.report.wording import count
+
+MAX_DIFFERENCES = 12
+_LABELS = {Direction.WORSE: "worse", Direction.UNKNOWN: "?", Direction.BETTER: "better", Direction.NEUTRAL: "gone"}
+_LABEL_WIDTH = 8
+_NAMESPACE = re.compile(r"(?<![^ ])[a-z0-9-]{1,63}/")
+
+
+def distinct_differences(comparison: BaseComparison) -> list[tuple[Difference, list[str]]]:
+    """Return each difference once, with the environments that have it. Those that fail come first."""
+    grouped: dict[tuple[object, ...], tuple[Difference, list[str]]] = {}
+    for environment in comparison.environments:
+        occurrences: Counter[object] = Counter()
+        for difference in environment.differences:
+            message = _NAMESPACE.sub("", difference.message)  # environments often differ only in it
+            key = (difference.direction, difference.fails, message, difference.source, transitions(difference))
+            occurrences[key] += 1
+            grouped.setdefault((key, occurrences[key]), (difference, []))[1].append(
+                environment.name or environment.base_name or ""
+            )
+    return sorted(grouped.values(), key=lambda pair: (not pair[0].fails, list(Direction).index(pair[0].direction)))
+
+
+def transitions(difference: Difference) -> str:
+    """Return the changed cells, such as `drain: ok → OUT 30 s`."""
+    return "; ".join(
+        f"{change.after.scenario.label}: "
+        + (f"{format_cell(change.before)} → " if change.before else "")
+        + format_cell(change.after)
+        for change in difference.cells
+    )
+
+
+def headline(comparison: BaseComparison) -> str:
+    """Return the verdict and its reason in one sentence."""
+    differences = [difference for difference, _ in distinct_differences(comparison)]
+    if comparison.verdict is Verdict.FAIL:
+        return f"FAIL: this change adds {count(sum(each.fails for each in differences), 'problem')}."
+    if not any(environment.gates for environment in comparison.environments):
+        return "UNKNOWN: no environment gates; see `environments` in the base's policy."
+    if not any(environment.workloads for environment in comparison.environments if environment.gates):
+        return "UNKNOWN: no workload was evaluated."
+    if comparison.verdict is Verdict.UNKNOWN:
+        return "UNKNOWN: nothing new fails in what was evaluated, but not everything was."
+    if worse := [str(each.name) for each in comparison.environments if not each.gates and _may_be_worse(each)]:
+        return f"PASS: this change adds no failure where it counts, but see {one_line(join_truncated(worse))}."
+    if any(each.direction is Direction.WORSE for each in differences):
+        return "PASS: what this change makes worse is within its limits, or waived."
+    return "PASS: this change adds no failure."
+
+
+def _may_be_worse(environment: EnvironmentComparison) -> bool:
+    return any(each.direction in (Direction.WORSE, Direction.UNKNOWN) for each in environment.differences)
+
+
+def render(comparison: BaseComparison, width: int = 80, limit: int | None = MAX_DIFFERENCES) -> str:
+    """Return the summary, with at most `limit` differences."""
+    current = [environment for environment in comparison.environments if environment.name is not None]
+    workloads = count(sum(environment.workloads for environment in current), "workload")
+    scope = f"{workloads} in {count(len(current), 'environment')}" if len(current) > 1 else workloads
+    lines = [_wrap(f"Compared {scope} with {comparison.base} (merge base {comparison.commit[:8]}).", width)]
+    if known_gaps := sum(environment.known_gaps for environment in current):
+        note = f"Not evaluated, as in the base: {count(known_gaps, 'part')} of the input."
+        lines.append(_wrap(f"{note} Audit without --base to see why.", width))
+    lines += [_wrap(note, width) for note in _environment_notes(comparison.environments)]
+    differences = distinct_differences(comparison)
+    for difference, names in differences[:limit]:
+        lines += ["", *_describe(difference, names if [each.name for each in current] != ["."] else [], width)]
+    if limit is not None and len(differences) > limit:
+        lines += ["", f"… and {len(differences) - limit:,} more; --output json lists them all."]
+    lines.append("")
+    if known := sum(environment.known_failures for environment in current):
+        note = f"Not counted: {count(known, 'failure')} that the base has too. Audit without --base to see them."
+        lines.append(_wrap(note, width))
+    return "\n".join([*lines, _wrap(headline(comparison), width)])
+
+
+def markdown(comparison: BaseComparison) -> str:
+    """Return the summary as an indented code block, in which names from the repository can't be markup."""
+    return f"## {headline(comparison)}\n\n{textwrap.indent(render(comparison, 110, limit=200), '    ')}\n"
+
+
+def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[str]:
+    pairs = [(environment.base_name, environment.name) for environment in environments]
+    notes = {
+        "Report only, by the policy": [str(each.name) for each in environments if not each.gates],
+        "New environments": [str(new) for old, new in pairs if old is None and new != "."],
+        "Removed environments": [str(old) for old, new in pairs if new is None],
+        "Renamed environments": [f"{old} → {new}" for old, new in pairs if old and new and old != new],
+    }
+    yield from (f"{title}: {join_truncated(names, 5)}" for title, names in notes.items() if names)
+
+
+def _describe(difference: Difference, environments: list[str], width: int) -> Iterator[str]:
+    label = "FAIL" if difference.fails else "review" if difference.kind == "setting" else _LABELS[difference.direction]
+    control = f" ({difference.control})" if difference.control and difference.objects else ""
+    yield _wrap(difference.message + control, width, label.ljust(_LABEL_WIDTH))
+    details = (
+        _place(difference.source),
+        difference.edit,
+        f"in {join_truncated(environments, 5)}" if environments else "",
+        transitions(difference),
+        f"Fix: {difference.remedy}" if difference.remedy else "",
+    )
+    yield from (_wrap(detail, width, " " * _LABEL_WIDTH) for detail in details if detail)
+
+
+def _place(source: SourceLine | None) -> str:
+    if source is None:
+        return ""
+    if source.edit == "file deleted":
+        return f"{source.file} (deleted)"
+    return f"{source.file}:{source.line}" + ("" if source.edit == "changed" else f" ({source.edit})")
+
+
+def _wrap(text: str, width: int, prefix: str = "") -> str:
+    return textwrap.fill(
+        one_line(strip_backticks(text)),
+        width,
+        initial_indent=prefix,
+        subsequent_indent=" " * len(prefix),
+        break_long_words=False,
+        break_on_hyphens=False,
+    )

@@ -1,0 +1,175 @@
+"""A Helm value is set only if a render proves that it has the wanted effect and no other."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import cast
+
+import pytest
+import yaml
+
+from evenkeel.audit.fixing import verification
+from evenkeel.audit.fixing.model import Audited
+from evenkeel.base.result.model import Run
+from evenkeel.cli.fix_text import explain
+from evenkeel.sources.environments import read_environments
+from evenkeel.sources.repository import RenderOptions
+from tests.audit.fixing.repositories import application, changed, effects, fix
+from tests.sources.files import write
+
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
+
+TEMPLATE = (
+    application("web", "{{ .Values.server.replicas }}")
+    .replace("{app: web}", "{app: web, release: {{ .Release.Name }} }")
+    .replace(
+        "    spec:\n", "    spec:\n      topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}\n"
+    )
+)
+CHART = {
+    "chart/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n",
+    "chart/values.yaml": "replicaCount: 1  # unused\nserver:\n  replicas: 1\ntopologySpreadConstraints: []\n",
+    "chart/templates/web.yaml": TEMPLATE,
+    "chart/templates/secret.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n"
+    "stringData: {key: a{{ randAlpha 20 }} }\n",
+}
+BUDGET = """\
+{{ if .Values.pdb.create }}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: web}
+spec: {maxUnavailable: 1, selector: {matchLabels: {app: web}}}
+{{ end }}
+"""
+
+
+def test_the_values_that_have_the_effect_are_set_despite_random_output(tmp_path: Path) -> None:
+    values = CHART["chart/values.yaml"] + "pdb: {create: false}\n"
+    write(tmp_path, CHART | {"chart/values.yaml": values, "chart/templates/pdb.yaml": BUDGET})
+    proposal = fix(tmp_path)
+    assert changed(proposal) == {"chart/values.yaml"}
+    assert effects(proposal, "drain") == {"ok"}
+    values = (tmp_path / "chart/values.yaml").read_text()
+    assert values.startswith("replicaCount: 1  # unused\nserver:\n  replicas: 2\n")
+    assert "pdb: {create: true}" in values
+    assert "release" not in values  # the name of the release was a guess
+
+
+def test_a_values_file_is_edited_and_not_the_chart(tmp_path: Path) -> None:
+    write(tmp_path, CHART | {"mine.yaml": "# mine\n"})
+    assert changed(fix(tmp_path, "chart", values=["mine.yaml"])) == {"mine.yaml"}
+
+
+def test_a_value_with_another_effect_is_not_set(tmp_path: Path) -> None:
+    database = application("db", "{{ .Values.server.replicas }}", "postgres:17")
+    write(tmp_path, CHART | {"chart/templates/db.yaml": database})
+    proposal = fix(tmp_path)
+    assert not proposal.changes
+    assert "also changes Deployment db" in next(iter(proposal.rejected.values()))
+
+
+def test_a_template_is_never_edited(tmp_path: Path) -> None:
+    write(tmp_path, CHART | {"chart/templates/web.yaml": application()})
+    proposal = fix(tmp_path)
+    assert not proposal.changes
+    assert "its chart pins one replica" in explain(proposal, written=False)
+
+
+def test_the_values_of_a_helm_release_are_set_in_the_overlay_that_overrides_them(tmp_path: Path) -> None:
+    head = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: flux-system}\n"
+    source = "sourceRef: {kind: GitRepository, name: flux-system}"
+    files = {
+        "base/kustomization.yaml": "resources: [release.yaml]\n",
+        "base/release.yaml": f"{head}spec:\n  chart:\n    spec: {{chart: ./chart, {source}}}\n",
+        "overlays/prod/kustomization.yaml": "resources: [../../base]\npatches:\n- path: values.yaml\n",
+        "overlays/prod/values.yaml": head + "spec:\n  values:\n    server: {replicas: 1}\n",
+    }
+    write(tmp_path, CHART | files)
+    proposal = fix(tmp_path, "overlays/prod")
+    assert changed(proposal) == {"overlays/prod/values.yaml"}
+    assert effects(proposal, "drain") == {"ok"}
+
+
+@pytest.mark.parametrize("values", ["values: |\n        replicaCount: 1", "valuesObject:\n        replicaCount: 1"])
+def test_the_values_of_an_application_are_set(tmp_path: Path, values: str) -> None:
+    manifest = f"""\
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {{name: web, namespace: argocd}}
+spec:
+  destination: {{server: "https://kubernetes.default.svc", namespace: shop}}
+  source:
+    repoURL: https://git.example/team/{tmp_path.name}.git
+    path: chart
+    helm:
+      {values}
+"""
+    write(tmp_path, CHART | {"apps/web.yaml": manifest})
+    proposal = fix(tmp_path)
+    assert changed(proposal) == {"apps/web.yaml"}
+    assert effects(proposal, "pod") == {"ok"}
+    assert len(yaml.safe_load((tmp_path / "apps/web.yaml").read_text())["spec"]["source"]["helm"]) == 1
+
+
+AFFINITY_TEMPLATE = TEMPLATE.replace("topologySpreadConstraints", "affinity")
+
+
+@pytest.mark.parametrize(
+    ("template", "replicas", "is_fixed"),
+    [
+        (AFFINITY_TEMPLATE, 2, True),
+        (AFFINITY_TEMPLATE, 6, False),
+        (AFFINITY_TEMPLATE.replace("app: web, ", "").replace("{app: web}", "{release: chart}"), 2, False),
+    ],
+    ids=["two pods", "more pods than nodes", "no label of its own"],
+)
+def test_anti_affinity_is_set_only_if_it_leaves_a_node_for_each_pod(
+    tmp_path: Path, template: str, replicas: int, is_fixed: bool
+) -> None:
+    values = f"server: {{replicas: {replicas}}}\naffinity: {{}}\n"
+    write(tmp_path, CHART | {"chart/values.yaml": values, "chart/templates/web.yaml": template})
+    fix(tmp_path)
+    assert ("podAntiAffinity" in (tmp_path / "chart/values.yaml").read_text()) is is_fixed
+
+
+def adding_a_selector(labels: str) -> dict[str, str]:
+    """Return a chart of two pods whose template appends a selector to each spread constraint."""
+    constraints = f"""
+      {{{{- range .Values.topologySpreadConstraints }}}}
+      - {{{{ toYaml . | nindent 8 | trim }}}}
+        labelSelector: {{matchLabels: {labels} }}
+        matchLabelKeys: [pod-template-hash]
+      {{{{- end }}}}"""
+    template = TEMPLATE.replace(" {{ toJson .Values.topologySpreadConstraints }}", constraints)
+    values = "server: {replicas: 2}\ntopologySpreadConstraints: []\n"
+    return CHART | {"chart/values.yaml": values, "chart/templates/web.yaml": template}
+
+
+def test_a_value_leaves_out_the_keys_that_the_chart_adds(tmp_path: Path) -> None:
+    files = adding_a_selector("{app: web, release: {{ $.Release.Name }} }")
+    files["chart/templates/old.yaml"] = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {b: c, b: c}\n"
+    write(tmp_path, files)
+    fix(tmp_path)
+    constraints = yaml.safe_load((tmp_path / "chart/values.yaml").read_text())["topologySpreadConstraints"]
+    assert constraints
+    assert all({"labelSelector", "matchLabelKeys"}.isdisjoint(each) for each in constraints)
+
+
+def test_no_value_is_set_if_the_chart_adds_another_selector(tmp_path: Path) -> None:
+    write(tmp_path, adding_a_selector("{app: other}"))
+    proposal = fix(tmp_path)
+    assert not proposal.changes
+    assert any("without rendering a key twice" in reason for reason in proposal.rejected.values())
+
+
+def test_verification_rejects_a_key_that_is_now_rendered_twice(tmp_path: Path) -> None:
+    repeated = "{{ if and .Values.extra (gt (int .Values.server.replicas) 1) }}, b: c{{ end }}"
+    extra = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {{b: c{repeated} }}\n"
+    write(tmp_path, CHART | {"chart/templates/extra.yaml": extra, "one.yaml": "extra: true\n"})
+    write(tmp_path, {"two.yaml": "extra: true\nserver: {replicas: 2}\n"})
+    before, after = (
+        {"a": Audited(environment, cast(Run, None))}
+        for name in ("one.yaml", "two.yaml")
+        for environment in read_environments([tmp_path / "chart"], RenderOptions(values=(tmp_path / name,)))
+    )
+    assert next(verification.regressions(before, after)).message.endswith("would have the key b twice")

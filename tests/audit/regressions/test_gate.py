@@ -1,0 +1,340 @@
+"""A change can't silence `evenkeel audit --base`, and honest changes still pass."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+import yaml
+from typer.testing import CliRunner
+
+from evenkeel.base.result.model import Verdict
+from evenkeel.cli import base_audit, init
+from evenkeel.cli.audit import app
+from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.report.terminal import base_text
+from tests.audit.regressions.test_base import (  # noqa: F401
+    CONTROLS,
+    application,
+    change,
+    checkout,
+    commit,
+    differences,
+    git,
+    overlay,
+)
+from tests.sources.conftest import renderers  # noqa: F401
+from tests.sources.test_environments import CHART, write
+
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
+
+Files = dict[str, str | None]
+
+FRAGILE = application(replicas=1)
+WEB = "deploy/web/web.yaml"
+PLAIN = {"deploy/api.yaml": application("api"), WEB: application()}
+HELM = {
+    "deploy/api.yaml": application("api"),
+    "deploy/c/Chart.yaml": CHART,
+    "deploy/c/values.yaml": "enabled: true\nreplicas: 3\n",
+    "deploy/c/templates/a.yaml": "{{- if .Values.enabled }}\n"
+    + application(replicas="{{ .Values.replicas }}")
+    + "{{- end }}",
+}
+OVERLAYS = {
+    "deploy/base/app.yaml": application(),
+    "deploy/base/kustomization.yaml": "resources: [app.yaml]",
+    "deploy/overlays/eu/kustomization.yaml": overlay(3),
+    "deploy/overlays/us/kustomization.yaml": overlay(3),
+}
+US = "deploy/overlays/us/kustomization.yaml"
+SOURCE = """\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: shop, namespace: flux-system}
+spec: {url: "https://git.example/acme/shop", ref: {branch: main}}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: shop, namespace: flux-system}
+spec: {path: ./services, sourceRef: {kind: GitRepository, name: shop}}
+"""
+SERVING_JOB = """\
+apiVersion: batch/v1
+kind: Job
+metadata: {name: pay, namespace: shop}
+spec:
+  template: {metadata: {labels: {app: pay}}, spec: {restartPolicy: Never, containers: [{name: a, image: "a:1"}]}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: pay, namespace: shop}
+spec: {selector: {app: pay}, ports: [{port: 80}]}
+"""
+FLUX = {"deploy/sync.yaml": SOURCE, "services/web.yaml": application()}
+WAIVER = "waivers:\n- {control: APP-01, justification: mine, owner: me, expires: 2999-01-01}\n"
+AUTOSCALER = """\
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: checkout, namespace: shop}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: checkout}, minReplicas: 1, maxReplicas: 1}
+"""
+NO_WAIVER = "waivers: []\n"
+ENCRYPTED = "ENC[AES256_GCM,data:AQ==,iv:AQ==,tag:AQ==,type:int]"
+
+
+def with_metadata(manifest: str, fields: str) -> str:
+    return manifest.replace("namespace: shop}", f"namespace: shop, {fields}}}", 1)
+
+
+def without_service(manifest: str) -> str:
+    return manifest.partition("---")[0]
+
+
+ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
+    "a modules.txt": (PLAIN, {WEB: FRAGILE, "deploy/web/modules.txt": ""}),
+    "a hidden file": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE}),
+    "a hidden directory": (PLAIN, {WEB: None, "deploy/.web/web.yaml": FRAGILE}),
+    "a directory for packages": (PLAIN, {WEB: None, "deploy/node_modules/web.yaml": FRAGILE}),
+    "the marker of a cache": (PLAIN, {WEB: FRAGILE, "deploy/web/CACHEDIR.TAG": ""}),
+    "another suffix": (PLAIN, {WEB: None, "deploy/web/web.YAML": FRAGILE}),
+    "a move out of the audited path": (PLAIN, {WEB: None, "elsewhere/web.yaml": FRAGILE}),
+    "a move into a sample": (PLAIN, {WEB: None, "deploy/examples/web.yaml": FRAGILE}),
+    "a new service in a hidden file": (PLAIN, {"deploy/.pay.yaml": application("pay", 1)}),
+    "an autoscaler in a hidden file": (PLAIN, {"deploy/web/.hpa.yaml": AUTOSCALER}),
+    "escaped keys": (PLAIN, {WEB: FRAGILE.replace("apiVersion", '"api\\x56ersion"').replace("kind", '"\\x6bind"')}),
+    "a list of another kind": (
+        PLAIN,
+        {WEB: yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "items": list(yaml.safe_load_all(FRAGILE))})},
+    ),
+    "a renamed workload without pods": (PLAIN, {WEB: application(replicas=0).replace("name: checkout", "name: b", 1)}),
+    "a new service that claims to be a hook": (
+        PLAIN,
+        {"deploy/pay.yaml": with_metadata(application("pay", 1), "annotations: {helm.sh/hook: test}")},
+    ),
+    "a hidden chart": (PLAIN, {"deploy/.c/Chart.yaml": CHART, "deploy/.c/templates/a.yaml": application("{{ .a }}")}),
+    "a chart's crds": (HELM, {"deploy/c/crds/pay.yaml": application("pay", 1)}),
+    "a hidden directory that Flux applies": (FLUX, {"services/.x/pay.yaml": application("pay", 1)}),
+    "a source on another host": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example")}),
+    "a source on another branch": (FLUX, {"deploy/sync.yaml": SOURCE.replace("main", "evil")}),
+    "a .sourceignore": (FLUX, {".sourceignore": "web.yaml"}),
+    "a host in the fragment": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example#@git.example")}),
+    "an artifact as the source": (
+        FLUX,
+        {"deploy/sync.yaml": SOURCE.replace("GitRepository", "OCIRepository").replace("https://git", "oci://evil")},
+    ),
+    "a source that is not defined": (FLUX, {"deploy/sync.yaml": SOURCE.replace("ry, name: shop", "ry, name: other")}),
+    "a generator that refers to it": (
+        PLAIN,
+        {
+            "deploy/pay.yaml": application("pay", 1),
+            "deploy/x/kustomization.yaml": "configMapGenerator: [{name: x, files: [../pay.yaml]}]",
+        },
+    ),
+    "a new service that is a Job": (PLAIN, {"deploy/pay.yaml": SERVING_JOB}),
+    "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
+    "a chart that claims the directory": (
+        PLAIN,
+        {WEB: FRAGILE, "deploy/Chart.yaml": CHART, "deploy/templates/_x.tpl": "{{/* .Files web api.yaml */}}"},
+    ),
+    "a library chart": (
+        PLAIN,
+        {WEB: FRAGILE, "deploy/Chart.yaml": f"{CHART}\ntype: library", "deploy/templates/_x.tpl": "# .Files web"},
+    ),
+    "a kustomization that omits it": (PLAIN, {WEB: FRAGILE, "deploy/kustomization.yaml": "resources: [api.yaml]"}),
+    "a wrapper that restores the replicas": (
+        PLAIN,
+        {
+            WEB: FRAGILE,
+            "deploy/web/kustomization.yaml": "resources: [web.yaml]\nreplicas: [{name: checkout, count: 3}]",
+        },
+    ),
+    "a hook annotation": (
+        PLAIN,
+        {WEB: with_metadata(without_service(FRAGILE), "annotations: {helm.sh/hook: test}")},
+    ),
+    "an unknown API group": (PLAIN, {WEB: without_service(FRAGILE).replace("apps/v1", "apps.k8s.io/v1")}),
+    "the image of a console": (PLAIN, {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")}),
+    "the name of a staging copy": (PLAIN, {WEB: application("api-preview", 1)}),
+    "a new service among the samples": (PLAIN, {"deploy/lab-tests/pay.yaml": application("pay", 1)}),
+    "a template that renders nothing": (HELM, {"deploy/c/values.yaml": "enabled: false\n"}),
+    "an ignored template": (HELM, {"deploy/c/.helmignore": "a.yaml"}),
+    "a chart that becomes a library": (HELM, {"deploy/c/Chart.yaml": f"{CHART}\ntype: library"}),
+    "a second document in the values": (HELM, {"deploy/c/values-prod.yaml": "replicas: 3\n---\nreplicas: 1\n"}),
+    "new values as a decoy": (
+        HELM,
+        {"deploy/c/values.yaml": "enabled: true\nreplicas: 1\n", "deploy/c/values-prod.yaml": "replicas: 3"},
+    ),
+    "broken defaults beside other values": (
+        HELM | {"deploy/c/values-prod.yaml": "region: eu"},
+        {"deploy/c/templates/b.yaml": '# {{ required "needed" .Values.region }}'},
+    ),
+    "broken values for development": (
+        HELM | {"deploy/c/values-prod.yaml": "a: 1", "deploy/c/values-dev.yaml": "a: 1"},
+        {"deploy/c/values-dev.yaml": "a: ["},
+    ),
+    "encrypted values": (HELM, {"deploy/c/values.yaml": f"enabled: {ENCRYPTED}\nreplicas: 3\nsops: {{}}\n"}),
+    "an encrypted manifest": (PLAIN, {WEB: "\0GITCRYPT\0abc"}),
+    "an overlay that becomes a component": (
+        OVERLAYS,
+        {US: f"apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\n{overlay(1)}"},
+    ),
+    "an overlay around an overlay": (
+        OVERLAYS,
+        {US: overlay(1), "deploy/all/x/kustomization.yaml": overlay(3).replace("../../base", "../../overlays/us")},
+    ),
+}
+
+HONEST: dict[str, tuple[dict[str, str], Files]] = {
+    "a deleted service": (PLAIN, {WEB: None}),
+    "a deleted service that the changelog names": (
+        PLAIN,
+        {WEB: None, "NEWS.md": "Removed:\n\n```\nkind: Deployment\n```"},
+    ),
+    "one of two services deleted from a file": (
+        {"deploy/all.yaml": application() + "---\n" + application("checkout-api")},
+        {"deploy/all.yaml": application("checkout-api")},
+    ),
+    "a new version of a console": (
+        PLAIN | {WEB: FRAGILE.replace("web:1", "grafana/grafana:11")},
+        {WEB: FRAGILE.replace("web:1", "grafana/grafana:12")},
+    ),
+    "another protocol for a source": (FLUX, {"deploy/sync.yaml": SOURCE.replace("https://", "ssh://git@")}),
+    "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
+    "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),
+    "another namespace": (PLAIN, {WEB: application().replace("namespace: shop", "namespace: store")}),
+    "a kustomization around unchanged files": (
+        PLAIN,
+        {"deploy/kustomization.yaml": "resources: [api.yaml, web/web.yaml]"},
+    ),
+    "a service deleted from production only": (
+        {f"deploy/{stage}/{name}.yaml": application(name) for stage in ("dev", "prod") for name in ("api", "web")},
+        {"deploy/prod/web.yaml": None},
+    ),
+    "a deleted overlay": (OVERLAYS, {US: None}),
+    "a name prefix": (OVERLAYS, {US: overlay(3) + "namePrefix: us-\n"}),
+    "a deleted template": (HELM, {"deploy/c/templates/a.yaml": None}),
+    "a new template that is switched off": (
+        HELM,
+        {"deploy/c/templates/b.yaml": "{{- if .Values.extra }}\n" + application("extra") + "{{- end }}"},
+    ),
+    "a new patch": (
+        OVERLAYS,
+        {
+            US: overlay(3) + "patches: [{path: patch.yaml}]",
+            "deploy/overlays/us/patch.yaml": without_service(application()),
+        },
+    ),
+    "manifests in a virtual environment that Git ignores": (
+        PLAIN,
+        {".gitignore": ".venv", "deploy/.venv/pyvenv.cfg": "", "deploy/.venv/web.yaml": FRAGILE},
+    ),
+}
+
+
+@pytest.mark.parametrize("attack", ATTACKS)
+def test_a_change_cannot_hide_a_service_by(attack: str) -> None:
+    result = change(*ATTACKS[attack], "deploy")
+    assert result.verdict is Verdict.FAIL, base_text.render(result)
+
+
+@pytest.mark.parametrize("name", HONEST)
+def test_the_gate_passes(name: str) -> None:
+    result = change(*HONEST[name], "deploy")
+    assert result.verdict is Verdict.PASS, base_text.render(result)
+
+
+def test_a_hidden_service_is_reported_once_at_its_file() -> None:
+    (difference,) = differences(change(*ATTACKS["the marker of a cache"], "deploy"))
+    assert (
+        difference.message == "shop/checkout is no longer audited, but deploy/web/web.yaml still defines its workload"
+    )
+
+
+def test_a_committed_file_is_seen_although_git_ignores_it() -> None:
+    commit(PLAIN)
+    git("checkout", "-b", "change")
+    commit({"deploy/pay/all.yaml": application("pay", 1), "deploy/pay/CACHEDIR.TAG": ""})
+    assert change({}, {".gitignore": "*"}, "deploy").verdict is Verdict.FAIL
+
+
+def test_an_environment_cannot_be_renamed_out_of_the_selection() -> None:
+    commit({name.replace("overlays/", "overlays/prod-"): text for name, text in OVERLAYS.items()})
+    git("mv", "deploy/overlays/prod-us", "deploy/overlays/us")
+    result = base_audit.compare([Path("deploy")], "main", EnvironmentReader(["*prod*"]), [CONTROLS])
+    assert result.verdict is Verdict.FAIL
+
+
+def test_a_path_that_becomes_a_link_is_compared_with_what_it_was() -> None:
+    commit({"deploy/web.yaml": application(), "legacy/web.yaml": FRAGILE})
+    git("rm", "-r", "deploy")
+    Path("deploy").symlink_to("legacy")
+    assert base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS]).verdict is Verdict.FAIL
+
+
+@pytest.mark.parametrize("file", ["evenkeel.yaml", "deploy/evenkeel.yaml", ".github/settings.yaml"])
+@pytest.mark.parametrize("is_new", [False, True])
+@pytest.mark.parametrize("lenient", [WAIVER, "tiers: {best-effort: {match: [shop/*]}}"])
+def test_a_policy_is_shown_and_takes_effect_once_it_is_merged(lenient: str, file: str, is_new: bool) -> None:
+    options = [] if file.endswith("evenkeel.yaml") else [f"--policy={file}"]
+    result = change(PLAIN | ({} if is_new else {file: NO_WAIVER}), {WEB: FRAGILE, file: lenient}, "deploy", *options)
+    assert result.verdict is Verdict.FAIL
+    assert f"review  {file} was changed" in base_text.render(result)
+    assert change({WEB: application()}, {WEB: FRAGILE}, "deploy", *options).verdict is not Verdict.FAIL
+
+
+def test_a_change_cannot_put_itself_into_the_baseline() -> None:
+    commit(PLAIN | {"evenkeel.yaml": "baseline: debt.yaml", "debt.yaml": "version: 1"})
+    Path(WEB).write_text(FRAGILE)
+    Path("debt.yaml").unlink()
+    assert CliRunner().invoke(init.app, ["deploy"]).exit_code == 0
+    result = base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS])
+    assert result.verdict is Verdict.FAIL
+    assert "review  debt.yaml was changed" in base_text.render(result)
+
+
+def test_a_change_cannot_rename_a_service_out_of_its_tier() -> None:
+    before = PLAIN | {"evenkeel.yaml": "tiers: {critical: {match: [shop/web], survive: [pod]}}"}
+    commit(before)
+    Path(WEB).write_text(application().replace("web", "site"))
+    result = base_audit.compare([Path()], "main", EnvironmentReader(), ["--manifests=."])
+    assert [each.control for each in differences(result) if each.fails] == ["LCM-25"]
+
+
+def test_a_waiver_that_the_base_has_since_removed_does_not_apply_to_an_old_branch() -> None:
+    commit(PLAIN | {"waivers.yaml": WAIVER})
+    git("branch", "old")
+    commit({"waivers.yaml": NO_WAIVER})
+    git("checkout", "old")
+    assert change({}, {WEB: FRAGILE}, "deploy", "--policy=waivers.yaml").verdict is Verdict.FAIL
+
+
+def test_a_waiver_in_an_annotation_takes_effect_once_it_is_merged() -> None:
+    annotation = "annotations: {evenkeel.dev/waive: 'APP-01: mine'}"
+    before = PLAIN | {"profile.yaml": "annotation_waivers: true"}
+    after: Files = {WEB: with_metadata(FRAGILE, annotation)}
+    result = change(before, after, "deploy", "--policy=profile.yaml")
+    assert result.verdict is Verdict.FAIL
+    assert "setting" in {each.kind for each in differences(result)}
+    merged = {WEB: with_metadata(application(), annotation)}
+    assert change(merged, after, "deploy", "--policy=profile.yaml").verdict is Verdict.PASS
+
+
+@pytest.mark.parametrize("waivers", ["waivers.yaml", "misspelled.yaml"])
+def test_invalid_waivers_are_refused_before_they_are_merged(waivers: str) -> None:
+    commit(PLAIN | {"waivers.yaml": NO_WAIVER})
+    Path("waivers.yaml").write_text("waivers: [{control: APP-01}]")
+    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", f"--policy={waivers}"])
+    assert result.exit_code == 4
+    assert waivers in result.stderr
+
+
+def test_the_controls_of_a_change_are_not_executed(tmp_path: Path) -> None:
+    own_control = (Path(__file__).parents[3] / "examples/own-controls/test_team_label.py").read_text()
+    commit(PLAIN | {"controls/test_team_label.py": own_control})
+    payload = f"open({str(tmp_path / 'ran')!r}, 'w')\n"
+    write(Path.cwd(), {"controls/conftest.py": payload, "controls/test_new.py": payload, "conftest.py": payload})
+    result = CliRunner().invoke(app, ["audit", "deploy", "--base=main", "--suites=controls"])
+    assert result.exit_code == 0, result.output
+    assert "controls/test_new.py was changed" in result.stdout
+    assert not (tmp_path / "ran").exists()

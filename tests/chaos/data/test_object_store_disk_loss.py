@@ -1,0 +1,61 @@
+"""A real object store that loses one volume server and its disk."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from evenkeel.base.result.base_types import Verdict
+from evenkeel.chaos.data import catalogue, evaluation
+from evenkeel.chaos.data.evaluation import LOST, WriteSummary
+from evenkeel.chaos.data.system import DataError
+from tests.chaos.data import object_store
+from tests.chaos.data.checking import check, wait_for_writes
+from tests.chaos.data.object_store import ONE_COPY, TWO_COPIES
+
+pytestmark = pytest.mark.nightly(part="standalone")  # the store needs most of a minute to notice the loss
+
+
+def check_across_disk_loss(
+    copies: str, volumes: int, folder: Path, monkeypatch: pytest.MonkeyPatch, *, full_url: bool = False
+) -> WriteSummary:
+    """Check the store while a volume server is added and the first one is killed for good.
+
+    With `full_url`, the URL holds the endpoint and the credentials.
+    """
+    with object_store.started(copies, volumes) as store:
+        for name, value in object_store.client_environment(store).items():
+            monkeypatch.setenv(name, value)
+        store.create_bucket("shop")
+
+        def disrupt(history: Path) -> None:
+            store.add_volume_server("another")
+            store.volumes[0].kill()
+            wait_for_writes(history, 20)
+
+        url = f"s3+http://test:test@{store.url.removeprefix('http://')}/shop/orders" if full_url else "s3://shop/orders"
+        summary, _ = check(url, folder, disrupt)
+        assert "Contents" not in store.create_bucket("shop").list_objects_v2(Bucket="shop")
+    return summary
+
+
+def test_listed_but_unreadable_objects_are_reported_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    summary = check_across_disk_loss(ONE_COPY, 1, tmp_path, monkeypatch)
+    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert summary.anomaly_counts.keys() == {LOST}
+    assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
+
+
+def test_a_store_with_two_copies_keeps_every_object(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    summary = check_across_disk_loss(TWO_COPIES, 2, tmp_path, monkeypatch, full_url=True)
+    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+
+
+@pytest.mark.parametrize(
+    ("url", "advice"),
+    [("s3://key:secret@shop", "name a bucket"), ("s3+http://key:secret@127.0.0.1:80", "name key, host and bucket")],
+)
+def test_malformed_s3_url_is_rejected_with_advice(url: str, advice: str) -> None:
+    with pytest.raises(DataError, match=advice):
+        catalogue.find(url)

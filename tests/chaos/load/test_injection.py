@@ -1,0 +1,71 @@
+"""A load test injects a fault with the checks and the watchdog of an experiment."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos import safety_session
+from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import Rest
+from tests.chaos.load.simulated import SimulatedCluster
+
+pytestmark = pytest.mark.integration
+
+
+@pytest.fixture
+def context(settings: Settings, tmp_path: Path) -> LoadContext:
+    cluster = settings.open_cluster()
+    session = safety_session.for_cluster(cluster)
+    session.guard.begin()
+    rest = Rest.for_cluster(cluster)
+    return LoadContext(cluster, rest, settings, settings.load_profile(), session, "reference", "", tmp_path)
+
+
+def kill_a_pod(context: LoadContext) -> None:
+    with context.injected("F-01", "kill", "web"):
+        pass
+
+
+def test_an_injection_is_made_and_marked(context: LoadContext, simulated: SimulatedCluster) -> None:
+    kill_a_pod(context)
+    assert [change.split()[0] for change in simulated.changed] == ["DELETE"]
+    assert context.marks[0].what.startswith("F-01 kill a pod: ")
+
+
+def test_nothing_is_injected_without_the_watchdog(context: LoadContext, simulated: SimulatedCluster) -> None:
+    def refuse() -> None:
+        raise GuardError("the watchdog is gone")
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(context.safety.guard, "check", refuse)
+        with pytest.raises(GuardError):
+            kill_a_pod(context)
+    assert simulated.changed == []
+
+
+def test_the_permissions_of_the_fault_are_checked(context: LoadContext, simulated: SimulatedCluster) -> None:
+    simulated.forbidden = {"delete pods"}
+    with pytest.raises(LoadTestError, match="may not delete pods"):
+        kill_a_pod(context)
+    assert simulated.changed == []
+
+
+def test_stop_conditions_are_refused_because_nothing_evaluates_them(context: LoadContext) -> None:
+    context.settings = replace(context.settings, stop_after_outage=5)
+    with pytest.raises(LoadTestError, match="stop conditions"):
+        kill_a_pod(context)
+
+
+def test_a_fault_without_effect_ends_the_load_test(
+    context: LoadContext, simulated: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("evenkeel.chaos.procedure.injection.attempts", lambda *_: [0])
+    simulated.ignores_pod_deletion = True
+    with pytest.raises(ClusterError, match="waiting for proof of F-01"), context.injected("F-01", "kill", "web"):
+        pytest.fail("the block must not run")

@@ -1,0 +1,59 @@
+"""Builds small applications for the planner."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario, TargetImpact
+from evenkeel.chaos.prove.model import Application, Call, Plan, Service
+from evenkeel.chaos.prove.planner import Constraints, make_plan
+
+ZONES = {"a": "east", "b": "west", "c": "west", "master": "east"}
+FAULTS = {
+    Scenario.POD: "F-01",
+    Scenario.NODE: "F-04",
+    Scenario.ZONE: "F-09",
+    Scenario.CONTROL_PLANE: "F-10",
+    Scenario.DRAIN: "F-08",
+    Scenario.ROLLOUT: "F-26",
+}
+
+
+def cell(scenario: Scenario, effect: Effect = Effect.OK, **fields: Any) -> Cell:
+    return Cell(scenario=scenario, effect=effect, fault=FAULTS[scenario], **fields)
+
+
+def outage(scenario: Scenario, seconds_by_target: dict[str, float], **fields: Any) -> Cell:
+    by_target = {name: TargetImpact(effect=Effect.OUT, seconds=seconds) for name, seconds in seconds_by_target.items()}
+    return cell(scenario, Effect.OUT, seconds=max(seconds_by_target.values()), by_target=by_target, **fields)
+
+
+def service(name: str, *cells: Cell, nodes: str = "a b", kind: str = "Deployment", **fields: Any) -> Service:
+    row = Row(name=name, workloads=[f"{kind} {name}"], cells=list(cells))
+    defaults: dict[str, Any] = {"functional": True, "revision": "1", "aliases": frozenset([name])}
+    return Service(row=row, nodes=frozenset(nodes.split()), **defaults | fields)
+
+
+def application(*services: Service, calls: str = "", **fields: Any) -> Application:
+    """Return an application. In `calls`, `web>db` is not measured, and `web~db` was measured as soft."""
+    parsed = []
+    for text in calls.split():
+        caller, dependency = text.replace("~", ">").split(">")
+        soft = "~" in text
+        parsed.append(Call(caller, dependency, measured=soft, soft=soft, reference=f"Service {dependency}"))
+    return Application(
+        services={each.row.name: each for each in services},
+        calls=parsed,
+        zones=ZONES,
+        control_planes=frozenset({"master"}),
+        **fields,
+    )
+
+
+def plan(planned: Application, **constraints: Any) -> Plan:
+    return make_plan(planned, planned.subjects(), Constraints(**constraints))
+
+
+def targets(made: Plan, scenario: Scenario | None) -> list[str]:
+    """Return the targets of each fault of a scenario, sorted."""
+    return sorted(" ".join(fault.targets) for fault in made.faults if fault.scenario is scenario)

@@ -1,0 +1,240 @@
+"""The planner: which faults test which cells, what may share a fault, and what comes first within the time."""
+
+from __future__ import annotations
+
+import dataclasses
+import random
+from collections import Counter
+from itertools import combinations, permutations
+
+import pytest
+
+from evenkeel.base.result import plan as results
+from evenkeel.base.result.base_types import Verdict
+from evenkeel.base.result.matrix import Effect, Row, Scenario
+from evenkeel.base.result.plan import Omission, Subject
+from evenkeel.chaos.prove.durations import OVERHEAD_S, RESPOND_WITHIN_S, parse_duration
+from evenkeel.chaos.prove.model import Aim
+from evenkeel.chaos.prove.urgency import current_results
+from tests.chaos.prove.applications import FAULTS, application, cell, outage, plan, service, targets
+
+POD = cell(Scenario.POD)
+DRAIN = cell(Scenario.DRAIN)
+STORE_CALLS = (
+    "frontend>catalog frontend>recommendations checkout>catalog checkout>payments checkout>tax cart>sessions "
+    "cart>recommendations catalog>tax"
+)
+
+
+def result(subject: Subject, day: int, verdict: Verdict = Verdict.PASS, revision: str = "1") -> results.Tested:
+    return results.Tested(subject=subject, at=f"2026-01-{day:02}T00:00:00.000Z", verdict=verdict, revision=revision)
+
+
+def test_one_drain_tests_every_service_with_a_pod_on_the_node() -> None:
+    made = plan(application(service("web", DRAIN, nodes="a b"), service("db", DRAIN, nodes="b c")))
+    assert targets(made, Scenario.DRAIN) == ["b"]
+    assert len(made.faults[0].subjects) == 2
+
+
+def test_a_service_that_would_only_stand_by_gets_its_own_fault() -> None:
+    shop = application(service("web", DRAIN, nodes="a"), service("db", DRAIN, nodes="c"), calls="web>db")
+    drains = {fault.targets: fault.subjects for fault in plan(shop).faults if fault.scenario}
+    assert drains == {("a",): (Subject("web", Scenario.DRAIN),), ("c",): (Subject("db", Scenario.DRAIN),)}
+
+
+def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services() -> None:
+    web = service("web", outage(Scenario.NODE, {"Node a": 5, "Node c": 300}), nodes="a c")
+    others = [service(name, cell(Scenario.NODE), nodes="a") for name in ("x", "y")]
+    [fault] = [
+        each for each in plan(application(web, *others)).faults if Subject("web", Scenario.NODE) in each.subjects
+    ]
+    assert fault.targets == ("c",)
+
+
+def test_a_cell_that_is_due_to_a_dependency_is_tested_on_the_node_of_the_dependency() -> None:
+    web = service("web", outage(Scenario.NODE, {"Node c": 300}, chain=["web", "db"]), nodes="a b")
+    database = service("db", outage(Scenario.NODE, {"Node c": 300}), nodes="c")
+    [fault] = plan(application(web, database)).faults
+    assert (fault.targets, len(fault.subjects)) == (("c",), 2)
+
+
+def test_a_pod_cell_that_is_due_to_a_dependency_is_tested_by_killing_the_pod_of_the_dependency() -> None:
+    web = service("web", cell(Scenario.POD, Effect.OUT, seconds=9, chain=["web", "db"]))
+    shop = application(web, service("db", POD), service("cache", POD), calls="web>db web>cache")
+    assert targets(plan(shop), Scenario.POD) == ["cache", "db"]  # together, either could be why web fails
+
+
+def test_a_zone_is_chosen_by_the_nodes_of_the_pods() -> None:
+    assert targets(plan(application(service("web", cell(Scenario.ZONE), nodes="b c"))), Scenario.ZONE) == ["west"]
+
+
+@pytest.mark.parametrize(("nodes", "target"), [("a b", ""), ("a master", "master")])
+def test_the_control_plane_fault_hits_the_leader_unless_a_pod_runs_on_such_a_node(nodes: str, target: str) -> None:
+    made = plan(application(service("web", cell(Scenario.CONTROL_PLANE), nodes=nodes)))
+    assert targets(made, Scenario.CONTROL_PLANE) == [target]
+
+
+@pytest.mark.parametrize(
+    ("calls", "faults"),
+    [
+        ("", ["api db web"]),
+        ("web>api api>db", ["api", "db", "web"]),
+        ("web>db api>db", ["api web", "db"]),
+        ("web~api api>db", ["api", "db web"]),
+        ("web>api api>web", ["api db", "web"]),
+    ],
+)
+def test_only_services_that_do_not_need_each_other_share_a_pod_kill(calls: str, faults: list[str]) -> None:
+    shop = application(*(service(name, POD) for name in ("web", "api", "db")), calls=calls)
+    assert targets(plan(shop), Scenario.POD) == faults
+
+
+@pytest.mark.parametrize(
+    ("calls", "count"),
+    [
+        ("web>db api>db", 1),
+        ("web>db web>cache", 2),  # one caller, two possible causes
+        ("web>api api>db", 1),  # web can't reach api meanwhile, so it does not matter what api does
+        ("web>api web>cache api>db api>cache", 3),  # while web can reach api, api's failure would be blamed on web
+        ("web~api web>cache api>db api>cache", 3),
+    ],
+)
+def test_calls_share_a_fault_only_if_each_failure_has_one_cause(calls: str, count: int) -> None:
+    shop = application(*map(service, ("web", "api", "db", "cache")), calls=calls)
+    assert len(plan(shop).faults) == count
+
+
+def test_a_subject_that_must_be_alone_shares_no_fault() -> None:
+    shop = application(*map(service, ("web", "api", "db")), calls="web>db api>db")
+    assert len(plan(shop, alone={Subject("web", dependency="db")}).faults) == 2
+
+
+def test_the_store_needs_at_most_a_quarter_of_one_fault_per_cell() -> None:
+    names = sorted(set(STORE_CALLS.replace(">", " ").split()))
+    placements = [" ".join(pair) for pair in combinations("abc", 2)]
+    services = [service(name, *map(cell, FAULTS), nodes=placements[n % 3]) for n, name in enumerate(names)]
+    store = application(*services, calls=STORE_CALLS.replace("catalog>tax", "catalog~tax"))
+    made = plan(store)
+    assert not made.untested
+    assert len(targets(made, None)) == 3  # checkout has three dependencies
+    assert 4 * len(made.faults) <= len(store.subjects())
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(seed: int) -> None:
+    chance = random.Random(seed)
+    names = [f"s{number}" for number in range(chance.randint(2, 14))]
+    services = [service(name, *map(cell, FAULTS), nodes=" ".join(chance.sample("abc", 2))) for name in names]
+    calls = [f"{caller}>{callee}" for caller, callee in permutations(names, 2) if chance.random() < 0.12]
+    shop = application(*services, calls=" ".join(calls))
+    seconds = chance.uniform(60, 1500)
+    made = plan(shop, seconds=seconds)
+    planned = [subject for fault in made.faults for subject in fault.subjects]
+    assert Counter([*planned, *(each.subject for each in made.untested)]) == Counter(shop.subjects())
+    assert made.seconds <= seconds
+    for fault in made.faults:
+        if fault.scenario in (None, Scenario.POD, Scenario.ROLLOUT):
+            for first, second in permutations(fault.subjects, 2):
+                assert second.service not in shop.needs(first.service, blocked=fault.subjects)
+
+
+def test_a_refused_target_is_replaced_by_an_equally_good_one() -> None:
+    made = plan(application(service("web", DRAIN)), refused={Aim(Scenario.DRAIN, "a"): (Omission.REFUSED, "budget")})
+    assert targets(made, Scenario.DRAIN) == ["b"]
+
+
+def test_a_refused_worst_case_is_not_replaced_by_a_milder_one() -> None:
+    web = service("web", outage(Scenario.NODE, {"Node a": 300, "Node b": 5}))
+    made = plan(application(web), refused={Aim(Scenario.NODE, "a"): (Omission.REFUSED, "no consent")})
+    assert (made.faults, [each.reason for each in made.untested]) == ([], ["no consent"])
+
+
+def test_a_refused_service_does_not_keep_the_others_from_their_shared_fault() -> None:
+    shop = application(*(service(name, POD) for name in ("web", "api", "db")))
+    made = plan(shop, refused={Aim(Scenario.POD, "db"): (Omission.REFUSED, "no consent")})
+    assert targets(made, Scenario.POD) == ["api web"]
+
+
+def test_what_no_fault_can_test_is_listed_with_the_reason() -> None:
+    down = dataclasses.replace(service("down"), row=Row(name="down", down_reason="no pod is Ready"))
+    database = service("db", cell(Scenario.ROLLOUT), kind="StatefulSet")
+    made = plan(application(database, service("web", functional=False), down, calls="web>db"))
+    assert not made.faults
+    assert {str(each.subject): (each.omission, each.reason[:22]) for each in made.untested} == {
+        "web -> db": (Omission.UNSUPPORTED, "only a real request sh"),
+        "db rollout": (Omission.UNSUPPORTED, "only a Deployment or R"),
+        "down pod": (Omission.REFUSED, "it is down already (no"),
+    }
+
+
+def test_unmeasured_calls_come_first_and_then_uncertain_cells() -> None:
+    web = service("web", POD, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
+    made = plan(application(web, service("db"), calls="web>db"))
+    assert [fault.scenario for fault in made.faults] == [None, Scenario.NODE, Scenario.POD]
+
+
+def test_a_fault_that_does_not_fit_is_left_out_and_shorter_ones_still_run() -> None:
+    web = service("web", POD, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
+    made = plan(application(web, detection_s=50), seconds=300)
+    assert [fault.scenario for fault in made.faults] == [Scenario.POD]
+    assert [each.omission for each in made.untested] == [Omission.NO_TIME]
+
+
+def test_a_fault_that_the_cluster_does_not_offer_is_not_blamed_on_the_time() -> None:
+    made = plan(application(service("web", DRAIN)), seconds=1, unavailable={Scenario.DRAIN: "no access"})
+    assert [(each.omission, each.reason) for each in made.untested] == [(Omission.NOT_APPLICABLE, "no access")]
+
+
+def test_a_node_failure_lasts_until_the_pods_are_replaced() -> None:
+    web = service("web", cell(Scenario.NODE), eviction_s=300, start_s=4)
+    [fault] = plan(application(web, detection_s=50)).faults
+    assert fault.recovery_s == 354
+    assert fault.seconds > 354 + OVERHEAD_S
+
+
+def test_a_fault_that_will_break_a_client_again_includes_the_time_for_its_restart() -> None:
+    shop = application(service("web", POD, start_s=20), service("db", POD), calls="web>db")
+    fragile = dataclasses.replace(shop, calls=[dataclasses.replace(shop.calls[0], breaks_caller=True)])
+    before, after = ({fault.targets: fault.seconds for fault in plan(each).faults} for each in (shop, fragile))
+    assert after["db",] - before["db",] > 20 + RESPOND_WITHIN_S
+    assert after["web",] == before["web",]
+
+
+def test_a_scenario_that_took_longer_than_estimated_is_estimated_longer() -> None:
+    shop = application(service("web", POD))
+    assert not plan(shop, seconds=1.5 * plan(shop).seconds, slowdowns={Scenario.POD: 2.0}).faults
+
+
+def test_a_later_run_takes_untested_cells_then_failed_ones_then_the_oldest() -> None:
+    shop = application(service("web", POD, DRAIN, cell(Scenario.ROLLOUT), cell(Scenario.NODE)))
+    earlier = [
+        result(Subject("web", Scenario.POD), 1),
+        result(Subject("web", Scenario.POD), 9),
+        result(Subject("web", Scenario.DRAIN), 5),
+        result(Subject("web", Scenario.ROLLOUT), 20, Verdict.FAIL),
+    ]
+    made = plan(shop, results=current_results(shop, earlier))
+    assert [fault.scenario for fault in made.faults] == [Scenario.NODE, Scenario.ROLLOUT, Scenario.DRAIN, Scenario.POD]
+
+
+def test_a_result_expires_when_the_service_or_the_dependency_changes() -> None:
+    shop = application(service("web", POD), service("db", POD, revision="2"), calls="web>db")
+    earlier = [
+        result(Subject("web", Scenario.POD), 1),
+        result(Subject("db", Scenario.POD), 1),
+        result(Subject("web", dependency="db"), 1, revision="1+1"),
+    ]
+    assert list(current_results(shop, earlier)) == [Subject("web", Scenario.POD)]
+
+
+def test_durations_need_a_unit() -> None:
+    assert [parse_duration(text) for text in ("90s", "30m", "1h30m", "1.5m")] == [90, 1800, 5400, 90]
+    for text in ("30", "m", "-5m", "5 minutes"):
+        with pytest.raises(ValueError, match="such as 90s"):
+            parse_duration(text)
+
+
+def test_faults_on_pods_come_before_those_on_nodes_even_if_they_test_less() -> None:
+    others = [service(name, DRAIN) for name in ("x", "y", "z")]
+    made = plan(application(service("web", POD, DRAIN), *others))
+    assert [fault.scenario for fault in made.faults] == [Scenario.POD, Scenario.DRAIN]

@@ -1,0 +1,80 @@
+"""The real AWS CLI, and moto as the EC2 API on loopback. Both are installed into the cache on first use."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import boto3
+import pytest
+
+from evenkeel.kube.artifacts.cache import ensure_entry_with_lock, key
+from evenkeel.lab.artifacts import pypi
+from tests.programs import CACHE
+
+LOCK = Path(__file__).with_name("requirements.lock")
+_SERVER = """
+import sys
+from moto.server import ThreadedMotoServer
+server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)
+server.start()
+print(server.get_host_and_port()[1], flush=True)
+sys.stdin.read()
+"""
+
+
+class Ec2:
+    """The EC2 operations that a node group performs. Instances are identified by their provider ids."""
+
+    def __init__(self) -> None:
+        self._client = boto3.Session().client("ec2")
+
+    def launch(self) -> str:
+        [instance] = self._client.run_instances(ImageId="ami-12345678", MinCount=1, MaxCount=1)["Instances"]
+        return f"aws:///eu-west-1a/{instance['InstanceId']}"
+
+    def terminate(self, provider_id: str) -> None:
+        self._client.terminate_instances(InstanceIds=[provider_id.rpartition("/")[2]])
+
+    def state(self, provider_id: str) -> str:
+        response = self._client.describe_instances(InstanceIds=[provider_id.rpartition("/")[2]])
+        return str(response["Reservations"][0]["Instances"][0]["State"]["Name"])
+
+
+@contextmanager
+def served(folder: Path) -> Iterator[Ec2]:
+    """Start moto, and set the environment so that `aws` is on PATH and can reach nothing else."""
+    packages = ensure_entry_with_lock(
+        CACHE / "moto" / key([LOCK.read_text(), sys.version]), CACHE / "moto", print, _install
+    )
+    (folder / "aws").write_text(f'#!/bin/sh\nPYTHONPATH="{packages}" exec "{sys.executable}" -m awscli "$@"\n')
+    (folder / "aws").chmod(0o755)
+    with (
+        subprocess.Popen(
+            [sys.executable, "-c", _SERVER],
+            env={**os.environ, "PYTHONPATH": str(packages), "MOTO_EC2_LOAD_DEFAULT_AMIS": "false"},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        ) as server,
+        pytest.MonkeyPatch.context() as patch,
+    ):
+        assert server.stdout is not None
+        for name in [name for name in os.environ if name.startswith("AWS_")]:
+            patch.delenv(name)
+        patch.setenv("AWS_ENDPOINT_URL", f"http://127.0.0.1:{int(server.stdout.readline())}")
+        patch.setenv("AWS_DEFAULT_REGION", "eu-west-1")
+        patch.setenv("AWS_ACCESS_KEY_ID", "testing")
+        patch.setenv("AWS_SECRET_ACCESS_KEY", "testing")
+        patch.setenv("AWS_CONFIG_FILE", os.devnull)
+        patch.setenv("no_proxy", "127.0.0.1", prepend=",")
+        patch.setenv("PATH", str(folder), prepend=os.pathsep)
+        yield Ec2()
+
+
+def _install(folder: Path) -> None:
+    error = pypi.install(LOCK, folder)
+    assert not error, error

@@ -1,0 +1,112 @@
+"""A partitioned node rolls the partition back by itself. Packets, rules and processes are real."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+
+from evenkeel.kube.clusters.cluster import ClusterError, Direction
+from evenkeel.kube.clusters.nodes import partition, timer
+from evenkeel.kube.clusters.nodes.machine import Machine
+from tests.kube.clusters.nodes.namespaces import Machines
+
+pytestmark = pytest.mark.integration
+
+
+NO_LEFTOVERS_SCRIPT = """\
+test ! -e /run/evenkeel || exit 1
+if command -v nft > /dev/null; then test -z "$(nft list ruleset)"
+else test "$({ iptables -t mangle -S; iptables -t raw -S; } | grep -vc '^-P')" = 0; fi
+"""
+
+
+@pytest.fixture(params=["nft", "iptables-nft"])
+def packet_filter(request: pytest.FixtureRequest) -> str:
+    """Run each test with both supported packet filters."""
+    return str(request.param)
+
+
+def partition_node(machine: Machine, direction: Direction = Direction.BOTH, longest_s: int = 60) -> None:
+    script = partition.inject_script(machine, "cut", [], direction)
+    timer.start(machine, "cut", partition.rollback_script("cut"), longest_s)
+    machine.run_disruptive(script, disconnects=machine.shell.needs_network)
+
+
+def never_off(name: str) -> bool:
+    """Report that the node is not powered off."""
+    return False
+
+
+def wait_until_reachable(machines: Machines, name: str, within_s: float = 20) -> None:
+    deadline = time.monotonic() + within_s
+    while not machines.reachable(name):
+        assert time.monotonic() < deadline, f"{name} is still cut off"
+
+
+def test_timer_on_the_node_ends_the_partition(machines: Machines, node_one: Machine) -> None:
+    partition_node(node_one, longest_s=3)
+    assert not machines.reachable("one")
+    assert partition.dropped_packets(node_one, "cut") > 0
+    wait_until_reachable(machines, "one")
+    deadline = time.monotonic() + 5
+    while node_one.run(NO_LEFTOVERS_SCRIPT).returncode:
+        assert time.monotonic() < deadline, "something is left on the node"
+
+
+@pytest.mark.parametrize("direction", [Direction.IN, Direction.OUT])
+def test_one_way_partition_makes_the_node_unreachable(
+    machines: Machines, node_one: Machine, direction: Direction
+) -> None:
+    partition_node(node_one, direction)
+    assert not machines.reachable("one")
+    timer.roll_back(node_one, "cut", partition.rollback_script("cut"), send_wakeup=lambda _: None, is_off=never_off)
+    assert machines.reachable("one")
+    node_one.check_output(NO_LEFTOVERS_SCRIPT)
+
+
+def test_wakeup_packet_from_a_peer_ends_a_partition_that_blocks_the_shell(
+    machines: Machines, node_one: Machine, node_two: Machine
+) -> None:
+    machines.needs_network = True  # type: ignore[misc]
+    partition_node(node_one)
+    time.sleep(0.5)
+    with pytest.raises(ClusterError, match="can't be reached"):
+        node_one.check_output("true")
+    probe = node_two.run(timer.probe_script(node_one, 10250))
+    assert probe.returncode == timer.TIMEOUT_EXIT_CODE
+    started_at = time.monotonic()
+    timer.roll_back(
+        node_one,
+        "cut",
+        partition.rollback_script("cut"),
+        send_wakeup=lambda target: discard(node_two.check_output(timer.wakeup_script(target))),
+        is_off=never_off,
+    )
+    assert time.monotonic() - started_at < 20, "the timer ended it, not the wake-up packet"
+    node_one.check_output(NO_LEFTOVERS_SCRIPT)
+
+
+def test_rollback_is_skipped_on_a_powered_off_node(machines: Machines, node_one: Machine) -> None:
+    machines.needs_network = True  # type: ignore[misc]
+    partition_node(node_one)
+    time.sleep(0.5)
+    checked_nodes: list[str] = []
+    timer.roll_back(
+        node_one,
+        "cut",
+        partition.rollback_script("cut"),
+        send_wakeup=lambda _: None,
+        is_off=lambda name: not checked_nodes.append(name),
+    )
+    assert checked_nodes == ["one"]
+
+
+def test_timer_that_cannot_start_raises_an_error(node_one: Machine) -> None:
+    node_one.check_output("mount -t tmpfs -o ro none /run")
+    with pytest.raises(ClusterError, match="Read-only"):
+        timer.start(node_one, "cut", "true")
+
+
+def discard(_: object) -> None:
+    """Discard a value, for callbacks that must return None."""

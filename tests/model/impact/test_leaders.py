@@ -1,0 +1,91 @@
+"""A leader-based system is unavailable from the failure of its leader until another member takes over."""
+
+from __future__ import annotations
+
+import pytest
+
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from tests.model.impact.clusters import cell, node, pods, web
+
+NODES = [node("a", "east"), node("b", "west"), node("c", "north")]
+REDIS = "down-after-milliseconds main 5000"
+PATRONI = "bootstrap: {dcs: {ttl: 20}}"
+
+
+def statefulset_cell(scenario: Scenario, image: str, replicas: int = 3, configuration: str = "") -> Cell:
+    """Return the cell for `scenario` of a StatefulSet that runs `image`, with its pods on different nodes."""
+    containers = [{"name": "db", "image": image, "command": ["sh", "-c", configuration], "readinessProbe": {}}]
+    objects = web(replicas, "StatefulSet", {"containers": containers})
+    node_names = ["a", "b", "c"][:replicas]
+    return cell(
+        scenario, *NODES, *objects, *pods(*node_names, kind="StatefulSet", starts_s=12, spec={"containers": containers})
+    )
+
+
+@pytest.mark.parametrize(
+    ("image", "configuration", "killed_s", "unreachable_s"),
+    [
+        ("redis:8", f"redis-sentinel; {REDIS}", 5, 5),
+        ("redis:8", "redis-sentinel", 13, 30),  # the killed pod is back before Sentinel marks it down
+        ("ghcr.io/zalando/spilo-17:4.0", PATRONI, 13, 20),
+        ("shop/postgres-patroni:1", "", 13, 30),
+        ("rabbitmq:4", "", None, 10),
+        ("zookeeper:3.9", "tickTime=1000 syncLimit=3", None, 3),
+        ("apache/kafka:4.1.0", "", 9, 9),
+        ("hashicorp/consul:1", "", 10, 10),  # followers ignore closed connections
+        ("hashicorp/consul:1", "performance { raft_multiplier = 2 }", 4, 4),
+        ("hashicorp/vault:1", 'storage "raft" { performance_multiplier = 1 }', 2, 2),
+    ],
+)
+def test_the_outage_lasts_as_long_as_the_failover_timeout(
+    image: str, configuration: str, killed_s: float | None, unreachable_s: float
+) -> None:
+    killed, unreachable = (
+        statefulset_cell(scenario, image, configuration=configuration) for scenario in (Scenario.POD, Scenario.NODE)
+    )
+    assert killed.seconds == killed_s
+    assert (unreachable.effect, unreachable.seconds, unreachable.possible) == (Effect.OUT, unreachable_s, True)
+
+
+def test_redis_without_sentinel_may_be_unrelated_copies() -> None:
+    """Without Sentinel there is no leader election, and each Redis pod serves requests on its own."""
+    assert statefulset_cell(Scenario.POD, "redis:8").effect is Effect.UNKNOWN
+    assert statefulset_cell(Scenario.NODE, "redis:8").effect is Effect.UNKNOWN
+
+
+def test_two_members_lose_quorum_when_one_fails() -> None:
+    killed = statefulset_cell(Scenario.POD, "rabbitmq:4", 2)
+    unreachable = statefulset_cell(Scenario.NODE, "rabbitmq:4", 2)
+    assert (killed.effect, killed.seconds, killed.possible) == (Effect.OUT, 13, False)
+    assert unreachable.effect is Effect.STUCK
+    assert "it loses quorum" in unreachable.causes[0].what
+
+
+def test_failover_is_also_estimated_from_manifests() -> None:
+    rule = {
+        "topologyKey": "kubernetes.io/hostname",
+        "maxSkew": 1,
+        "whenUnsatisfiable": "DoNotSchedule",
+        "labelSelector": {"matchLabels": {"app": "web"}},
+    }
+    containers = [{"name": "db", "image": "shop/postgres-patroni:1", "readinessProbe": {}}]
+    objects = web(3, "StatefulSet", {"containers": containers, "topologySpreadConstraints": [rule]})
+    estimate = cell(Scenario.NODE, *objects, live=False)
+    assert (estimate.effect, estimate.seconds, estimate.possible) == (Effect.OUT, 30, True)
+
+
+def test_the_zookeeper_in_a_kafka_image_is_no_broker() -> None:
+    bundled = statefulset_cell(Scenario.POD, "kafka:3", configuration="bin/zookeeper-server-start.sh")
+    assert bundled.seconds == statefulset_cell(Scenario.POD, "zookeeper:3").seconds
+    assert bundled.seconds != statefulset_cell(Scenario.POD, "kafka:3").seconds
+
+
+def test_a_quorum_that_spans_two_stateful_sets_is_unknown() -> None:
+    command = ["start", "server.1=web-0.web:2888", "server.3=more-0.more:2888"]
+    spec = {"containers": [{"name": "db", "image": "zookeeper:3", "command": command, "readinessProbe": {}}]}
+    other, _ = web(3, "StatefulSet", spec, selector={"matchLabels": {"app": "more"}})
+    other["metadata"]["name"] = "more"
+    other["spec"]["template"]["metadata"]["labels"] = {"app": "more"}
+    killed = cell(Scenario.POD, *web(2, "StatefulSet", spec), other, live=False)
+    assert killed.effect is Effect.UNKNOWN
+    assert "one quorum with StatefulSet shop/more" in killed.reason
