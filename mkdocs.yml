@@ -84,6 +84,7 @@ nav:
       - explanation/simulation.md
       - explanation/safety.md
       - explanation/architecture.md
+      - explanation/walkthroughs.md
       - Measurements:
           - explanation/measurements/README.md
           - explanation/measurements/precision.md
@@ -133,3 +134,4 @@ nav:
           - explanation/decisions/0032-rehearsals-never-milder.md
           - explanation/decisions/0033-real-programs-render-copies.md
           - explanation/decisions/0034-manifests-are-validated-offline.md
+          - explanation/decisions/0035-facts-policy-and-guesses.md

@@ -138,8 +138,8 @@ PAGE = """# How soon a slower recovery is found
 faults in the lab on one day, between which the lab's code changed too. The nights are made up from it, and are taken to
 be independent of each other.
 
-`evenkeel history` compares the latest runs with the distribution of those before (`evenkeel/report/history/shift.py`). It
-knows no fixed percentage, and does not assume how the times are distributed.
+`evenkeel history` compares the latest runs with the distribution of those before (`evenkeel/report/history/shift.py`).
+It knows no fixed percentage, and does not assume how the times are distributed.
 
 ## When nothing changed
 

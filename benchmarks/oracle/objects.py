@@ -1,7 +1,7 @@
 """Reads, edits and restores the objects of a cluster as the API server returns them.
 
-`evenkeel.audit.rehearsal.copying` is not used, because it copies only the fields that Evenkeel's models have. The oracle must
-not share that blind spot with the simulator.
+`evenkeel.audit.rehearsal.copying` is not used, because it copies only the fields that Evenkeel's models have. The
+oracle must not share that blind spot with the simulator.
 """
 
 from __future__ import annotations

@@ -178,7 +178,7 @@ def _total_s(runs: Sequence[Sequence[Request]]) -> float:
 
 
 def _partial_outage(requests: Sequence[Request], min_failures: int) -> PartialOutage:
-    """Return the longest time in which requests kept failing between successes, as `evenkeel.chaos.prober.partial` does.
+    """Return the longest time in which requests kept failing between successes, like `chaos.prober.partial`.
 
     The requests have no fixed rate, so failures belong together if they are close in time or in the order of requests.
     Each run of failures counts once towards `min_failures`.

@@ -1,7 +1,7 @@
 """Finds Helm and Kustomize.
 
-`python -m evenkeel.kube.artifacts.renderers` fetches the missing ones into the cache. With a directory as its argument, it
-copies the pinned builds there, whatever is on PATH.
+`python -m evenkeel.kube.artifacts.renderers` fetches the missing ones into the cache. With a directory as its
+argument, it copies the pinned builds there, whatever is on PATH.
 """
 
 from __future__ import annotations

@@ -190,7 +190,7 @@ class Cluster(ABC):
         return False
 
     def reference(self) -> Mapping[str, str]:
-        """Return the strings from which `evenkeel.kube.clusters.reopen` rebuilds this handle. They contain no secrets."""
+        """Return the strings from which `clusters.reopen` rebuilds this handle. They contain no secrets."""
         return {
             "provider": self.provider,
             "kubeconfig": str(self.kubeconfig),

@@ -1,4 +1,4 @@
-"""Read the case files in tests/audit/controls/cases. Each case states only how it differs from the file's common objects.
+"""Read the case files in cases/. Each case states only how it differs from the file's common objects.
 
 docs/how-to/adding-a-control.md describes the format.
 """

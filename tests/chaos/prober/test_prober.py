@@ -157,7 +157,8 @@ def test_samples_can_be_read_while_the_prober_runs(server: LocalServer, tmp_path
 
 def test_the_prober_does_not_outlive_a_killed_parent(server: LocalServer, tmp_path: Path) -> None:
     script = (
-        "import sys, time; from evenkeel.chaos.prober.prober import Prober; from evenkeel.chaos.prober.config import *\n"
+        "import sys, time; from evenkeel.chaos.prober.prober import Prober\n"
+        "from evenkeel.chaos.prober.config import *\n"
         f"p = Prober(Config(targets=[Target(name='t', url={server.url!r})], samples={str(tmp_path / 's')!r}))\n"
         "p.start(); print(p.pid, flush=True); time.sleep(60)"
     )
