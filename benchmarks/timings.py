@@ -24,7 +24,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.result.model import Cluster, Profile, Run, State, Tool, timestamp
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.chaos import experiment, runner
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import discovery
@@ -145,7 +145,7 @@ def measure(timings: str, chosen: Sequence[tuple[str, str]], directory: Path) ->
             runner.clean_up(settings)
     run.state = State.FINISHED
     run.finished = timestamp()
-    run.summary = decide(run)
+    summarize(run)
     log(f"{timings}: {runs.write_run(run, directory)}")
     return run
 

@@ -112,7 +112,9 @@ def _estimate_once(config: pytest.Config) -> None:
     if audit.input.environment is not None:
         problems = audit.input.problems()
         measured = coverage.measure_coverage(audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems)
-        config.stash[COVERAGE_KEY] = measured
+        config.stash[COVERAGE_KEY] = msgspec.structs.replace(
+            measured, in_baseline=audit.input.waivers.debt.covers_unevaluated
+        )
         failure_matrix = coverage.with_gap_rows(failure_matrix, measured.gaps)
     config.stash[ESTIMATES] = failure_matrix
     # This is what run.json has if the run is killed.

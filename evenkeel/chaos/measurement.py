@@ -8,6 +8,7 @@ from pathlib import Path
 from evenkeel.chaos import access
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.outage_limit import OutageLimit, application_limit
 from evenkeel.chaos.prober import config
 from evenkeel.chaos.prober.config import LONG_TIMEOUT, OBSERVED_ONLY_KINDS, REFERENCE
 from evenkeel.chaos.prober.latency import latency_quantiles, timeline
@@ -83,16 +84,21 @@ def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target
     return results
 
 
+def _limit(run: ExperimentRun, target: config.Target) -> OutageLimit:
+    fault, kind = run.fault, target.kind
+    if kind in OBSERVED_ONLY_KINDS or kind in fault.disruption.stopped_probes:
+        return OutageLimit(None, "")
+    if kind == "app" and run.profile.tiers:
+        return application_limit(run.profile, fault.id, target.application or run.context.app, target.service)
+    return OutageLimit(run.profile.budget(fault.id, kind), run.profile.budget_by_default(fault.id, kind))
+
+
 def _target(
     run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
     kind = target.kind
     fault = run.fault
-    limit_s = (
-        None
-        if kind in OBSERVED_ONLY_KINDS or kind in fault.disruption.stopped_probes
-        else run.profile.budget(fault.id, kind)
-    )
+    limit_s, setting = _limit(run, target)
     verdict = _verdict(measured, limit_s, stops=kind in fault.disruption.stopped_probes)
     partial = longest_partial_outage(measured.windows, target.interval_s)
     if partial.seconds <= measured.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
@@ -101,7 +107,7 @@ def _target(
         verdict = FAIL
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:
-        reason = run.profile.budget_by_default(fault.id, kind)
+        reason = setting
     cut_short = _cut_short(run, target, samples, measured)
     if cut_short and verdict == PASS and limit_s is not None:
         verdict = UNKNOWN

@@ -64,12 +64,17 @@ def exit_code(results: Sequence[AuditResult]) -> int:
     """
     deciding = [result for result in results if result.matters]
     if any(result.exit_code == 0 for result in deciding):
-        deciding = [result for result in deciding if not _has_only_other_workloads(result)]
+        deciding = [result for result in deciding if not _may_have_no_service(result)]
     code = worst_exit_code(result.exit_code for result in deciding)
     has_gate = any(result.run is not None and result.run.cluster.gates for result in results)
     return code or (0 if has_gate else EXIT_NOTHING_EVALUATED)
 
 
-def _has_only_other_workloads(result: AuditResult) -> bool:
+def _may_have_no_service(result: AuditResult) -> bool:
+    """Return whether no service was evaluated because there are only other workloads, or as the baseline accepts."""
     coverage = result.run.coverage if result.run else None
-    return result.exit_code == EXIT_NOTHING_EVALUATED and coverage is not None and coverage.workloads > 0
+    return (
+        result.exit_code == EXIT_NOTHING_EVALUATED
+        and coverage is not None
+        and (coverage.workloads > 0 or coverage.in_baseline)
+    )

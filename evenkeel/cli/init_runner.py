@@ -94,7 +94,7 @@ class Subject:
             name = environment.name if environment else ""
             unreadable = unreadable_files(environment, baseline_path) if environment else {}
             audits.append(baseline_runs.Audit(name, result.run, unreadable))
-        if not any(each.run.matrix and each.run.matrix.has_evaluated_service for each in audits):
+        if all(each.is_unevaluated for each in audits if each.run.cluster.gates):
             exit_with_error("no service could be evaluated; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
         return audits
 
@@ -197,5 +197,6 @@ def _describe_debt(debt: Baseline) -> str:
         count(sum(entry.count for entry in debt.findings), "finding"),
         f"{count(len(debt.services), 'service')} over a limit",
         *([count(len(debt.unreadable), "unreadable file")] if debt.unreadable else []),
+        *([f"{count(len(debt.unevaluated), 'environment')} without a known service"] if debt.unevaluated else []),
     ]
     return f"{', '.join(parts)}, accepted until {min(entry.expires for entry in debt.entries)}"

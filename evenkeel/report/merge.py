@@ -9,7 +9,7 @@ import msgspec
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import Control, Experiment, Run, State
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report.wording import VERDICTS
 
 
@@ -54,7 +54,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         diff_from_earlier=None,
         problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),
     )
-    run.summary = decide(run, _worst_exit_code([part.summary.exit_code for part in parts]))
+    summarize(run, _worst_exit_code([part.summary.exit_code for part in parts]))
     return run
 
 

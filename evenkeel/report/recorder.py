@@ -32,7 +32,7 @@ from evenkeel.base.result.model import (
     Verdict,
 )
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import decide, summarize
 from evenkeel.base.wording import relative_path
 from evenkeel.report import failed_tests, origin, runs
 from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
@@ -277,7 +277,7 @@ class Recorder:
         self.run.matrix = self.config.stash.get(MATRIX_KEY, None)
         self.run.coverage = self.config.stash.get(COVERAGE_KEY, None)
         self.writer.set_header(self.config.stash.get(HEADER_KEY, Header()))
-        self.run.summary = decide(self.run)
+        summarize(self.run)
 
     def _convert_result(self, result: Any, kind: type[T]) -> T:
         """Convert a test's result to `kind`. An invalid one keeps its name and gets the verdict `unknown`."""

@@ -14,7 +14,7 @@ import msgspec
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import changes, runs
 
 
@@ -75,7 +75,7 @@ class RunWriter:
 
     def save(self, exit_code: int | None = None, *, durable: bool = False) -> None:
         """Summarize the run and write run.json, with `durable` also to the disk itself. Raises `OSError`."""
-        self.run.summary = decide(self.run, exit_code)
+        summarize(self.run, exit_code)
         if self.directory is not None:
             runs.write_run(self.run, self.directory, durable=durable)
 

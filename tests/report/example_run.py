@@ -44,7 +44,7 @@ from evenkeel.base.result.model import (
     Window,
     timestamp,
 )
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import formats, runs
 from tests.report.example_load import autoscaling_load, isolation_load
 from tests.report.example_matrix import EXAMPLE
@@ -169,7 +169,7 @@ def example(findings: int = 6) -> Run:
         loads=[autoscaling_load(), isolation_load()],
         matrix=EXAMPLE,
     )
-    run.summary = decide(run, 1)
+    summarize(run, 1)
     return run
 
 

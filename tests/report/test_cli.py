@@ -9,7 +9,7 @@ import pytest
 from typer.testing import CliRunner
 
 from evenkeel.base.result.model import Run, State
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.cli.report import app
 from evenkeel.report import runs
 
@@ -37,7 +37,7 @@ def test_the_latest_run_is_rendered_beside_its_run_json(base: Path) -> None:
 def test_a_killed_run_is_rendered(base: Path, run: Run) -> None:
     run.state = State.RUNNING
     run.finished = None
-    run.summary = decide(run)
+    summarize(run)
     runs.write_run(run, base / "latest")
     assert RUNNER.invoke(app, ["render", str(base)]).exit_code == 0
     assert "was killed" in (base / "latest" / "report.html").read_text()

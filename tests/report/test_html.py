@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from evenkeel.base.result.model import Cluster, Finding, Run, State, Verdict
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import html
 
 VOID_ELEMENTS = {"meta", "link", "input", "img", "br", "hr"}
@@ -137,7 +137,7 @@ def test_a_long_value_is_shortened(run: Run) -> None:
 def test_an_unfinished_run_is_marked_as_such(run: Run, state: State) -> None:
     run.state = state
     run.finished = None
-    run.summary = decide(run)
+    summarize(run)
     assert "did not finish" in html.render(run)
 
 
@@ -195,7 +195,7 @@ def test_a_pass_says_how_many_objects_it_covers(run: Run) -> None:
 
 def test_an_empty_run_renders_a_valid_page(run: Run) -> None:
     empty = Run(id=run.id, started=run.started, state=State.FINISHED)
-    empty.summary = decide(empty, 5)
+    summarize(empty, 5)
     content = html.render(empty)
     Page(content)
     assert "There was nothing to evaluate." in content
@@ -204,10 +204,10 @@ def test_an_empty_run_renders_a_valid_page(run: Run) -> None:
 def test_input_problems_are_listed_and_turn_a_pass_into_unknown(run: Run) -> None:
     passing = Run(id=run.id, started=run.started, state=State.FINISHED, cluster=Cluster(name="x"))
     passing.controls = [c for c in run.controls if c.verdict.value == "pass"]
-    passing.summary = decide(passing)
+    summarize(passing)
     assert passing.summary.verdict.value == "pass"
     passing.problems = ["shop.yaml:12: mapping values are not allowed here"]
-    passing.summary = decide(passing)
+    summarize(passing)
     assert passing.summary.verdict.value == "unknown"
     assert "shop.yaml:12" in html.render(passing)
 

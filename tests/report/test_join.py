@@ -10,7 +10,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Matrix, Row
 from evenkeel.base.result.model import Cluster, Control, Experiment, Finding, Run, State, Target, Verdict
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.cli.main import build_app
 from evenkeel.report import runs
 from evenkeel.report.merge import JoinError, join
@@ -26,7 +26,7 @@ def partial_run(hour: int, *controls: Control, code: int | None = 0, name: str =
         controls=list(controls),
         matrix=Matrix(rows=[Row(name="shop/cart"), Row(name=f"shop/{hour}")]),
     )
-    run.summary = decide(run, code)
+    summarize(run, code)
     return run
 
 

@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 import pytest
 
 from evenkeel.base.result.model import Run, State
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import junit
 
 
@@ -66,7 +66,7 @@ def test_unknown_and_waived_results_are_skipped_with_their_reason(run: Run) -> N
 def test_an_unfinished_run_is_an_error(run: Run, state: State) -> None:
     passed = [c for c in run.controls if c.verdict.value == "pass"]
     unfinished = Run(id=run.id, started=run.started, state=state, controls=passed)
-    unfinished.summary = decide(unfinished)
+    summarize(unfinished)
     root = parse_report(unfinished)
     assert root.get("errors") == "1"
     assert root.find(".//testcase/error[@type]") is not None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from evenkeel.base.result.model import Experiment, Run, Verdict
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import html
 
 STARTED = "2026-01-01T00:00:00Z"
@@ -16,7 +16,7 @@ def page(*verdicts: Verdict) -> str:
         Experiment(name=f"e{n}", fault=f"F-{n:02}", title=f"Fault {n}", verdict=v) for n, v in enumerate(verdicts)
     ]
     run = Run(id="x", started=STARTED, experiments=faults)
-    run.summary = decide(run)
+    summarize(run)
     return html.render(run)
 
 

@@ -22,7 +22,7 @@ from evenkeel.base.result.model import (
     parse_timestamp,
     timestamp,
 )
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 
 STARTED = "2026-01-31T09:30:00.000Z"
 
@@ -33,7 +33,7 @@ def make_control(verdict: Verdict) -> Control:
 
 def make_run(*verdicts: Verdict, state: State = State.FINISHED) -> Run:
     run = Run(id="20260131T093000Z-4f1c", started=STARTED, state=state, controls=[make_control(v) for v in verdicts])
-    run.summary = decide(run)
+    summarize(run)
     return run
 
 

@@ -16,7 +16,7 @@ from evenkeel.base.result.model import (
     Waiver,
 )
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import wording
 
 STARTED = "2026-01-31T09:30:00.000Z"
@@ -86,17 +86,17 @@ def test_the_headline_says_what_happened(controls: list[str], faults: list[str],
         controls=[Control(id="APP-01", title="", verdict=Verdict(v)) for v in controls],
         experiments=[Experiment(name="pod-kill", verdict=Verdict(v)) for v in faults],
     )
-    run.summary = decide(run)
+    summarize(run)
     assert wording.headline(run) == expected
 
 
 def test_the_headline_of_an_interrupted_run_says_what_was_not_evaluated() -> None:
     run = Run(id="x", started=STARTED, state=State.INTERRUPTED)
     run.controls = [Control(id="APP-01", title="", verdict=Verdict.FAIL)]
-    run.summary = decide(run)
+    summarize(run)
     assert wording.headline(run) == "The run was interrupted; 1 control failed so far."
     run.controls.append(Control(id="APP-02", title="", verdict=Verdict.UNKNOWN, reason_code=ReasonCode.NOT_REACHED))
-    run.summary = decide(run)
+    summarize(run)
     assert wording.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not evaluated."
 
 

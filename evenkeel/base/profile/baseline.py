@@ -100,11 +100,12 @@ class Baseline(Section, frozen=True, omit_defaults=True):
     findings: tuple[FindingEntry, ...] = ()
     services: tuple[ServiceEntry, ...] = ()
     unreadable: tuple[FileEntry, ...] = ()
+    unevaluated: tuple[Entry, ...] = ()  # the environments in which no service can be evaluated
 
     @property
     def entries(self) -> tuple[Entry, ...]:
         """The entries of all kinds."""
-        return *self.findings, *self.services, *self.unreadable
+        return *self.findings, *self.services, *self.unreadable, *self.unevaluated
 
 
 EMPTY = Baseline(version=1)
@@ -118,6 +119,7 @@ class Debt:
             return entry.environment == environment and entry.expires >= today
 
         self.expired = [each for each in baseline.entries if each.environment == environment and not is_valid(each)]
+        self.covers_unevaluated = any(map(is_valid, baseline.unevaluated))
         self._findings = {entry.key: entry for entry in baseline.findings if is_valid(entry)}
         self._services = {entry.service: entry for entry in baseline.services if is_valid(entry)}
         self._files = {entry.file: entry for entry in baseline.unreadable if is_valid(entry)}

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from evenkeel.base.profile.baseline import Baseline, FileEntry, FindingEntry, Impact, ServiceEntry
+from evenkeel.base.profile.baseline import Baseline, Entry, FileEntry, FindingEntry, Impact, ServiceEntry
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.result.matrix import MATRIX_CONTROL, Row
 from evenkeel.base.result.model import TESTS_LAYER, Run, Verdict
@@ -27,6 +27,11 @@ class Audit(NamedTuple):
         """The rows of its failure matrix."""
         return self.run.matrix.rows if self.run.matrix is not None else []
 
+    @property
+    def is_unevaluated(self) -> bool:
+        """Whether the impact on no service is known."""
+        return self.run.matrix is None or not self.run.matrix.has_evaluated_service
+
 
 def record(audits: Sequence[Audit], expires: date) -> Baseline:
     """Return the baseline that accepts, until `expires`, everything that fails in the audits."""
@@ -38,6 +43,9 @@ def record(audits: Sequence[Audit], expires: date) -> Baseline:
             FileEntry(file, count, environment=audit.environment, expires=expires)
             for audit in audits
             for file, count in audit.unreadable.items()
+        ),
+        unevaluated=tuple(
+            Entry(environment=each.environment, expires=expires) for each in audits if each.is_unevaluated
         ),
     )
 
@@ -99,6 +107,9 @@ def prune(baseline: Baseline, audit: Audit) -> Baseline:
         findings=tuple(filter(None, map(pruned_finding, baseline.findings))),
         services=tuple(filter(None, map(pruned_service, baseline.services))),
         unreadable=tuple(filter(None, map(pruned_file, baseline.unreadable))),
+        unevaluated=tuple(
+            entry for entry in baseline.unevaluated if entry.environment != audit.environment or audit.is_unevaluated
+        ),
     )
 
 

@@ -40,6 +40,9 @@ class Coverage(Struct, kw_only=True, frozen=True):
     gaps: Annotated[
         list[CoverageGap], Meta(description="what was not rendered or read; each has a row in the failure matrix")
     ] = []
+    in_baseline: Annotated[bool, Meta(description="true: the baseline accepts that no service can be evaluated")] = (
+        False
+    )
 
     @property
     def complete(self) -> bool:

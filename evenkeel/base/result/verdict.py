@@ -6,7 +6,7 @@ The record already has the policy applied to its facts: cells have their limit, 
 from __future__ import annotations
 
 from evenkeel.base.result.matrix import MATRIX_CONTROL
-from evenkeel.base.result.model import Run, State, Summary, Verdict, VerdictCounts
+from evenkeel.base.result.model import EnvironmentResult, Run, State, Summary, Verdict, VerdictCounts
 
 # The exit codes are the same as pytest's.
 EXIT_FAILED = 1
@@ -31,6 +31,22 @@ def decide(run: Run, status: int | None = None) -> Summary:
     if verdict is Verdict.PASS and exit_code == EXIT_NOTHING_EVALUATED:
         verdict = Verdict.NOT_APPLICABLE
     return Summary(controls=controls, experiments=experiments, verdict=verdict, exit_code=exit_code)
+
+
+def summarize(run: Run, status: int | None = None) -> None:
+    """Set the run's `summary` by `decide`, and its `environments`. Call this after changing its results."""
+    run.summary = decide(run, status)
+    if run.coverage is not None:
+        environment = EnvironmentResult(
+            name=run.cluster.environment,
+            gates=run.cluster.gates,
+            cluster=run.cluster,
+            verdicts={each.id: each.verdict for each in run.controls if each.verdict is not Verdict.NOT_APPLICABLE},
+            coverage=run.coverage,
+            problems=run.problems,
+            summary=run.summary,
+        )
+        run.environments = [environment]
 
 
 def _verdict(run: Run, controls: VerdictCounts, experiments: VerdictCounts) -> Verdict:

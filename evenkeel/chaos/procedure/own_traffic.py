@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos import progress
 from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.outage_limit import application_limit
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.chaos.traffic import locustfile, objectives, outages
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
@@ -19,7 +20,7 @@ def start(run: ExperimentRun) -> None:
     if traffic := locustfile.configured(run.settings, run.profile):
         limit_s = traffic.max_outage_s
         if limit_s is None and "app" not in run.fault.disruption.stopped_probes:
-            limit_s = run.profile.budget(run.fault.id, "app")
+            limit_s = application_limit(run.profile, run.fault.id, run.context.app).seconds
         progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
         run.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
         run.traffic.wait_for_baseline()

@@ -2,8 +2,7 @@
 
 `python -m evenkeel.chaos.safety.watchdog JOURNAL PID SECONDS` is started before the first change.
 It has its own session, so that neither Ctrl-C nor a closed terminal reaches it, and it logs to standard error.
-The runner writes these lines to
-its standard input:
+The runner writes these lines to its standard input:
 
 - `alive` once a second.
 - `begin` when an experiment begins.

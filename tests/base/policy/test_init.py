@@ -160,3 +160,14 @@ def test_nothing_is_written_if_no_service_was_evaluated() -> None:
     write({"config.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"})
     assert evenkeel("init", ".").exit_code == 5
     assert [file.name for file in Path().iterdir()] == ["config.yaml"]
+
+
+def test_an_environment_that_cannot_be_rendered_is_debt_and_another_one_is_not() -> None:
+    remote = "resources: [https://example.invalid/base]"
+    write({"clusters/eu/web.yaml": service("web"), "clusters/us/kustomization.yaml": remote})
+    assert audit().summary.exit_code == 5
+    assert evenkeel("init", ".").exit_code == 0
+    run = audit()
+    assert (run.summary.verdict, run.summary.exit_code) == (Verdict.UNKNOWN, 0)
+    write({"clusters/ap/kustomization.yaml": remote.replace("base", "other")})
+    assert audit().summary.exit_code == 5

@@ -22,7 +22,7 @@ from evenkeel.base.result.model import (
     Waiver,
     timestamp,
 )
-from evenkeel.base.result.verdict import decide
+from evenkeel.base.result.verdict import summarize
 from evenkeel.report import runs
 from evenkeel.report.history import index, stores, trends
 from evenkeel.report.history.trends import History
@@ -59,7 +59,7 @@ def nightly_run(
             scenario=Scenario.NODE, effect=Effect.OUT if out else Effect.OK, seconds=350 if out else None, allowed_s=5
         )
         run.matrix = Matrix(rows=[Row(name="shop/cart", owner="team-cart", cells=[cell])])
-    run.summary = decide(run, 0)
+    summarize(run, 0)
     return run
 
 
