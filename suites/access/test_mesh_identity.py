@@ -29,7 +29,7 @@ _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
 )
 def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """A PeerAuthentication without a selector in the policy's `mesh.root_namespace` must have mode STRICT. If the
-    profile's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Otherwise a policy
+    policy's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Otherwise a policy
     for a single namespace is a finding if the root namespace has none. PERMISSIVE or DISABLE for a namespace, a
     workload or a port is always a finding. The result is unknown for manifests that contain neither the root namespace
     nor any STRICT PeerAuthentication.

@@ -79,7 +79,7 @@ def test_knative_services_are_ready_and_scaled(
     serverless: Serverless, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
     """The min-scale of each Knative Service in scope must be at least the policy's `min_replicas`, unless the
-    profile's `serverless.scale_to_zero` names the Service. It defaults to the value in config-autoscaler, and then to
+    policy's `serverless.scale_to_zero` names the Service. It defaults to the value in config-autoscaler, and then to
     0. The Service must also set a containerConcurrency above 0, or a target. On a cluster, its Ready condition must be
     True.
     """

@@ -118,7 +118,7 @@ def test_endpoints_are_the_ready_pods(services: Services, expect: Expect) -> Non
     """For each Service with a selector, the selected pods that are Ready and not terminating must be exactly the
     targets of the ready endpoints in its EndpointSlices. With publishNotReadyAddresses, the serving endpoints are used.
     Pods and EndpointSlices are not read atomically, so a difference is unknown if one of them changed within the
-    profile's `access.settle_s`.
+    policy's `access.settle_s`.
     """
     for service in services.with_selector():
         pods = services.pods(service)

@@ -140,7 +140,7 @@ def _missing_requests(scaler: Autoscaler, workload: Workload) -> list[str]:
 def test_autoscaler_is_active(autoscalers: Autoscalers, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """Every HorizontalPodAutoscaler, including KEDA's, must have the conditions ScalingActive and AbleToScale set to
     True. It must not have been held at maxReplicas (ScalingLimited with reason TooManyReplicas) for longer than the
-    profile's `application.max_at_ceiling_s`. An autoscaler that is disabled because its target is scaled to zero is
+    policy's `application.max_at_ceiling_s`. An autoscaler that is disabled because its target is scaled to zero is
     skipped. One without conditions is unknown, because its controller has not processed it yet.
     """
     for scaler in autoscalers.list_objects(HorizontalPodAutoscaler):

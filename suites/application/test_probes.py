@@ -106,7 +106,7 @@ def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Ex
 def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """The earliest time at which a probe can kill a container is initialDelay + period x (failureThreshold - 1), taken
     from the startup probe if there is one. For every container with a liveness probe, this time must be at least the
-    profile's `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds. It is advice
+    policy's `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds. It is advice
     unless that delay or a JVM shows that the container starts slowly.
     """
     for workload in workloads.long_running():

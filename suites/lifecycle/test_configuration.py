@@ -105,7 +105,7 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
     `evenkeel.dev/hot-reload: "true"`, or if it is mounted into a reloader sidecar (config-reloader, configmap-reload,
     k8s-sidecar). Such a ConfigMap must not be immutable, and no container may use it for environment variables or mount
     it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes.
-    A finding always counts if the annotation or the profile asks for hot reloading.
+    A finding always counts if the annotation or the policy asks for hot reloading.
     """
     watched = {
         (workload.namespace, reference.name)

@@ -160,7 +160,7 @@ def test_resource_hog_does_not_affect_other_pods(run: Run, cluster: Cluster, exp
     pod uses twice its memory limit and must be killed; a pod's log exceeds its limit of ephemeral-storage, and it must
     be evicted; and, where there is a node shell, the container runtime's file system runs out of inodes, so that no
     container can start there. No other pod may terminate, restart or become unready, and outages must stay within the
-    profile's recovery objectives for F-21.
+    policy's recovery objectives for F-21.
     """
     for target in available_targets("F-21", cluster, expect):
         evaluate_application(run("resource-hog", target=target), expect)

@@ -36,7 +36,7 @@ def test_power_cut_of_the_etcd_leaders_node_is_survived(run: Run, expect: Expect
 )
 def test_other_api_servers_take_over(run: Run, expect: Expect) -> None:
     """One API server's process is killed. Reads and writes through the load balancer must work again within the
-    profile's recovery objectives for F-11, and the kubelet must restart the API server.
+    policy's recovery objectives for F-11, and the kubelet must restart the API server.
     """
     evaluate(run("api-server-kill"), expect)
 

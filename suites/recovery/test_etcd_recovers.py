@@ -37,7 +37,7 @@ def test_etcd_elects_a_new_leader_in_time(run: Run, expect: Expect) -> None:
 )
 def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
     """A follower is stopped, its data is deleted, and it is removed from the members. Outages must stay within the
-    profile's recovery objectives for F-14, a new member must vote in its place at the end, and no acknowledged write
+    policy's recovery objectives for F-14, a new member must vote in its place at the end, and no acknowledged write
     may be lost.
     """
     evaluate(run("etcd-member-loss"), expect)

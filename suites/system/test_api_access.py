@@ -187,7 +187,7 @@ def test_load_balancer_is_redundant(control_plane: ControlPlane, profile: Profil
     """If the load balancer runs as host-network pods in kube-system (kube-vip, HAProxy, keepalived, nginx-proxy), two
     or more must be Ready on different nodes. If it is outside the cluster and Evenkeel's cluster provider can inspect
     it, two or more machines must be powered on with their proxies running. Otherwise the result is unknown, unless the
-    profile states how it is made redundant. The control is not applicable to a managed control plane.
+    policy states how it is made redundant. The control is not applicable to a managed control plane.
     """
     control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
     in_cluster = balancers.in_cluster_balancers(control_plane.snapshot)

@@ -77,7 +77,7 @@ def test_node_autoscaler_is_installed(
     severity="medium",
     advice=True,
     reason="A namespace without a quota can use up the resources that other namespaces need to replace failed pods.",
-    remedy="Give each namespace a ResourceQuota and a LimitRange; where the profile asks for pools, a nodeSelector "
+    remedy="Give each namespace a ResourceQuota and a LimitRange; where the policy asks for pools, a nodeSelector "
     "or required node affinity, with a taint on the pool.",
     source="S4-35",
 )

@@ -136,7 +136,7 @@ def test_database_is_below_quota(etcd: Etcd, profile: Profile, expect: Expect) -
 )
 def test_disks_are_fast(etcd: Etcd, profile: Profile, expect: Expect) -> None:
     """According to each member's metrics since it started, the 99th percentile of WAL fsyncs must be at most the
-    profile's `etcd.max_fsync_p99_s`, and that of backend commits at most `etcd.max_commit_p99_s`. The percentile is
+    policy's `etcd.max_fsync_p99_s`, and that of backend commits at most `etcd.max_commit_p99_s`. The percentile is
     interpolated within its histogram bucket, as Prometheus does. With fewer than `etcd.min_samples` observations the
     result is unknown.
     """

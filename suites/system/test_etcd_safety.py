@@ -23,7 +23,7 @@ from evenkeel.kube.snapshot.views.control_plane import API_SERVER, ETCD, flag_va
 def test_recent_backup(control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """An etcd backup CronJob (its command or image mentions etcd, and a snapshot, save or backup) or a Velero Schedule
     must have succeeded within the policy's `etcd.max_backup_age_h`. Without either, the result is unknown, unless the
-    profile states where backups are made. The control is not applicable if a provider runs etcd.
+    policy states where backups are made. The control is not applicable if a provider runs etcd.
     """
     control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
     backups: list[tuple[Object, str, str | None]] = [
@@ -113,7 +113,7 @@ def test_etcd_requires_tls_and_has_safe_timeouts(control_plane: ControlPlane, ex
 def test_etcd_overrides_have_a_quorum(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
     """This control applies only if an API server has --etcd-servers-overrides. Each override must list an odd number of
     servers, at least the policy's `min_etcd_members`. Each server must be the advertised address of an etcd pod in the
-    cluster, so that the other controls can check it. Otherwise the result is unknown, unless the profile states how it
+    cluster, so that the other controls can check it. Otherwise the result is unknown, unless the policy states how it
     is made redundant.
     """
     advertised = {url for pod in control_plane.pods(ETCD) for url in flag_values(pod, "advertise-client-urls")}
