@@ -174,7 +174,7 @@ class Input:
         return PolicyScope(
             snapshots,
             is_partial=is_incomplete or bool(self.namespace) or self._is_below_policy(),
-            under_review=environment is not None and environment.base is not None,
+            base=environment.base if environment is not None else None,
         )
 
     def _is_below_policy(self) -> bool:

@@ -22,18 +22,19 @@ class PolicyScope:
     """What the selectors of a policy are compared with.
 
     `environments` has every environment of the input by name; a cluster is one without a name. The input `is_partial`
-    if the policy may describe more than that. If it is `under_review`, the policy is that of the change's base.
+    if the policy may describe more than that. `base` is the environment before a change that is under review.
     """
 
     environments: Mapping[str, Snapshot]
     is_partial: bool = False
-    under_review: bool = False
+    base: Snapshot | None = None
 
 
 class UnmatchedSelector(NamedTuple):
     """A selector at a line of the policy. One that `is_lenient` would only have lifted a limit."""
 
     reference: str
+    pattern: str
     file: str
     line: int
     message: str
@@ -43,9 +44,11 @@ class UnmatchedSelector(NamedTuple):
 def unmatched_selectors(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelector]:
     """Yield the patterns of tiers and environments that match nothing in any environment."""
 
-    def unmatched(key: str, index: int, message: str, *, is_lenient: bool) -> UnmatchedSelector:
+    def unmatched(key: str, index: int, pattern: str, message: str, *, is_lenient: bool) -> UnmatchedSelector:
         source = profile.source
-        return UnmatchedSelector(f"selector {key}", source.file, source.line(f"{key}.{index}"), message, is_lenient)
+        return UnmatchedSelector(
+            f"selector {key}", pattern, source.file, source.line(f"{key}.{index}"), message, is_lenient
+        )
 
     has_patterns = any(tier.match for tier in profile.tiers.values())
     names = {name for each in scope.environments.values() for name in _service_names(each)} if has_patterns else set()
@@ -56,13 +59,13 @@ def unmatched_selectors(profile: Profile, scope: PolicyScope) -> Iterator[Unmatc
                 problem = f"only what belongs to the tier {min(owners)}" if owners else "no Service or workload"
                 message = f"{pattern!r} matches {problem}{'' if owners else did_you_mean(pattern, names)}"
                 is_lenient = not profile.tier(tier_name).has_objective
-                yield unmatched(f"tiers.{tier_name}.match", index, message, is_lenient=is_lenient)
+                yield unmatched(f"tiers.{tier_name}.match", index, pattern, message, is_lenient=is_lenient)
     environments = list(filter(None, scope.environments))
     for key, patterns in (("gate", profile.environments.gate), ("report_only", profile.environments.report_only)):
         for index, pattern in enumerate(patterns if environments else ()):
             if not any(matches_any_glob(name, [pattern]) for name in environments):
                 message = f"{pattern!r} matches no environment{did_you_mean(pattern, environments)}"
-                yield unmatched(f"environments.{key}", index, message, is_lenient=key == "report_only")
+                yield unmatched(f"environments.{key}", index, pattern, message, is_lenient=key == "report_only")
 
 
 def selects_an_object(waiver: Waiver, scope: PolicyScope) -> bool:

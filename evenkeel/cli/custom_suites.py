@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from contextlib import suppress
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -52,3 +53,19 @@ def _defines_controls(file: Path) -> bool:
     with suppress(OSError):
         return _CONTROL_DECORATOR.search(bounded_file.read_text(file)) is not None
     return False
+
+
+@contextmanager
+def imported_afresh(folders: Sequence[str]) -> Iterator[None]:
+    """Forget the modules that the block imports from the absolute `folders`.
+
+    pytest keeps a module whose import failed, so the next audit in this process would not report the error.
+    """
+    known = set(sys.modules)
+    try:
+        yield
+    finally:
+        for name in set(sys.modules) - known if folders else ():
+            file = getattr(sys.modules[name], "__file__", None) or ""
+            if any(map(Path(file).is_relative_to, folders)):
+                del sys.modules[name]

@@ -19,7 +19,7 @@ from evenkeel.base.installation import content
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.chaos import interrupt
-from evenkeel.cli.custom_suites import CustomSuitesCheck
+from evenkeel.cli.custom_suites import CustomSuitesCheck, imported_afresh
 from evenkeel.report import recorder
 from evenkeel.sources.model import Environment
 
@@ -107,7 +107,12 @@ def audit(
     plugins = [*plugins, CustomSuitesCheck(custom_suites)]
     stdout = io.StringIO()
     stderr = io.StringIO()
-    with redirect_stdout(stdout), redirect_stderr(stderr), warnings.catch_warnings(action="ignore"):
+    with (
+        redirect_stdout(stdout),
+        redirect_stderr(stderr),
+        warnings.catch_warnings(action="ignore"),
+        imported_afresh(folders),
+    ):
         exit_code = run_suites(watcher, arguments, (*suites.READ_ONLY_SUITES, *folders), plugins)
     if stderr.getvalue().strip():
         sys.stderr.write(stderr.getvalue().strip() + "\n")

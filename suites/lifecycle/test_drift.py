@@ -59,7 +59,7 @@ def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
             if kind.model is Secret:
                 expect.note(str(error))
             else:
-                expect.uncertain(kind.plural, str(error))
+                expect.uncertain(kind.plural, str(error), error.reason.code)
 
 
 def _autoscaled_targets(snapshot: Snapshot) -> set[indexes.OwnerKey]:

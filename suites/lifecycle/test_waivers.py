@@ -36,13 +36,20 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
 
     for waiver in waivers.waivers:
         expect(waiver, not waivers.expired(waiver), f"expired on {waiver.expires}", path="expires", value=waiver.owner)
-    # The policy of a change is that of its base, so it still has the lines that the change makes unnecessary.
-    for waiver in () if policy_scope.under_review else waivers.unmatched():
-        if len(policy_scope.environments) == 1 or _is_misdirected(waiver, policy_scope):
-            report(waiver, "no finding matches this waiver any more", path="selector")
-    for selector in unmatched_selectors(profile, policy_scope):
-        if not (policy_scope.under_review and selector.is_lenient):
+    if policy_scope.base is None:
+        for waiver in waivers.unmatched():
+            if len(policy_scope.environments) == 1 or _is_misdirected(waiver, policy_scope):
+                report(waiver, "no finding matches this waiver any more", path="selector")
+        for selector in unmatched_selectors(profile, policy_scope):
             report(selector, selector.message)
+    else:
+        # The policy is that of the base, so it still has the lines that the change makes unnecessary. But a change
+        # must not rename a service out of its tier.
+        before = unmatched_selectors(profile, PolicyScope({"": policy_scope.base}))
+        unused = {(each.reference, each.pattern) for each in before}
+        for selector in unmatched_selectors(profile, policy_scope):
+            is_harmless = selector.is_lenient or (selector.reference, selector.pattern) in unused
+            expect(selector, is_harmless, selector.message)
     if profile.baseline:
         _check_baseline(waivers, expect)
 

@@ -49,7 +49,7 @@ def outage_causes(
     if trigger in _TRAFFIC_PATH_CAUSES and (outage.fraction < 1 or trigger is Trigger.NOT_LISTENING):
         return [_TRAFFIC_PATH_CAUSES[trigger](owner)]
     if outage.fraction < 1:
-        if backend.subset_of and backend.needs_pod_per_node:
+        if backend.subset_of and backend.needs_pod_per_node and trigger is not Trigger.NODE_FAILED:
             return [traffic.node_agent_restarts(owner)]
         if trigger is not Trigger.NODE_FAILED:
             return [traffic.no_node_health_check(owner)]

@@ -21,12 +21,12 @@ def test_unknown_check_is_reported_as_unknown() -> None:
     unknown = Check(name="replacement-ready", verdict="unknown", message="nobody looked at the pods")
     expect = evaluate_failed_result(failed, unknown)
     assert expect.findings == []
-    assert any("nobody looked at the pods" in reason for reason in expect.unknown_reasons)
+    assert any("nobody looked at the pods" in reason.text for reason in expect.unknown_reasons)
 
 
 def test_unmeasured_target_is_reported_as_unknown() -> None:
     expect = evaluate_failed_result(targets=(Target(name="app", kind="app", budget_s=1, verdict="unknown"),))
-    assert any("app" in reason for reason in expect.unknown_reasons)
+    assert any("app" in reason.text for reason in expect.unknown_reasons)
 
 
 def test_informational_check_is_ignored() -> None:

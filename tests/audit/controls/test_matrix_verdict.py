@@ -187,7 +187,7 @@ def test_headline_exit_code_and_reports_agree(
     tmp_path: Path, controls: str, waived: bool, exit_code: int, headline: str
 ) -> None:
     files = {"manifests": SINGLE_REPLICA, "policy": "tiers: {standard: {survive: [node]}}"}
-    files |= {"waivers": WAIVER} if waived else {}
+    files["policy"] += f"\n{WAIVER}" if waived else ""
     for name, content in files.items():
         (tmp_path / f"{name}.yaml").write_text(content)
     result = suite_runner.audit([f"--controls={controls}", *(f"--{name}={tmp_path / name}.yaml" for name in files)])

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from pathlib import Path
 
-import jsonschema
 import pytest
-import yaml
 
 from evenkeel.base import profile as profiles
 from evenkeel.base.installation import content
@@ -81,12 +81,17 @@ def test_the_generated_reference_is_current(name: str) -> None:
     assert (content.ROOT / "docs" / "reference" / name).read_text() == reference.files()[name]
 
 
-def test_the_schema_accepts_the_documented_policy_and_the_profiles_but_no_unknown_key() -> None:
+def is_valid(*files: Path) -> bool:
+    schema = content.ROOT / "docs" / "reference" / reference.SCHEMA_FILE
+    command = [sys.executable, "-m", "check_jsonschema", "--quiet", f"--schemafile={schema}", *files]
+    return subprocess.run(command, check=False).returncode == 0
+
+
+@pytest.mark.integration
+def test_the_schema_accepts_the_documented_policy_and_the_profiles_but_no_mistake() -> None:
     page = (content.ROOT / "docs" / "how-to" / "policy.md").read_text()
-    texts = [page.split("```yaml\n")[1].split("```")[0]]
-    texts += [file.read_text() for file in content.folder("fixtures").glob("profiles/*.yaml")]
-    validator = jsonschema.Draft202012Validator(reference.json_schema())
-    for text in texts:
-        validator.validate(yaml.safe_load(text))
-    assert not validator.is_valid({"tiers": {"critical": {"max_outtage": "0s"}}})
-    assert not validator.is_valid({"tiers": {"critical": {"survive": ["nodes"]}}})
+    write({"documented.yaml": page.split("```yaml\n")[1].split("```")[0]})
+    write({"key.yaml": "tiers: {critical: {max_outtage: 0s}}", "value.yaml": "tiers: {critical: {survive: [nodes]}}"})
+    assert is_valid(Path("documented.yaml"), *content.folder("fixtures").glob("profiles/*.yaml"))
+    assert not is_valid(Path("key.yaml"))
+    assert not is_valid(Path("value.yaml"))

@@ -26,7 +26,7 @@ from evenkeel.kube.snapshot.snapshot import Snapshot
 
 HERE = Path(__file__).parent
 RECORDED = HERE / "recorded"
-LAB_TESTS = HERE.parent / "lab"
+LAB_TESTS = HERE.parents[1] / "lab"
 MARK = "seen_failing"
 
 Run = Callable[..., Result]

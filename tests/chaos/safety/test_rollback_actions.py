@@ -69,7 +69,7 @@ def test_every_action_has_a_unique_name_that_the_source_search_finds() -> None:
 def test_a_new_process_resolves_an_action_without_importing_unrelated_modules() -> None:
     script = (
         "import sys; from evenkeel.chaos.safety.rollback import resolve; resolve('release-lease'); "
-        "assert 'evenkeel.chaos' not in sys.modules; resolve('uncordon-node'); "
+        "assert 'evenkeel.chaos.faults' not in sys.modules; resolve('uncordon-node'); "
         "assert 'evenkeel.chaos.load' not in sys.modules"
     )
     subprocess.run([sys.executable, "-c", script], check=True)

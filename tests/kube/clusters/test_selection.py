@@ -32,10 +32,10 @@ def test_naming_the_lab_and_a_context_selects_neither() -> None:
 def test_a_profile_file_extends_the_detected_profile_unless_it_names_another(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("min_replicas: 4")
-    selected = select_profile(str(file), KIND)
+    selected = select_profile("", KIND, file)
     assert (selected.min_replicas, selected.budgets) == (4, profile.load("kind").budgets)
     file.write_text("extends: kubeadm")
-    assert not select_profile(str(file), KIND).budgets
+    assert not select_profile("", KIND, file).budgets
     assert not select_profile("kubeadm", KIND).budgets
 
 

@@ -112,7 +112,7 @@ def test_the_host_name_is_verified_unless_verification_is_off(secured: Prometheu
 
 def test_a_password_in_the_url_is_percent_decoded(secured: PrometheusServer) -> None:
     anonymous = replace(secured, username="", password=None)
-    with pytest.raises(PrometheusError, match=r"HTTP 401.*profile"):
+    with pytest.raises(PrometheusError, match=r"HTTP 401.*policy"):
         Prometheus(anonymous).clock()
     assert (
         Prometheus(anonymous.with_url(secured.url.replace("//", f"//me:{ENCODED_PASSWORD}@"))).instant("1")

@@ -15,6 +15,7 @@ from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.prediction.predict import predict
 from evenkeel.model.impact.prediction.targets import Request
@@ -37,6 +38,9 @@ def check_simulate(snapshot: Snapshot, profile: Profile, matrix: Matrix) -> None
     """Check `simulate` on each node and zone: it shows the cell's `by_target`, and fails only with the cell."""
     if not snapshot.live or not snapshot.objects.get(Node):
         return
+    nodes = {node.name for node in snapshot.list_objects(Node)}
+    if any(pod.spec.node_name not in {"", *nodes} for pod in snapshot.objects.get(Pod, ())):
+        return  # `simulate` can't name a node that the snapshot lacks
     for scenario in (Scenario.NODE, Scenario.DRAIN, Scenario.ZONE):
         cells = [(row, cell) for row in matrix.rows for cell in row.cells if cell.scenario is scenario]
         predictions = dict(_predictions(snapshot, profile, scenario)) if cells else {}

@@ -90,7 +90,7 @@ def test_a_machine_is_switched_by_the_profiles_commands(tmp_path: Path) -> None:
 def test_incomplete_power_commands_are_a_profile_error(tmp_path: Path) -> None:
     (tmp_path / "mine.yaml").write_text("extends: kubeadm\nnodes: {power: {switch_off: halt}}\n")
     with pytest.raises(ProfileError, match="belong together"):
-        load(str(tmp_path / "mine.yaml"))
+        load(policy=tmp_path / "mine.yaml")
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="creating Linux namespaces needs root")
