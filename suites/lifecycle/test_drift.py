@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from evenkeel.audit.fixtures import Expect, Snapshot, View, control
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.wording import join_truncated
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace, Secret
@@ -52,6 +55,7 @@ def test_no_drift(view: View, expect: Expect) -> None:
 
 
 def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
+    unread: dict[ReasonCode, dict[str, str]] = defaultdict(dict)  # the errors by kind
     for kind in ALL_KINDS:
         try:
             yield from view.list_objects(kind.model)
@@ -59,7 +63,9 @@ def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
             if kind.model is Secret:
                 expect.note(str(error))
             else:
-                expect.uncertain(kind.plural, str(error), error.reason.code)
+                unread[error.reason.code][kind.plural] = str(error)
+    for code, errors in unread.items():
+        expect.uncertain(join_truncated(list(errors)), next(iter(errors.values())), code)
 
 
 def _autoscaled_targets(snapshot: Snapshot) -> set[indexes.OwnerKey]:

@@ -294,9 +294,9 @@ def test_a_change_cannot_put_itself_into_the_baseline() -> None:
 
 
 def test_a_change_cannot_rename_a_service_out_of_its_tier() -> None:
-    before = PLAIN | {"evenkeel.yaml": "tiers: {critical: {match: [shop/web], survive: [pod]}}"}
+    before = PLAIN | {"evenkeel.yaml": "tiers: {critical: {match: [shop/checkout], survive: [pod]}}"}
     commit(before)
-    Path(WEB).write_text(application().replace("web", "site"))
+    Path(WEB).write_text(application("site"))
     result = base_audit.compare([Path()], "main", EnvironmentReader(), ["--manifests=."])
     assert [each.control for each in differences(result) if each.fails] == ["LCM-25"]
 
