@@ -11,7 +11,11 @@ from evenkeel.base.profile.section import Section
 from evenkeel.base.wording import did_you_mean
 
 _MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes")
-_EXPECTED = {"expires": "expected a date, such as 2027-03-31", "max_outage": "expected a duration, such as 30s or 2m"}
+_EXPECTED = {
+    "expires": "expected a date, such as 2027-03-31",
+    "max_outage": "expected a duration, such as 30s or 2m",
+    "probes": "expected a list for each NAMESPACE/SERVICE",
+}
 
 
 class InvalidKey(NamedTuple):

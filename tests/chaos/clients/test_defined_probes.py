@@ -244,7 +244,7 @@ def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_servi
         ({"bearer_token": SECRET}, {}, "bearer_token"),
         ({"headers": {"X": f"{SECRET}\r\nY: z"}}, {}, "HTTP does not allow"),
         ({"headers": {"Content-Length": "3"}}, {}, "Content-Length"),
-        ({"body": SECRET, "pth": "/"}, {}, "probe 1 of reference/web: object contains unknown field pth"),
+        ({"body": SECRET, "pth": "/"}, {}, "unknown key 'probes.reference/web.0.pth'"),
         ({"expect_text": "x" * 256}, {}, "at most 255 bytes"),
         ({"expect_status": "2xx"}, {}, "range such as"),
         ({"type": "tcp", "path": "/orders"}, {}, "path can't be used with type tcp"),

@@ -204,3 +204,13 @@ def test_a_viewer_of_all_namespaces_gets_a_matrix_without_listing_nodes(server: 
     cells = effects(audit(viewer))["bank/vault"]
     assert cells["zone"] == "unknown"
     assert "ok" not in (cells["pod"], cells["node"])
+
+
+def test_init_on_a_live_cluster_makes_the_next_audit_pass(
+    team: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert audit(team)["summary"]["exit_code"] == 1
+    result = evenkeel(team, "init")
+    assert result.returncode == 0, result.stderr
+    assert audit(team)["summary"]["exit_code"] == 0
