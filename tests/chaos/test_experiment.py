@@ -86,7 +86,7 @@ def test_reason_says_when_the_outage_limit_is_the_default(api: FakeApi, settings
         "recovery_budget_s: 0.3\nbudgets: {F-01: {application: 60}}\ndisruption: {contexts: ['*'], namespaces: ['*']}"
     )
     api.app_outage_s = 1.0
-    result = runner.run("pod-kill", msgspec.structs.replace(settings, policy=str(policy)))
+    result = runner.run("pod-kill", msgspec.structs.replace(settings, profile="", policy=str(policy)))
     assert "limit 0.3 s (recovery_budget_s: the policy has no budgets.F-01.app)" in result.reason
 
 
