@@ -143,6 +143,7 @@ class Chaos:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
         __tracebackhide__ = True
         from evenkeel.chaos import interrupt, runner
+        from evenkeel.chaos.outage_limit import application_limit
         from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
         from evenkeel.chaos.traffic.locustfile import configured
 
@@ -153,7 +154,9 @@ class Chaos:
         traffic = configured(settings, profile)
         if traffic is not None and traffic.max_outage_s is None:
             # A fault that is meant to cause an outage would set no limit, but this test claims that there is none.
-            settings = replace(settings, locust_max_outage_s=profile.budget(fault_id, "app"))
+            limit_s = application_limit(profile, fault_id, str(settings.applications[0])).seconds
+            limit_s = profile.budget(fault_id, "app") if limit_s is None else limit_s
+            settings = replace(settings, locust_max_outage_s=limit_s)
         with interrupt.track_signals() as was_interrupted:
             result = runner.run(fault, settings, target)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))

@@ -152,7 +152,7 @@ class CellBuilder:
         return self._profile.budget(fault, objective)
 
     def _find_unread(self, scenario: Scenario, namespace: str) -> str:
-        """Return what was not read although it could change an `ok` cell, or an empty string."""
+        """Return the unread input that could change an `ok` cell, or an empty string if there is none."""
         evicts = scenario in SCENARIOS and SCENARIOS[scenario].evicts
         kinds = _KINDS_OF_ALL_SCENARIOS | _KINDS_OF_EVICTIONS if evicts else _KINDS_OF_ALL_SCENARIOS
         # The simulation infers the workloads that a dump lacks, and knows when admission matters.
