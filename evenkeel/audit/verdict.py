@@ -19,6 +19,7 @@ from evenkeel.audit.waivers import NO_WAIVERS, Waivers
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.result.matrix import MATRIX_CONTROL
+from evenkeel.base.result.model import Doubt
 from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.decode import Problem
@@ -42,6 +43,7 @@ class Outcome:
     error: BaseException | None = None
     reason_code: ReasonCode = ReasonCode.NONE
     outside_part: list[Finding] = field(default_factory=list)  # findings that a narrowed run does not report
+    doubts: list[Doubt] = field(default_factory=list)
 
     @property
     def open_findings(self) -> list[Finding]:
@@ -63,6 +65,7 @@ class Outcome:
             "reason": self.reason,
             "reason_code": self.reason_code.value,
             "findings": [_finding_as_dict(finding, owner_of) for finding in self.findings],
+            "doubts": msgspec.to_builtins(self.doubts),
             "checked": self.checked_counts,
             "duration_s": round(self.duration_s, 6),
         }
@@ -115,10 +118,12 @@ def compute_outcome(
         collected.forget(is_other)
     findings = []
     unknown_reasons = list(collected.unknown_reasons)
+    doubts = [Doubt(object=collected.unknown_subjects[each], message=each.text) for each in unknown_reasons]
     for finding in collected.findings:
         if snapshot is not None and not is_other(finding.object) and (part := _unread_source(finding, snapshot)):
             doubt = f"unless that is in {redact.text(part)}, which was not rendered or read"
             unknown_reasons.append(Reason(ReasonCode.UNREADABLE, f"{finding.object}: {finding.message}, {doubt}"))
+            doubts.append(Doubt(object=finding.object, message=unknown_reasons[-1].text, unless_unread=finding.broken))
         else:
             findings.append(finding)
     error_text = redact.text(str(error))  # the text may come from the cluster
@@ -151,7 +156,7 @@ def compute_outcome(
     outside_part = [finding for finding in findings if is_other(finding.object)]
     findings = [finding for finding in findings if not is_other(finding.object)]
     outcome = Outcome(control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts)
-    outcome.outside_part = outside_part
+    outcome.outside_part, outcome.doubts = outside_part, doubts
     unread = snapshot.decode_problems() if snapshot is not None else []
     if outcome.open_findings:
         outcome.verdict = "fail"

@@ -140,7 +140,8 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     unrendered = [part for part in parts if part.installs_charts and not part.rendered.documents]
     named = frozenset(path for part in unrendered for path in part.rendered.inputs)
     inputs = {path for part in all_parts if part not in unrendered for path in part.rendered.inputs}
-    read_paths = frozenset((plain_files - named) | inputs)
+    environments, left_out = _assemble_all(groups)
+    read_paths = frozenset(((plain_files - named) | inputs) - left_out)
     # One overlay or file of a repository has no name by which a policy could list it, but the user has chosen it.
     is_part = not any(repository.root in named_paths for repository in inventories)
     return [
@@ -150,7 +151,7 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
             unrendered_paths=named - read_paths,
             always_gates=is_part and each.name == naming.WHOLE_INPUT,
         )
-        for each in _with_dumps(_assemble_all(groups), dumps)
+        for each in _with_dumps(environments, dumps)
     ]
 
 
@@ -166,18 +167,21 @@ def _read_stdin(repository: Repository, top: Path, text: str) -> Part:
     return Part.from_snapshot(repository, top, manifests.read([manifests.STDIN_PATH], io.StringIO(text)))
 
 
-def _assemble_all(groups: Sequence[Group]) -> list[Environment]:
-    """Return the environments with their names and purposes. Of several, those that run no pods are left out."""
+def _assemble_all(groups: Sequence[Group]) -> tuple[list[Environment], set[Path]]:
+    """Return the environments with their names and purposes. Of several, those that run no pods are left out.
+
+    Also return the files of what is left out, but could affect the workloads of the others.
+    """
     assembled = {group: assemble(naming.WHOLE_INPUT, group.parts) for group in groups}
     relevant = [group for group in groups if len(groups) == 1 or _is_relevant(assembled[group].snapshot)]
     relevant = relevant or list(groups[:1])
     if not relevant:
-        return []
+        return [], set()
     guesses = guess_purposes(relevant)
     names = naming.name_groups(relevant, [guess.purpose for guess in guesses])
     declared = naming.declared_names(relevant)
     destinations = description.find_destinations(relevant, declared)
-    return [
+    environments = [
         dataclasses.replace(
             assembled[group],
             name=names[index],
@@ -189,6 +193,17 @@ def _assemble_all(groups: Sequence[Group]) -> list[Environment]:
         )
         for index, group in enumerate(relevant)
     ]
+    return environments, _files_beside([group for group in groups if group not in relevant], relevant)
+
+
+def _files_beside(left_out: Sequence[Group], evaluated: Sequence[Group]) -> set[Path]:
+    """Return the files that only `left_out` has, with objects that may be in the namespace of an evaluated workload."""
+    namespaces = {None if obj.unplaced else obj.namespace for group in evaluated for obj in group.workloads}
+    objects = (obj for group in left_out for part in group.parts for obj in part.objects)
+    files = {obj.file for obj in objects if obj.unplaced or not namespaces.isdisjoint((None, obj.namespace))}
+    if files:
+        files -= {obj.file for group in evaluated for part in group.parts for obj in part.objects}
+    return {Path(file).absolute() for file in files}
 
 
 def _with_dumps(rendered: Sequence[Environment], dumps: Mapping[str, Snapshot]) -> list[Environment]:

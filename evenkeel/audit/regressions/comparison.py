@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.audit.regressions import findings, gaps, services, settings
+from evenkeel.audit.regressions import doubts, findings, gaps, services, settings
 from evenkeel.audit.regressions.attribution import attribute
 from evenkeel.audit.regressions.changed_lines import ChangedLine
 from evenkeel.audit.regressions.object_edits import ObjectEdits
-from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
+from evenkeel.audit.regressions.pairing import Audited
 from evenkeel.audit.regressions.unaudited import Change
 from evenkeel.base.result.base_comparison import Difference, EnvironmentComparison
 from evenkeel.base.result.cell_comparison import Direction
@@ -27,8 +27,9 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     old_environment, old_run = (old.environment, old.run) if old else (None, None)
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
-    new_gaps, edited_gaps = gaps.gap_differences(old_gaps, current_gaps, lines, strict=new.run.strict)
-    remaining = () if new_gaps else objects_by_reference(new.environment)  # a Service's pods may only be unread
+    edits = ObjectEdits(old_environment, new.environment)
+    new_gaps, edited_gaps = gaps.gap_differences(old_gaps, current_gaps, lines, edits, tree, strict=new.run.strict)
+    remaining = () if new_gaps else edits.remaining_services  # a Service's pods may only be unread
     of_services = list(services.service_differences(old_run, new.run, remaining))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
     reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
@@ -39,8 +40,9 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     elif edited_gaps:
         differences = [_as_possibly_moved(each) for each in differences]
     if not new_gaps:
-        differences += findings.newly_unknown_controls(old_run, new.run)
-    edits = ObjectEdits(old_environment, new.environment)
+        differences += doubts.new_doubts(old_run, new.run, edits)
+    if old:
+        differences += doubts.restrictions_of_unknown_reach(edits, strict=new.run.strict)
     differences = [settings.named_as_in_checkout(each, tree) for each in _without_false_improvements(differences)]
     located = [attribute(each, edits, lines, tree) for each in differences]
     rows = services.rows_by_name(new.run).values()

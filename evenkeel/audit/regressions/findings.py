@@ -33,21 +33,6 @@ def finding_differences(old_run: Run | None, new_run: Run) -> Iterator[Differenc
             yield _difference(control, finding, Direction.BETTER)
 
 
-def newly_unknown_controls(old_run: Run | None, new_run: Run) -> Iterator[Difference]:
-    """Yield the controls that can't be evaluated, but could in the base. They fail a strict run."""
-    known = {control.id for control in (old_run.controls if old_run else ()) if control.verdict is Verdict.UNKNOWN}
-    for control in new_run.controls:
-        if control.verdict is Verdict.UNKNOWN and control.id not in {*known, MATRIX_CONTROL}:
-            yield Difference(
-                kind="finding",
-                direction=Direction.UNKNOWN,
-                fails=new_run.strict,
-                subject=control.id,
-                control=control.id,
-                message=f"{control.id} can't be evaluated: {control.reason}",
-            )
-
-
 def _key(control: Control, finding: Finding) -> tuple[str, str, str]:
     return control.id, finding.object, finding.field_key
 

@@ -9,12 +9,16 @@ from pathlib import Path
 
 from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.changed_lines import ChangedLine
+from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.base.result.model import Run
 from evenkeel.base.wording import relative_path
-from evenkeel.sources.model import Environment
+from evenkeel.sources import kustomize
+from evenkeel.sources.kustomize.kustomization import find_file
+from evenkeel.sources.model import Environment, Overlay
+from evenkeel.sources.repository import Repository
 
 _DIRECTORY_FILES = ("Chart.yaml", "kustomization.yaml", "kustomization.yml")  # they stand for their directories
 _OBJECT = re.compile(r"[A-Z]\w+ \S+")
@@ -37,17 +41,26 @@ def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[Coverag
 
 
 def gap_differences(
-    old_gaps: Sequence[CoverageGap], new_gaps: Sequence[CoverageGap], lines: Sequence[ChangedLine], *, strict: bool
+    old_gaps: Sequence[CoverageGap],
+    new_gaps: Sequence[CoverageGap],
+    lines: Sequence[ChangedLine],
+    edits: ObjectEdits,
+    tree: BaseTree,
+    *,
+    strict: bool,
 ) -> tuple[list[Difference], list[Difference]]:
-    """Return the gaps that are new, which fail, and the known ones whose files changed, which fail if `strict`."""
+    """Return the gaps that are new, which fail, and the known ones that were changed, which fail if `strict`."""
     known = Counter(map(_key, old_gaps))
+    # A change to an overlay that changes nothing that was rendered is meant for what was not.
+    overlays = _changed_overlays(edits.environments[1], lines, tree) if new_gaps and edits.is_empty else {}
     new, edited = [], []
     for gap in new_gaps:
         known[_key(gap)] -= 1
-        line = next(_changed_lines(gap, lines), None)
+        through_overlay = overlays.get(Path(gap.file)) if gap.kinds != GENERATED_KINDS else None
+        line = next(_changed_lines(gap, lines), through_overlay)
         if known[_key(gap)] < 0:
             new.append(_difference(gap, line, "can't be evaluated", fails=True))
-        elif line:
+        elif line or edits.is_edited(gap.name):
             edited.append(_difference(gap, line, "was changed, but can't be evaluated", fails=strict))
     return new, edited
 
@@ -55,7 +68,22 @@ def gap_differences(
 def _key(gap: CoverageGap) -> tuple[str, ...]:
     """An error that moves to another line is the same gap. So is one in another order, which Helm varies by itself."""
     reason = re.sub(r"(?<=:)\d+|(?<=line )\d+|(?<=column )\d+", "", gap.reason)
-    return gap.name, *sorted(re.findall(r"\w+", reason))
+    return gap.name, ",".join(gap.kinds), *sorted(re.findall(r"\w+", reason))
+
+
+def _changed_overlays(
+    environment: Environment, lines: Sequence[ChangedLine], tree: BaseTree
+) -> dict[Path, ChangedLine]:
+    """Return a changed line of an overlay of the environment, by each file that the overlay includes."""
+    layers = (layer for document in environment.documents.values() for layer in document.layers)
+    first_lines = {line.file: line for line in reversed(lines)}
+    changed = {}
+    for directory in {layer.directory for layer in layers if isinstance(layer, Overlay)}:
+        if beside := [line for file, line in first_lines.items() if file.parent == directory]:
+            included = kustomize.inputs(Repository(tree.work_tree), directory)
+            files = {find_file(path) or path for path in (directory, *included)}
+            changed |= {file: line for line in beside if line.file in files for file in files}
+    return changed
 
 
 def _changed_lines(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Iterator[ChangedLine]:

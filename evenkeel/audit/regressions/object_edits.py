@@ -13,12 +13,15 @@ import msgspec
 from evenkeel.audit.regressions.pairing import objects_by_reference
 from evenkeel.base.result.base_comparison import Difference
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.selectors import label_selector, matches
 from evenkeel.kube.unstructured import get_nested, mapping, text
+from evenkeel.model.impact.matrix import name_as_row
 from evenkeel.sources.model import Environment, Manifest
 from evenkeel.sources.unresolved import FieldPath, is_decisive
 
 _NOT_CONTENT = ("file", "line", "unplaced", "evenkeel.dev/errors", "status")
+_GENERATED_SUFFIX = re.compile(r"-[a-z0-9]{10}$")  # the hash of the content, which Kustomize adds
 
 
 @dataclass(frozen=True)
@@ -59,6 +62,36 @@ class ObjectEdits:
         named_keys = {key for field in difference.fields for key in re.findall(r"\w+", field)[-1:]}
         return max(edits, key=lambda edit: _relevance(edit, named_keys), default=None)
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether all objects are as they were."""
+        return not self._edits
+
+    @property
+    def remaining_services(self) -> set[str]:
+        """The row names of the base's Services that still exist, or that only moved to another namespace."""
+        old, new = self.objects
+        added = {obj.name for name, obj in new.items() if isinstance(obj, Service) and name not in old}
+        services = ((name, obj) for name, obj in old.items() if isinstance(obj, Service))
+        return {name_as_row(obj) for name, obj in services if name in new or obj.name in added}
+
+    def is_edited(self, reference: str) -> bool:
+        """Return whether the object was added, removed or changed."""
+        return reference in self._edits
+
+    def refers_to_removed(self, reference: str) -> bool:
+        """Return whether, in the base, the object named another one that the change removes."""
+        old = self.objects[0].get(reference)
+        if old is None:
+            return False
+        removed = {obj.name for obj in self._removed if obj.namespace in ("", old.namespace)}
+        return not removed.isdisjoint(_named_objects(self._contents[reference][0]))
+
+    @cached_property
+    def _removed(self) -> list[Object]:
+        remaining = {_GENERATED_SUFFIX.sub("", reference) for reference in self.objects[1]}
+        return [obj for name, obj in self.objects[0].items() if _GENERATED_SUFFIX.sub("", name) not in remaining]
+
     @cached_property
     def _contents(self) -> dict[str, list[Manifest | None]]:
         """The old and the new content of each object, in the same representation."""
@@ -93,6 +126,18 @@ class ObjectEdits:
 
 def _namespace(reference: str) -> str:
     return reference.partition(" ")[2].rpartition("/")[0]
+
+
+def _named_objects(value: Any, key: str = "") -> Iterator[str]:
+    """Yield the values of fields such as `name`, `claimName` and `secretName`, outside metadata."""
+    if isinstance(value, dict) and key != "metadata":
+        for field, item in value.items():
+            yield from _named_objects(item, str(field))
+    elif isinstance(value, list):
+        for item in value:
+            yield from _named_objects(item, key)
+    elif isinstance(value, str) and key.lower().endswith("name"):
+        yield value
 
 
 def _content(obj: Object | None) -> Manifest | None:

@@ -22,7 +22,7 @@ def rows_by_name(run: Run | None) -> dict[str, Row]:
 def service_differences(old_run: Run | None, new_run: Run, remaining: Collection[str]) -> Iterator[Difference]:
     """Yield the services that became worse, unknown or better, and those that were removed.
 
-    `remaining` has the references of all objects after the change.
+    `remaining` has the names of the rows whose Service the change keeps.
     """
     old_rows, new_rows = rows_by_name(old_run), rows_by_name(new_run)
     counts = new_run.matrix is not None and new_run.matrix.evaluated
@@ -41,15 +41,28 @@ def service_differences(old_run: Run | None, new_run: Run, remaining: Collection
             for direction, changes in changes_by_direction.items():
                 related = (old_rows if direction is Direction.BETTER else {}) | new_rows
                 yield _about_cells(row, direction, changes, related, counts=counts, is_new=old is None)
+    yield from _lost_services(old_rows, new_rows, remaining, counts=counts)
+
+
+def _lost_services(
+    old_rows: dict[str, Row], new_rows: dict[str, Row], remaining: Collection[str], *, counts: bool
+) -> Iterator[Difference]:
+    """Yield the rows that are gone, or that requests no longer reach. One fails if its Service remains without pods."""
     running = {workload for row in new_rows.values() for workload in row.workloads}
-    for name in sorted(old_rows.keys() - new_rows.keys()):
+    reached = {name: row for name, row in new_rows.items() if row.probed_as}
+    served = {workload for row in reached.values() for workload in row.workloads}
+    moved = {name.rpartition("/")[2] for name in reached.keys() - old_rows.keys()}
+    for name in sorted(old_rows.keys() - reached.keys()):
         old = old_rows[name]
-        is_stopped = old.workloads and running.isdisjoint(old.workloads) and not old.down_reason
-        if is_stopped and f"Service {name}" in remaining:
-            message = f"{name} goes down: its Service remains, but no pod runs for it"
-            yield _about_row(old, Direction.WORSE, message, fails=counts)
-        else:
+        was_served = old.probed_as and old.workloads and not old.down_reason
+        is_abandoned = served.isdisjoint(old.workloads) and name.rpartition("/")[2] not in moved
+        if was_served and is_abandoned and name in remaining:
+            why = "no pod runs for it" if running.isdisjoint(old.workloads) else "no longer leads to its pods"
+            yield _about_row(old, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=counts)
+        elif name not in new_rows:
             yield _about_row(old, Direction.NEUTRAL, f"{name} was removed")
+        elif old.probed_as:
+            yield _about_row(old, Direction.NEUTRAL, f"{name} no longer has a Service")
 
 
 def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]]:

@@ -177,6 +177,16 @@ def field_key(path: str, target: str) -> str:
     return f"{path}={target}" if target else path
 
 
+class Doubt(Struct, kw_only=True, frozen=True, omit_defaults=True):
+    """An object that a control could not check, or not completely."""
+
+    object: Annotated[str, Meta(description="kind, namespace and name", examples=["Ingress shop/web"])]
+    message: Annotated[str, Meta(description="what is not known")]
+    unless_unread: Annotated[
+        bool, Meta(description="true: it does not work, unless what it refers to is in input that was not read")
+    ] = False
+
+
 class Control(Struct, kw_only=True, frozen=True):
     """The result of one control: a requirement and whether it is met."""
 
@@ -194,6 +204,7 @@ class Control(Struct, kw_only=True, frozen=True):
     reason: Annotated[str, Meta(description="the reason for the verdict; for `unknown`, what was missing")] = ""
     reason_code: ReasonCodeField = ReasonCode.NONE
     findings: list[Finding] = []
+    doubts: list[Doubt] = []
     checked: Annotated[
         dict[str, int],
         Meta(

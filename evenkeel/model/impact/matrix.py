@@ -100,7 +100,11 @@ def _subject(backend: Backend, preferred: str = "") -> Service | Workload:
 
 def row_name(backend: Backend, preferred: str = "") -> str:
     """Return the name of the backend's row: that of its first Service, or of its workload if it has none."""
-    subject = _subject(backend, preferred)
+    return name_as_row(_subject(backend, preferred))
+
+
+def name_as_row(subject: Service | Workload) -> str:
+    """Return the name of a row that is named after this object: `namespace/name`, if its manifest has a namespace."""
     return subject.name if subject.unplaced or not subject.namespace else f"{subject.namespace}/{subject.name}"
 
 

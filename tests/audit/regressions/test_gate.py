@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -83,6 +84,20 @@ kind: HorizontalPodAutoscaler
 metadata: {name: checkout, namespace: shop}
 spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: checkout}, minReplicas: 1, maxReplicas: 1}
 """
+DENY_ALL = """\
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: deny, namespace: shop}
+spec: {podSelector: {}, policyTypes: [Ingress]}
+"""
+NO_QUOTA = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: none, namespace: shop}, spec: {hard: {pods: '0'}}}"
+ROUTE = """\
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: site, namespace: shop}
+spec: {defaultBackend: {service: {name: checkout, port: {number: 80}}}}
+"""
+SETTINGS = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: shop}}"
 NO_WAIVER = "waivers: []\n"
 ENCRYPTED = "ENC[AES256_GCM,data:AQ==,iv:AQ==,tag:AQ==,type:int]"
 
@@ -94,6 +109,22 @@ def with_metadata(manifest: str, fields: str) -> str:
 def without_service(manifest: str) -> str:
     return manifest.partition("---")[0]
 
+
+def service(selector: str = "checkout", namespace: str = "shop", fields: str = "") -> str:
+    spec = f"{{selector: {{app: {selector}}}, ports: [{{port: 80}}], {fields}}}"
+    return f"---\napiVersion: v1\nkind: Service\nmetadata: {{name: checkout, namespace: {namespace}}}\nspec: {spec}\n"
+
+
+def unplaced(manifest: str) -> str:
+    return manifest.replace(", namespace: shop", "")
+
+
+def configured_by(*names: str) -> str:
+    sources = ", ".join(f"{{configMapRef: {{name: {name}}}}}" for name in names)
+    return re.sub(r"( +)image:", rf"\1envFrom: [{sources}]\n\g<0>", application(), count=1)
+
+
+PODS = without_service(application())
 
 ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a modules.txt": (PLAIN, {WEB: FRAGILE, "deploy/web/modules.txt": ""}),
@@ -136,6 +167,17 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
         },
     ),
     "a new service that is a Job": (PLAIN, {"deploy/pay.yaml": SERVING_JOB}),
+    "a second definition of its Service": (PLAIN, {"deploy/z/service.yaml": service("none")}),
+    "a policy among the samples": (PLAIN, {"deploy/examples/policy.yaml": DENY_ALL}),
+    "a quota among the tests": (PLAIN, {"deploy/tests/quota.yaml": NO_QUOTA}),
+    "a quota without a namespace": (PLAIN, {"deploy/quota.yaml": unplaced(NO_QUOTA)}),
+    "a policy for the namespace that kubectl is given": ({WEB: unplaced(application())}, {"deploy/a.yaml": DENY_ALL}),
+    "a Service in another namespace": (PLAIN, {WEB: PODS + service(namespace="other")}),
+    "a Service that is an alias": (PLAIN, {WEB: PODS + service(fields="type: ExternalName, externalName: a.example")}),
+    "a selector for pods that a Helmfile might have": (
+        PLAIN | {HELMFILE: RELEASES},
+        {WEB: PODS + service("none")},
+    ),
     "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
     "a chart that claims the directory": (
         PLAIN,
@@ -233,6 +275,11 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
         {WEB: FRAGILE.replace("web:1", "grafana/grafana:12")},
     ),
     "another protocol for a source": (FLUX, {"deploy/sync.yaml": SOURCE.replace("https://", "ssh://git@")}),
+    "a deleted Service whose pods remain": (PLAIN, {WEB: PODS}),
+    "a policy among the samples for another namespace": (
+        PLAIN,
+        {"deploy/examples/policy.yaml": DENY_ALL.replace("shop", "sample")},
+    ),
     "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
     "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),
     "another namespace": (PLAIN, {WEB: application().replace("namespace: shop", "namespace: store")}),
@@ -389,3 +436,59 @@ def test_a_file_that_a_generator_cannot_read_is_changed_only_if_it_is_edited(is_
     after: Files = {WEB: application().replace("web:1", "web:2"), "deploy/web/b.env": "\0GITCRYPT\0" + "ab"[is_edited]}
     warned = [each.subject for each in differences(change(before, after, "deploy")) if each.kind == "gap"]
     assert warned == ["deploy/web/b.env"] * is_edited
+
+
+def test_a_route_that_loses_its_backend_fails_although_unread_input_could_hold_the_new_one() -> None:
+    before = PLAIN | {HELMFILE: RELEASES, "deploy/route.yaml": ROUTE}
+    result = change(before, {"deploy/route.yaml": ROUTE.replace("checkout", "db")}, "deploy", "--controls=ACC-06")
+    assert [each.subject for each in differences(result) if each.fails] == ["Ingress shop/site"]
+
+
+def test_a_new_route_may_lead_to_unread_input() -> None:
+    after: Files = {"deploy/route.yaml": ROUTE.replace("checkout", "db")}
+    result = change(PLAIN | {HELMFILE: RELEASES}, after, "deploy", "--controls=ACC-06,APP-36")
+    assert result.verdict is Verdict.UNKNOWN
+
+
+def test_deleting_a_config_map_that_is_in_use_fails_although_another_was_always_missing() -> None:
+    before = {WEB: configured_by("settings", "external"), "deploy/settings.yaml": SETTINGS}
+    (difference,) = differences(change(before, {"deploy/settings.yaml": None}, "deploy", "--controls=LCM-07"))
+    assert difference.fails
+    assert "ConfigMap settings" in difference.message
+
+
+def test_a_new_reference_to_something_outside_the_repository_is_named_and_does_not_fail() -> None:
+    generator = "resources: [web.yaml]\nconfigMapGenerator: [{name: settings, namespace: shop, literals: [a=%d]}]"
+    before = {WEB: configured_by("settings", "external"), "deploy/web/kustomization.yaml": generator % 1}
+    after: Files = {WEB: configured_by("settings", "external", "new"), "deploy/web/kustomization.yaml": generator % 2}
+    (difference,) = differences(change(before, after, "deploy", "--controls=LCM-07"))
+    assert not difference.fails
+    assert "ConfigMap new" in difference.message
+
+
+def test_a_gap_that_could_hold_only_secrets_is_new_if_it_can_hold_anything() -> None:
+    fields = "resources: [web.yaml]\n"
+    before = {
+        WEB: application(),
+        "deploy/web/kustomization.yaml": fields + "secretGenerator: [{name: a, envs: [.env]}]",
+    }
+    after: Files = {"deploy/web/kustomization.yaml": fields, "deploy/x/kustomization.yaml": "resources: [../web/.env]"}
+    assert change(before, after, "deploy").verdict is Verdict.FAIL
+
+
+@pytest.mark.parametrize(
+    ("resource", "edit"),
+    [
+        ("https://example.invalid/db.yaml", "replicas: [{name: db, count: %d}]"),
+        ("release.yaml", "patches: [{target: {kind: HelmRelease}, patch: '[{op: add, path: /spec/a, value: %d}]'}]"),
+    ],
+)
+def test_an_overlay_that_changes_what_is_not_rendered_is_named(resource: str, edit: str) -> None:
+    release = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: db, namespace: shop}\n"
+    release += "spec: {chart: {spec: {chart: db, sourceRef: {kind: HelmRepository, name: charts}}}}"
+    before = OVERLAYS | {"deploy/base/kustomization.yaml": f"resources: [app.yaml, '{resource}']"}
+    before |= {US: f"resources: [../../base]\n{edit % 3}"}
+    before |= {"deploy/base/release.yaml": release} if resource == "release.yaml" else {}
+    result = change(before, {US: f"resources: [../../base]\n{edit % 1}"}, "deploy")
+    named = [one.name for one in result.environments for each in one.differences if "was changed" in each.message]
+    assert named == ["us"]

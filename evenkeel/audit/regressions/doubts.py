@@ -1,0 +1,74 @@
+"""Compares what the controls could not check before and after the change."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from evenkeel.audit.regressions.object_edits import ObjectEdits
+from evenkeel.base.result.base_comparison import Difference
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.matrix import MATRIX_CONTROL
+from evenkeel.base.result.model import Control, Doubt, Run, Verdict
+from evenkeel.kube.objects.policy import LimitRange, NetworkPolicy, ResourceQuota
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
+
+
+def new_doubts(old_run: Run | None, new_run: Run, edits: ObjectEdits) -> Iterator[Difference]:
+    """Yield the objects and controls that could be checked in the base, or are new, and can't be now.
+
+    They fail a strict run. An object fails any run if it had what it refers to, and now has it at best from elsewhere.
+    """
+    old_controls = {control.id: control for control in (old_run.controls if old_run else ())}
+    for control in (each for each in new_run.controls if each.id != MATRIX_CONTROL):
+        old = old_controls.get(control.id)
+        known = _doubts_by_object(old)
+        failed = {finding.object for finding in old.findings} if old else set()
+        for name, doubts in _doubts_by_object(control).items():
+            if len(doubts) <= len(known[name]):
+                continue
+            added = [each for each in doubts if each not in known[name]] or doubts
+            is_broken = any(each.unless_unread for each in added) or edits.refers_to_removed(name)
+            worked = name in edits.objects[0] and name not in failed
+            yield _difference(name, added[0].message, control.id, fails=new_run.strict or (worked and is_broken))
+        if control.verdict is Verdict.UNKNOWN and not control.doubts and not (old and old.verdict is Verdict.UNKNOWN):
+            message = f"{control.id} can't be evaluated: {control.reason}"
+            yield _difference(control.id, message, control.id, fails=new_run.strict)
+
+
+def restrictions_of_unknown_reach(edits: ObjectEdits, *, strict: bool) -> Iterator[Difference]:
+    """Yield the new or changed policies and quotas that restrict a workload or not, depending on `kubectl -n`.
+
+    One fails if no workload is evaluated under it, because then nothing says what it does.
+    """
+    objects = edits.objects[1]
+    workloads = [obj for obj in objects.values() if isinstance(obj, Deployment | StatefulSet | DaemonSet)]
+    for name, obj in objects.items():
+        if not isinstance(obj, NetworkPolicy | ResourceQuota | LimitRange) or not edits.is_edited(name):
+            continue
+        others = [each for each in workloads if each.unplaced != obj.unplaced and each.namespace != obj.namespace]
+        if others:
+            message = f"{name} may apply to {others[0].reference}, because only one of them names its namespace"
+            is_evaluated = any(each.namespace == obj.namespace for each in workloads)
+            remedy = "set metadata.namespace on both or on neither"
+            yield _difference(name, message, remedy=remedy, fails=strict or not is_evaluated)
+
+
+def _doubts_by_object(control: Control | None) -> dict[str, list[Doubt]]:
+    by_object: dict[str, list[Doubt]] = defaultdict(list)
+    for doubt in control.doubts if control else ():
+        by_object[doubt.object].append(doubt)
+    return by_object
+
+
+def _difference(subject: str, message: str, control: str = "", remedy: str = "", *, fails: bool) -> Difference:
+    return Difference(
+        kind="finding",
+        direction=Direction.UNKNOWN,
+        fails=fails,
+        subject=subject,
+        control=control,
+        message=message,
+        objects=[subject],
+        remedy=remedy,
+    )
