@@ -21,6 +21,7 @@ from benchmarks.oracle.recording import Recording
 from benchmarks.oracle.workload import Manifest
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import count
 from evenkeel.kube import kinds
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, resource_path
@@ -132,10 +133,10 @@ class Trial:
             quiet = self._run(NOW, self.services, lambda: time.sleep(QUIET_S - AFTERMATH_S))
             cluster = self._read_cluster()
             served = [service for service in self.services if not quiet.requests[self._key(service)].failed_at]
-            batches = [served[start : start + BATCH_SIZE] for start in range(0, len(served), BATCH_SIZE)]
-            if scenario is Scenario.POD:
-                runs = [quiet, *(self._run(scenario, batch, partial(self._kill_pods, batch)) for batch in batches)]
+            if scenario is Scenario.POD:  # one at a time, as in the cell: other pods' starts would delay kube-proxy
+                runs = [quiet, *(self._run(scenario, [each], partial(self._kill_pod, each)) for each in served)]
             elif scenario is Scenario.ROLLOUT:
+                batches = [served[start : start + BATCH_SIZE] for start in range(0, len(served), BATCH_SIZE)]
                 runs = [self._run(scenario, batch, partial(self._roll_out, batch)) for batch in batches]
             elif scenario is Scenario.DRAIN:
                 runs = [self._run(scenario, served, self._drain, DRAINED_NODE)]
@@ -167,9 +168,8 @@ class Trial:
             not_evicted=[self._key(each) for each in services if scenario == Scenario.DRAIN and each.name in on_node],
         )
         failures = sum(len(each.failed_at) for each in run.controls.values())
-        progress(
-            f"{self.namespace}: {scenario}, {len(services)} services, {run.seconds} s; controls failed {failures}×"
-        )
+        subjects = count(len(services), "service")
+        progress(f"{self.namespace}: {scenario}, {subjects}, {run.seconds} s; controls failed {failures}×")
         return run
 
     def _requests(self, pod: str, start: float, end: float) -> Requests:
@@ -177,13 +177,11 @@ class Trial:
         log = self.rest.request("GET", resource_path("pods", self.namespace, pod, "log"), query).decode()
         return parse_log(log, start, end)
 
-    def _kill_pods(self, services: Sequence[Service]) -> None:
-        """Delete a pod of each service without a grace period, as F-01 does. The one beside its client matters most."""
+    def _kill_pod(self, service: Service) -> None:
+        """Delete a pod of the service without a grace period, as F-01 does. The one beside its client matters most."""
         pods = sorted(_list(self.rest, "pods", self.namespace), key=lambda pod: pod["spec"]["nodeName"] != SAFE_NODE)
-        for service in services:
-            victim = next(pod["metadata"] for pod in pods if workload_name(pod) == service.name)
-            path = resource_path("pods", self.namespace, victim["name"])
-            self.rest.delete_by_uid(path, victim["uid"], immediately=True)
+        victim = next(pod["metadata"] for pod in pods if workload_name(pod) == service.name)
+        self.rest.delete_by_uid(resource_path("pods", self.namespace, victim["name"]), victim["uid"], immediately=True)
         _settle(self.rest, self.namespace)
 
     def _roll_out(self, services: Sequence[Service]) -> None:
