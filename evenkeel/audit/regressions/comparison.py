@@ -28,7 +28,9 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
     edits = ObjectEdits(old_environment, new.environment)
-    new_gaps, edited_gaps = gaps.gap_differences(old_gaps, current_gaps, lines, edits, tree, strict=new.run.strict)
+    added_gaps, known_gaps = gaps.split_by_age(old_gaps, current_gaps)
+    new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
+    edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))
     remaining = () if new_gaps else edits.remaining_services  # a Service's pods may only be unread
     of_services = list(services.service_differences(old_run, new.run, remaining))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
@@ -71,7 +73,7 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
         differences=sorted(all_differences, key=_worst_first),
         gates=new.gates,
         known_failures=max(0, failures - new_failures),
-        known_gaps=len(current_gaps) - len(new_gaps) + (0 if new_gaps else coverage.unknown_workloads),
+        known_gaps=len(known_gaps) + (0 if new_gaps else coverage.unknown_workloads),
     )
 
 

@@ -40,29 +40,35 @@ def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[Coverag
     ]
 
 
-def gap_differences(
-    old_gaps: Sequence[CoverageGap],
-    new_gaps: Sequence[CoverageGap],
-    lines: Sequence[ChangedLine],
-    edits: ObjectEdits,
-    tree: BaseTree,
-    *,
-    strict: bool,
-) -> tuple[list[Difference], list[Difference]]:
-    """Return the gaps that are new, which fail, and the known ones that were changed, which fail if `strict`."""
-    known = Counter(map(_key, old_gaps))
+def split_by_age(
+    old_gaps: Sequence[CoverageGap], gaps: Sequence[CoverageGap]
+) -> tuple[list[CoverageGap], list[CoverageGap]]:
+    """Return the gaps that are new, and those that the base has too."""
+    remaining = Counter(map(_key, old_gaps))
+    new: list[CoverageGap] = []
+    known: list[CoverageGap] = []
+    for gap in gaps:
+        remaining[_key(gap)] -= 1
+        (new if remaining[_key(gap)] < 0 else known).append(gap)
+    return new, known
+
+
+def new_gap(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Difference:
+    """Return the failure for a gap that the base does not have."""
+    return _difference(gap, next(_changed_lines(gap, lines), None), "can't be evaluated", fails=True)
+
+
+def edited_gaps(
+    known: Sequence[CoverageGap], lines: Sequence[ChangedLine], edits: ObjectEdits, tree: BaseTree, *, strict: bool
+) -> Iterator[Difference]:
+    """Yield the gaps of the base that the change edits. They fail if `strict`."""
     # A change to an overlay that changes nothing that was rendered is meant for what was not.
-    overlays = _changed_overlays(edits.environments[1], lines, tree) if new_gaps and edits.is_empty else {}
-    new, edited = [], []
-    for gap in new_gaps:
-        known[_key(gap)] -= 1
+    overlays = _changed_overlays(edits.environments[1], lines, tree) if known and edits.is_empty else {}
+    for gap in known:
         through_overlay = overlays.get(Path(gap.file)) if gap.kinds != GENERATED_KINDS else None
         line = next(_changed_lines(gap, lines), through_overlay)
-        if known[_key(gap)] < 0:
-            new.append(_difference(gap, line, "can't be evaluated", fails=True))
-        elif line or edits.is_edited(gap.name):
-            edited.append(_difference(gap, line, "was changed, but can't be evaluated", fails=strict))
-    return new, edited
+        if line or edits.is_edited(gap.name):
+            yield _difference(gap, line, "was changed, but can't be evaluated", fails=strict)
 
 
 def _key(gap: CoverageGap) -> tuple[str, ...]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.regressions.gaps import gap_differences
+from evenkeel.audit.regressions.gaps import split_by_age
 from evenkeel.base.result.coverage import CoverageGap
 
 
@@ -11,5 +11,5 @@ def test_an_error_that_lists_the_same_things_in_another_order_is_not_new() -> No
         [CoverageGap(name="chart web", reason=f"helm failed: properties {names} not allowed")]
         for names in ("'a', 'b'", "'b', 'a'", "'a', 'c'")
     )
-    assert gap_differences(old, reordered, [], strict=True) == ([], [])
-    assert len(gap_differences(old, other, [], strict=True)[0]) == 1
+    assert split_by_age(old, reordered) == ([], reordered)
+    assert split_by_age(old, other) == (other, [])
