@@ -23,14 +23,19 @@ from evenkeel.sources.repository import Repository
 FILE_NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 PLUGIN_FIELDS = ("generators", "transformers", "validators")
 GENERATOR_FIELDS = ("configMapGenerator", "secretGenerator")
+_TEXT_FIELDS = ("apiVersion", "kind", "namespace", "namePrefix", "nameSuffix")
+_MAPPING_FIELDS = (
+    *("metadata", "sortOptions", "generatorOptions", "openapi"),
+    *("commonLabels", "commonAnnotations", "helmGlobals"),
+)
 _FIELDS = (
     *PLUGIN_FIELDS,
     *GENERATOR_FIELDS,
-    *("apiVersion", "kind", "metadata", "buildMetadata", "sortOptions", "generatorOptions"),
-    *("resources", "bases", "components", "crds", "configurations", "openapi"),
-    *("namespace", "namePrefix", "nameSuffix", "labels", "commonLabels", "commonAnnotations"),
+    *_TEXT_FIELDS,
+    *_MAPPING_FIELDS,
+    *("resources", "bases", "components", "crds", "configurations", "labels", "buildMetadata"),
     *("patches", "patchesJson6902", "patchesStrategicMerge", "replacements", "vars"),
-    *("images", "imageTags", "replicas", "helmCharts", "helmGlobals", "helmChartInflationGenerator"),
+    *("images", "imageTags", "replicas", "helmCharts", "helmChartInflationGenerator"),
 )
 _REMOTE = re.compile(r"[a-z][a-z0-9+]*://|git::|[\w.-]+@[\w.-]+[:/]|github\.com[:/]", re.IGNORECASE)
 
@@ -64,11 +69,13 @@ def read(repository: Repository, directory: Path) -> Kustomization:
     """Return the kustomization of a directory.
 
     Raises:
-        SourceError: There is none, or it is invalid.
+        SourceError: There is none or more than one, or it is invalid.
     """
     file = find_file(directory)
     if file is None:
         raise SourceError(f"{repository.label(directory)} has no kustomization.yaml; add one")
+    if sum(os.path.isfile(directory / name) for name in FILE_NAMES) > 1:
+        raise SourceError(f"{repository.label(directory)} has several kustomization files; keep one")
     text = plain.read_text(repository, file)
     fields: Any = next(iter(parse(text, repository.label(file))), {})
     if not isinstance(fields, dict):
@@ -97,6 +104,10 @@ def normalize(fields: Manifest) -> Manifest:
     fields = respell(fields, _FIELDS)
     if unknown := [name for name in fields if name not in _FIELDS]:
         raise SourceError(f"a kustomization has the unknown field {unknown[0]!r:.40}; remove it")
+    for name, value in fields.items():  # Kustomize never sees an empty one, so it can't reject its type
+        expected = str if name in _TEXT_FIELDS else dict if name in _MAPPING_FIELDS else list
+        if value is not None and not value and not isinstance(value, expected):
+            raise SourceError(f"`{name}` in a kustomization has the wrong type; remove it")
     fields["resources"] = texts(fields, "resources") + texts(fields, "bases")
     return {name: value for name, value in fields.items() if value and name != "bases"}
 
@@ -105,12 +116,20 @@ def respell(mapping: Any, names: Iterable[str]) -> Manifest:
     """Return a copy of a mapping with `names` in their usual case. Kustomize reads `PATH` as `path`.
 
     Raises:
-        SourceError: It is no mapping.
+        SourceError: It is no mapping, or has one of the names in two spellings, which Kustomize would merge.
     """
     if not isinstance(mapping, dict):
         raise SourceError("a kustomization has an entry that should be a mapping; correct it")
     spellings = {name.casefold(): name for name in names}
-    return {spellings.get(str(key).casefold(), str(key)): value for key, value in mapping.items()}
+    respelled = {}
+    for key, value in mapping.items():
+        name = spellings.get(str(key).casefold(), str(key))
+        if name in respelled:
+            raise SourceError(f"a kustomization has the field {name!r:.40} in two spellings; remove one")
+        if name != str(key) and not str(key).isascii():  # Go and Python fold other letters differently
+            raise SourceError(f"a kustomization has the unknown field {key!r:.40}; write {name!r}")
+        respelled[name] = value
+    return respelled
 
 
 def entries(fields: Manifest, name: str) -> list[Any]:

@@ -1,0 +1,37 @@
+"""What Evenkeel adds to a build or leaves out of it does not change what Kustomize makes of the rest."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from evenkeel.sources.model import SourceError
+from tests.sources.files import deployment, replicas
+from tests.sources.test_kustomize import DEFINITION, build, builtin
+
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"replicas": [{"name": "web", "count": 1}], "Replicas": [{"name": "web", "count": 3}]}, "two spellings"),
+        ({"patches": [{"path": "a.yaml", "Path": "b.yaml"}]}, "two spellings"),
+        ({"helmCharts": [{"name": "a", "valuesInline": {"a": 1}, "ValuesInline": {"a": 3}}]}, "two spellings"),
+        ({"namePre\N{LATIN SMALL LIGATURE FI}x": "a-"}, "unknown field"),
+        ({"replicas": 0}, "wrong type"),
+    ],
+)
+def test_a_field_that_kustomize_reads_differently_is_refused(
+    tmp_path: Path, fields: dict[str, Any], reason: str
+) -> None:
+    with pytest.raises(SourceError, match=reason):
+        build(tmp_path, fields)
+
+
+def test_a_directory_with_two_kustomization_files_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(SourceError, match="several kustomization files"):
+        build(tmp_path, {}, {"prod/kustomization.yml": "resources: [../base]"})
