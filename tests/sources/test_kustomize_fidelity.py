@@ -35,3 +35,15 @@ def test_a_field_that_kustomize_reads_differently_is_refused(
 def test_a_directory_with_two_kustomization_files_is_refused(tmp_path: Path) -> None:
     with pytest.raises(SourceError, match="several kustomization files"):
         build(tmp_path, {}, {"prod/kustomization.yml": "resources: [../base]"})
+
+
+@pytest.mark.parametrize("entry", ["missing.yaml", "{apiVersion: a/v1, kind: Checker, metadata: {name: a}}"])
+def test_a_validator_that_is_not_run_is_a_gap_without_workloads(tmp_path: Path, entry: str) -> None:
+    rendered = build(tmp_path, {"validators": [entry]})
+    assert set(replicas(rendered)) == {"web", "web-api"}
+    assert [gap.kinds for gap in rendered.gaps] == [("KustomizeValidator",)]
+
+
+def test_a_built_in_validator_can_stop_the_build(tmp_path: Path) -> None:
+    with pytest.raises(SourceError, match="validator"):
+        build(tmp_path, {"validators": [builtin("PatchTransformer", patch=deployment("web", 2))]})

@@ -22,6 +22,8 @@ from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Ove
 from evenkeel.sources.repository import Repository
 
 _MAX_DEPTH = 50
+_VALIDATOR_KINDS = ("KustomizeValidator",)
+"""A validator can stop a build, but adds no object, so its gap must not explain a missing one."""
 _FIRST_CONTENT = re.compile(r"^(?!---[ \t]*(?:#|$)|\.\.\.$)[ \t]*[^\s#]", re.MULTILINE)
 _BUILT_IN_PLUGINS = frozenset(
     {
@@ -111,9 +113,14 @@ class _Directory:
         fields["components"] = [name for entry in components for name in self._include(entry)]
         fields["generators"] = [name for entry in generators for name in self._or_gap(self._plugins, entry)]
         fields["transformers"] = [name for entry in transformers for name in self._plugins(entry)]
+        fields["validators"] = [
+            name
+            for entry in kustomization.texts(fields, "validators")
+            for name in self._or_gap(self._plugins, entry, _VALIDATOR_KINDS)
+        ]
         if fields.pop("helmChartInflationGenerator", None):
             self._gap("helmChartInflationGenerator", "this field is deprecated; run `kustomize edit fix`")
-        for name in ("helmCharts", "helmGlobals", "validators"):  # validators change nothing
+        for name in ("helmCharts", "helmGlobals"):
             fields.pop(name, None)
         fields["buildMetadata"] = ["originAnnotations"]
         self.tree.kustomizations[self.name] = fields
