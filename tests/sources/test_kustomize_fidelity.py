@@ -47,3 +47,31 @@ def test_a_validator_that_is_not_run_is_a_gap_without_workloads(tmp_path: Path, 
 def test_a_built_in_validator_can_stop_the_build(tmp_path: Path) -> None:
     with pytest.raises(SourceError, match="validator"):
         build(tmp_path, {"validators": [builtin("PatchTransformer", patch=deployment("web", 2))]})
+
+
+REMOTE = "https://example.com/install.yaml"
+DANGLING = {"replicas": [{"name": "misspelled", "count": 2}]}
+
+
+@pytest.mark.parametrize(
+    "gap", [{"secretGenerator": [{"name": "a", "envs": ["missing.env"]}]}, {"validators": ["missing.yaml"]}]
+)
+def test_a_gap_that_holds_no_object_excuses_no_dangling_edit(tmp_path: Path, gap: dict[str, Any]) -> None:
+    with pytest.raises(SourceError, match="misspelled"):
+        build(tmp_path, gap | DANGLING)
+
+
+def test_a_gap_excuses_only_the_edits_that_could_reach_its_objects(tmp_path: Path) -> None:
+    files = {
+        "sibling/kustomization.yaml": json.dumps(DANGLING),
+        "component/kustomization.yaml": json.dumps({"kind": "Component"} | DANGLING),
+    }
+    rendered = build(tmp_path, {"resources": [REMOTE, "../sibling"], "components": ["../component"]}, files)
+    assert set(replicas(rendered)) == {"web", "web-api"}
+    assert [gap.name for gap in rendered.gaps] == [REMOTE, "sibling"]
+
+
+@pytest.mark.parametrize("other", [("name: web", "name: web\n  namespace: remote"), ("apps/v1", "example.com/v1")])
+def test_a_dangling_patch_takes_no_namesake_with_it(tmp_path: Path, other: tuple[str, str]) -> None:
+    patches = [{"patch": deployment("web", 0)}, {"patch": deployment("web", 3).replace(*other)}]
+    assert replicas(build(tmp_path, {"resources": [REMOTE], "patches": patches}))["web"] == 0

@@ -44,14 +44,15 @@ def _run(repository: Repository, tree: Tree) -> str:
             return sandbox.render("kustomize", ["build", "0"], schemas.files_without_schemas(tree) | files)
         except sandbox.ProgramError as error:
             failure = failures.Failure.parse(error.stderr)
-        # Without a gap, an edit that lacks its object is a mistake in the repository.
-        if tree.result.gaps and failures.remove_dangling_edit(tree, failure):
+        left_out = failures.why_objects_are_missing(tree, failure.directory)
+        # Unless objects were left out, an edit that lacks its object is a mistake in the repository.
+        if left_out and failures.remove_dangling_edit(tree, failure):
             continue
         if not failures.remove_base(repository, tree, failure):
             cause = failure.explain(repository, tree)
             # A replacement or a variable may need an object that was left out.
-            is_consequence = tree.result.gaps and re.search(r"nothing selected|cannot be mapped|no matches", cause)
-            raise SourceError(tree.result.gaps[0].reason if is_consequence else cause)
+            is_consequence = left_out and re.search(r"nothing selected|cannot be mapped|no matches", cause)
+            raise SourceError(left_out if is_consequence else cause)
     raise SourceError(str(RENDER_TIMEOUT_S.exceeded("kustomize took more than")))
 
 

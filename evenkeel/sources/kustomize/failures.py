@@ -23,9 +23,9 @@ _NOISE = re.compile(
     re.DOTALL,
 )
 _STAGED_FILE = re.compile(r"\b\d+\.yaml\b")
-_NO_PATCH_TARGET = re.compile(r"no matches for Id (\w+)\.[^/]*/(\S+)\.[^.\s]+; failed to find unique target")
+_NO_PATCH_TARGET = re.compile(r"no matches for Id (\S+); failed to find unique target")
 _NO_REPLICAS_TARGET = re.compile(r"resource with name (\S+) does not match a config")
-_NO_GENERATOR_BASE = re.compile(r'Kind:"(\w+)".*?Name:"([^"]*)".*? does not exist; cannot merge or replace')
+_NO_GENERATOR_BASE = re.compile(r'Kind:"(\w+)".*?Name:"([^"]*)", Namespace:"([^"]*)".*? does not exist; cannot merge or replace')
 
 
 @dataclass(frozen=True)
@@ -56,17 +56,33 @@ class Failure:
         return f"kustomize failed at {label(outer[-1] if outer else 'kustomization.yaml')}: {cause}"
 
 
+def why_objects_are_missing(tree: Tree, directory: str) -> str:
+    """Return why the edits of a kustomization may lack objects, or an empty string if they get all of them.
+
+    They apply to what it includes. Those of a component also apply to the kustomization that includes the component.
+    """
+    for parent, fields in reversed(tree.kustomizations.items()):  # a kustomization comes before those it includes
+        if f"../{directory}" in fields.get("components", []):
+            directory = parent
+    included = {f"../{directory}"}
+    for name, fields in tree.kustomizations.items():
+        if f"../{name}" in included:
+            if name in tree.left_out:
+                return tree.left_out[name]
+            included.update(fields.get("resources", []), fields.get("components", []))
+    return ""
+
+
 def remove_dangling_edit(tree: Tree, failure: Failure) -> bool:
     """Remove the patch, replica count or generator that failed for want of its object. Return whether there was one."""
     fields = tree.kustomizations.get(failure.directory, {})
     if match := _NO_PATCH_TARGET.search(failure.message):
-        return _remove_patches(tree, failure.directory, match[1], match[2])
+        return _remove_patches(tree, failure.directory, match[1])
     if match := _NO_REPLICAS_TARGET.search(failure.message):
-        return _remove_named(fields.get("replicas", []), match[1])
+        return _remove_entries(fields.get("replicas", []), name=match[1])
     if match := _NO_GENERATOR_BASE.search(failure.message):
-        return _remove_named(
-            fields.get("secretGenerator" if match[1] == "Secret" else "configMapGenerator", []), match[2]
-        )
+        generators = fields.get("secretGenerator" if match[1] == "Secret" else "configMapGenerator", [])
+        return _remove_entries(generators, name=match[2], namespace=match[3])
     return False
 
 
@@ -84,17 +100,21 @@ def remove_base(repository: Repository, tree: Tree, failure: Failure) -> bool:
             location = tree.origins[f"{directory}/kustomization.yaml"].location
             name, reason = repository.label(location.file.parent), failure.explain(repository, tree)
             tree.result.gaps.append(CoverageGap(name=name, reason=reason, file=str(location.file), line=location.line))
+            tree.left_out.setdefault(parent, reason)
             return True
     return False
 
 
-def _remove_named(entries: list[Any], name: str) -> bool:
+def _remove_entries(entries: list[Any], **fields: str) -> bool:
+    def matches(entry: Any) -> bool:
+        return isinstance(entry, dict) and all((entry.get(name) or "") == value for name, value in fields.items())
+
     count = len(entries)
-    entries[:] = [entry for entry in entries if not isinstance(entry, dict) or entry.get("name") != name]
+    entries[:] = [entry for entry in entries if not matches(entry)]
     return len(entries) < count
 
 
-def _remove_patches(tree: Tree, directory: str, kind: str, name: str) -> bool:
+def _remove_patches(tree: Tree, directory: str, target: str) -> bool:
     fields = tree.kustomizations.get(directory, {})
     for field_name in ("patchesStrategicMerge", "patches"):
         entries = fields.get(field_name, [])
@@ -108,7 +128,7 @@ def _remove_patches(tree: Tree, directory: str, kind: str, name: str) -> bool:
                 documents = kustomization.parse(text, "")
             except SourceError:
                 continue
-            kept = [document for document in documents if not _is_named(document, kind, name)]
+            kept = [document for document in documents if _identifier(document) != target]
             if len(kept) == len(documents):
                 continue
             if not kept:
@@ -121,5 +141,10 @@ def _remove_patches(tree: Tree, directory: str, kind: str, name: str) -> bool:
     return False
 
 
-def _is_named(document: Any, kind: str, name: str) -> bool:
-    return isinstance(document, dict) and document.get("kind") == kind and get_nested(document, "metadata.name") == name
+def _identifier(document: Any) -> str:
+    """Return the object of a patch as Kustomize's errors name it, such as `Deployment.v1.apps/web.[noNs]`."""
+    if not isinstance(document, dict):
+        return ""
+    group, _, version = str(document.get("apiVersion") or "").rpartition("/")
+    name, namespace = (get_nested(document, f"metadata.{key}") for key in ("name", "namespace"))
+    return f"{document.get('kind')}.{version or '[noVer]'}.{group or '[noGrp]'}/{name}.{namespace or '[noNs]'}"

@@ -49,12 +49,14 @@ class Tree:
     """The input of one build. Directory `0` is the one to build.
 
     `kustomizations` are by directory, and `files` and `origins` by relative path. `result` has the gaps and the inputs.
+    `left_out` has, by directory, the first reason why objects of that kustomization are missing.
     """
 
     kustomizations: dict[str, Manifest] = field(default_factory=dict)
     files: dict[str, bytes] = field(default_factory=dict)
     origins: dict[str, Origin] = field(default_factory=dict)
     result: Rendered = field(default_factory=Rendered)
+    left_out: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -139,6 +141,8 @@ class _Directory:
         name = name or self._label(entry)
         gap = CoverageGap(name=name, reason=reason, file=str(location.file), line=location.line, kinds=kinds)
         self.tree.result.gaps.append(gap)
+        if not kinds:  # a generator that lacks a file still makes its object
+            self.tree.left_out.setdefault(self.name, reason)
 
     def _or_gap(
         self, stage_entry: Callable[[str], Iterable[str]], entry: str, kinds: tuple[str, ...] = ()
