@@ -75,3 +75,28 @@ def test_a_gap_excuses_only_the_edits_that_could_reach_its_objects(tmp_path: Pat
 def test_a_dangling_patch_takes_no_namesake_with_it(tmp_path: Path, other: tuple[str, str]) -> None:
     patches = [{"patch": deployment("web", 0)}, {"patch": deployment("web", 3).replace(*other)}]
     assert replicas(build(tmp_path, {"resources": [REMOTE], "patches": patches}))["web"] == 0
+
+
+ORIGIN = "config.kubernetes.io/origin"
+SCALE = json.dumps([{"op": "replace", "path": "/spec/replicas", "value": 3}])
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"patches": [{"target": {"annotationSelector": ORIGIN}, "patch": SCALE}]},
+        {"patches": [{"target": {"annotationSelector": f"!{ORIGIN}"}, "patch": SCALE}]},
+        {"transformers": [builtin("PatchTransformer", target={"annotationSelector": ORIGIN}, patch=SCALE)]},
+        {"patches": [{"target": {"name": "web"}, "path": "escaped.yaml"}]},
+    ],
+)
+def test_no_object_may_depend_on_the_origin_annotation(tmp_path: Path, fields: dict[str, Any]) -> None:
+    escaped = r'[{op: copy, from: "/metadata/\x61nnotations", path: /spec/selector}]'
+    with pytest.raises(SourceError, match=f"depend on {ORIGIN}"):
+        build(tmp_path, fields, {"prod/escaped.yaml": escaped})
+
+
+def test_other_annotations_can_be_selected(tmp_path: Path) -> None:
+    annotated = deployment("db").replace("name: db", "name: db\n  annotations: {scale: up}")
+    fields = {"resources": ["db.yaml"], "patches": [{"target": {"annotationSelector": "scale=up"}, "patch": SCALE}]}
+    assert replicas(build(tmp_path, fields, {"prod/db.yaml": annotated})) == {"web": 1, "web-api": 1, "db": 3}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 from contextlib import suppress
+from typing import Any
 
 from evenkeel.base.inputs.limits import RENDER_TIMEOUT_S
 from evenkeel.kube.unstructured import get_nested
@@ -22,11 +23,17 @@ def build(repository: Repository, tree: Tree) -> Rendered:
     """Return the objects of a tree, with its gaps and inputs. A base that fails is a gap.
 
     Raises:
-        SourceError: The kustomization itself can't be built.
+        SourceError: The kustomization itself can't be built, or its objects depend on the origin annotation.
     """
-    values = kustomization.parse(_run(repository, tree), "the output of kustomize")
+    manifests = _run(repository, tree, with_origins=True)
+    # The real build has no origin annotation, or one with other paths, and a selector or a replacement can read it.
+    if tree.edits_may_name("annotation"):
+        expected = _run(repository, tree, with_origins=False)
+        if _without_origins(manifests) != _without_origins(expected):
+            label = repository.label(tree.origins["0/kustomization.yaml"].location.file)
+            raise SourceError(f"the objects of {label} depend on {_ORIGIN_ANNOTATION}; select them by something else")
     documents: list[Document] = []
-    for manifest in (manifest for value in values for manifest in plain.manifests_in(value)):
+    for manifest in manifests:
         origin = _take_origin(tree, manifest) or _guess_origin(tree, manifest)
         is_from_chart = any(isinstance(layer, HelmValues) for layer in origin.layers)
         document = Document(manifest, origin.location, origin.layers, origin.duplicate_keys)
@@ -35,15 +42,34 @@ def build(repository: Repository, tree: Tree) -> Rendered:
     return Rendered(documents, tree.result.gaps, tree.result.inputs)
 
 
-def _run(repository: Repository, tree: Tree) -> str:
+def _without_origins(value: Any) -> Any:
+    """Return a copy without the origin annotation, also where a patch has copied an object's annotations."""
+    if isinstance(value, list):
+        return [_without_origins(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    copy = {key: _without_origins(item) for key, item in value.items()}
+    if isinstance(copy.get("annotations"), dict):
+        copy["annotations"].pop(_ORIGIN_ANNOTATION, None)
+    return {key: item for key, item in copy.items() if item or key != "annotations"}
+
+
+def _run(repository: Repository, tree: Tree, *, with_origins: bool) -> list[Manifest]:
+    options = {"buildMetadata": ["originAnnotations"]} if with_origins else {}
     repository.check_deadline()
     deadline = time.monotonic() + RENDER_TIMEOUT_S.value
     while time.monotonic() < deadline:
-        files = {f"{name}/kustomization.yaml": sandbox.encode(fields) for name, fields in tree.kustomizations.items()}
+        files = {
+            f"{name}/kustomization.yaml": sandbox.encode(fields | options)
+            for name, fields in tree.kustomizations.items()
+        }
         try:
-            return sandbox.render("kustomize", ["build", "0"], schemas.files_without_schemas(tree) | files)
+            output = sandbox.render("kustomize", ["build", "0"], schemas.files_without_schemas(tree) | files)
         except sandbox.ProgramError as error:
             failure = failures.Failure.parse(error.stderr)
+        else:
+            values = kustomization.parse(output, "the output of kustomize")
+            return [manifest for value in values for manifest in plain.manifests_in(value)]
         left_out = failures.why_objects_are_missing(tree, failure.directory)
         # Unless objects were left out, an edit that lacks its object is a mistake in the repository.
         if left_out and failures.remove_dangling_edit(tree, failure):

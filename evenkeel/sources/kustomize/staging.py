@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.kube.kubernetes_yaml import split_documents
@@ -25,6 +26,8 @@ _MAX_DEPTH = 50
 _VALIDATOR_KINDS = ("KustomizeValidator",)
 """A validator can stop a build, but adds no object, so its gap must not explain a missing one."""
 _FIRST_CONTENT = re.compile(r"^(?!---[ \t]*(?:#|$)|\.\.\.$)[ \t]*[^\s#]", re.MULTILINE)
+_MAY_HIDE_WORD = re.compile(r"\\[xuU\\\s]|!!|!<|%TAG|\x00")
+"""Matches an escape that can stand for a letter or join two lines, a tag such as `!!binary`, and UTF-16."""
 _BUILT_IN_PLUGINS = frozenset(
     {
         *("ConfigMapGenerator", "SecretGenerator", "IAMPolicyGenerator", "AnnotationsTransformer", "HashTransformer"),
@@ -57,6 +60,27 @@ class Tree:
     origins: dict[str, Origin] = field(default_factory=dict)
     result: Rendered = field(default_factory=Rendered)
     left_out: dict[str, str] = field(default_factory=dict)
+
+    def resource_files(self) -> dict[str, bytes]:
+        """Return the files that hold objects, as opposed to patches, configurations and the data of generators."""
+        listed = ((name, fields.get("resources", [])) for name, fields in self.kustomizations.items())
+        paths = (f"{name}/{entry}" for name, entries in listed for entry in entries)
+        return {path: self.files[path] for path in paths if path in self.files}
+
+    def edits_may_name(self, word: str) -> bool:
+        """Return whether anything but a resource may hold a word, in any case and however YAML spells it."""
+        resources = self.resource_files()
+        texts = [content.decode(errors="replace") for path, content in self.files.items() if path not in resources]
+        texts += _strings(self.kustomizations)
+        return any(word.lower() in text.lower() or _MAY_HIDE_WORD.search(text) for text in texts)
+
+
+def _strings(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for item in [*value, *value.values()] if isinstance(value, dict) else value:
+            yield from _strings(item)
 
 
 @dataclass(frozen=True)
@@ -122,9 +146,8 @@ class _Directory:
         ]
         if fields.pop("helmChartInflationGenerator", None):
             self._gap("helmChartInflationGenerator", "this field is deprecated; run `kustomize edit fix`")
-        for name in ("helmCharts", "helmGlobals"):
+        for name in ("helmCharts", "helmGlobals", "buildMetadata"):
             fields.pop(name, None)
-        fields["buildMetadata"] = ["originAnnotations"]
         self.tree.kustomizations[self.name] = fields
         return f"../{self.name}"
 
