@@ -100,3 +100,31 @@ def test_other_annotations_can_be_selected(tmp_path: Path) -> None:
     annotated = deployment("db").replace("name: db", "name: db\n  annotations: {scale: up}")
     fields = {"resources": ["db.yaml"], "patches": [{"target": {"annotationSelector": "scale=up"}, "patch": SCALE}]}
     assert replicas(build(tmp_path, fields, {"prod/db.yaml": annotated})) == {"web": 1, "web-api": 1, "db": 3}
+
+
+BUDGET = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: z}, spec: {maxUnavailable: 0}}"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        (
+            'apiVersion: v1\nkind: List\nitems: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: "\n'
+            f'kind: CustomResourceDefinition\n openAPIV3Schema:\n  "}}}}, {BUDGET},'
+            ' {apiVersion: v1, kind: ConfigMap, metadata: {name: b}, data: {a: "\n"}}]\n'
+        ),
+        DEFINITION.replace("type: object", "type: object\rhidden: PodDisruptionBudget"),
+    ],
+    ids=["in a string", "after a carriage return"],
+)
+def test_nothing_but_a_schema_is_cut_from_a_resource(tmp_path: Path, text: str) -> None:
+    text = text.replace("\n    name: v1", "")
+    rendered = build(tmp_path, {"resources": ["x.yaml"]}, {"prod/x.yaml": text})
+    assert "PodDisruptionBudget" in repr([document.content for document in rendered.documents])
+
+
+def test_a_patch_that_names_a_schema_with_escapes_gets_all_of_it(tmp_path: Path) -> None:
+    patch = r'[{op: copy, from: "/spec/versions/0/schema/openAPIV3\x53chema", path: /copy}]'
+    fields = {"resources": ["crd.yaml"], "patches": [{"target": {"name": "carts.shop.example"}, "patch": patch}]}
+    rendered = build(tmp_path, fields, {"prod/crd.yaml": DEFINITION})
+    assert [each.content["copy"]["type"] for each in rendered.documents if each.kind != "Deployment"] == ["object"]
