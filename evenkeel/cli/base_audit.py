@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 import typer
 
-from evenkeel.audit.regressions import comparison, settings
+from evenkeel.audit.regressions import comparison, settings, unchecked
 from evenkeel.audit.regressions.base_tree import export_merge_base
 from evenkeel.audit.regressions.changed_lines import find_changed_lines
 from evenkeel.audit.regressions.pairing import Audited, pair_environments
@@ -113,6 +113,7 @@ def compare(
             *change.unread_files(paths, earlier),
             *proposed.changes(tree),
             *find_redirects(tree, current, earlier),
+            *unchecked.unused_components(tree, current),
         ]
     comparisons = comparison.with_shared(comparisons, shared)
     verdict = comparison.verdict(comparisons)

@@ -107,7 +107,7 @@ class Change:
             is_candidate = file.suffix in FILE_SUFFIXES and any(map(file.is_relative_to, audited))
             if is_read or not (is_candidate or is_of_helmfile):
                 continue
-            objects = list(filter(_affects_services, self._documents(file))) if is_candidate else []
+            objects = list(filter(affects_services, self._documents(file))) if is_candidate else []
             known = self._documents(self.tree.counterpart(file)) if objects and file not in read_before else []
             is_new = not {each.reference for each in objects} <= {each.reference for each in known}
             name = relative_path(str(file))
@@ -291,7 +291,7 @@ def _runs_pods(obj: Object) -> bool:
     return hasattr(getattr(obj, "spec", None), "template")
 
 
-def _affects_services(document: Document) -> bool:
+def affects_services(document: Document) -> bool:
     """Return whether an audit would evaluate the object."""
     if not document.name:  # a template
         return document.kind in ("Deployment", "StatefulSet", "DaemonSet")

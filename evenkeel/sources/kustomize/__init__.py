@@ -23,7 +23,7 @@ def has_kustomization(directory: Path) -> bool:
 
 
 def is_component(repository: Repository, directory: Path) -> bool:
-    """Return whether a directory holds a Component, which can be built only as a part of another kustomization."""
+    """Return whether a directory holds a Component, which is meant to be a part of another kustomization."""
     try:
         return kustomization.read(repository, directory).fields.get("kind") == "Component"
     except SourceError:
@@ -67,6 +67,19 @@ def build(repository: Repository, directory: Path, overrides: Manifest | None = 
         repository, staging.stage(source, staging.Scope(repository, building.build), scanned.documents)
     )
     rendered.extend(replace(scanned, documents=[]))
+    return rendered
+
+
+def unedited(repository: Repository, directory: Path) -> Rendered:
+    """Return the objects that a kustomization includes as they are written, and its gaps. Kustomize is not run.
+
+    Raises:
+        SourceError: The kustomization is invalid, or lacks a patch, component or transformer.
+    """
+    tree = staging.stage(kustomization.read(repository, directory), staging.Scope(repository, building.build))
+    rendered = Rendered(gaps=tree.result.gaps)
+    for path, content in tree.resource_files().items():
+        rendered.extend(plain.parse_text(repository, tree.origins[path].location.file, content.decode(errors="replace")))
     return rendered
 
 
