@@ -114,6 +114,7 @@ def compare(
             *proposed.changes(tree),
             *find_redirects(tree, current, earlier),
             *unchecked.unused_components(tree, current),
+            *unchecked.unenforced_schemas(tree, current),
         ]
     comparisons = comparison.with_shared(comparisons, shared)
     verdict = comparison.verdict(comparisons)

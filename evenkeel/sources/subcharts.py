@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import json
-import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
-from evenkeel.sources import chart_files, charts, sandbox, semver
+from evenkeel.sources import chart_files, charts, sandbox, semver, values_schema
 from evenkeel.sources.chart_files import ChartFiles
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
@@ -17,8 +14,6 @@ from evenkeel.sources.repository import Repository
 PLACEHOLDER_KIND = "EvenkeelMissingDependency"
 """The kind of the one object in the chart that replaces a missing dependency. Helm prints it if that is enabled."""
 _MAX_DEPTH = 10
-_SCHEMA_FILE = "values.schema.json"
-_BUILT_IN_SCHEMA = re.compile(r"https?://json-schema\.org/(draft-0[467]/|draft/(2019-09|2020-12)/)?schema#?")
 
 
 @dataclass(frozen=True)
@@ -83,8 +78,8 @@ class _Assembler:
             self.result.directories |= dict.fromkeys(prefixes, chart.directory)
         for name, content in chart.contents.items():
             # Some file systems ignore case, and would merge `Charts` with `charts`.
-            if name.casefold() == _SCHEMA_FILE:
-                self.result.files[f"{target}/{name}"] = _self_contained_schema(content)
+            if name.casefold() == values_schema.FILE_NAME:
+                self.result.files[f"{target}/{name}"] = values_schema.self_contained(content)
             elif not name.casefold().startswith("charts/"):
                 self.result.files[f"{target}/{name}"] = content
         dependencies = _dependencies(chart, "requirements.yaml", "Chart.yaml")
@@ -152,26 +147,3 @@ def _locked(chart: ChartFiles, name: str, constraint: str) -> str:
         if entry["name"] == name and semver.satisfies(entry.get("version", ""), constraint):
             return entry.get("version", "")
     return constraint
-
-
-def _self_contained_schema(content: bytes) -> bytes:
-    """Return a JSON schema, or one that allows everything if Helm would open a URL or a file to follow it.
-
-    A schema only rejects values, so the rendered objects are the same without it.
-    """
-
-    def check(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-        schema = dict(pairs)
-        for key, value in pairs:
-            if not isinstance(value, str) or value.startswith("#"):
-                continue
-            if key in ("$ref", "$dynamicRef", "$recursiveRef"):
-                raise ValueError(key)
-            if key in ("$id", "id") or (key == "$schema" and not _BUILT_IN_SCHEMA.fullmatch(value)):
-                schema.pop(key, None)  # with an identifier, `#` would refer to that URL
-        return schema
-
-    try:
-        return json.dumps(json.loads(content, object_pairs_hook=check)).encode()
-    except (ValueError, RecursionError):
-        return b"{}"

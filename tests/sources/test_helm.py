@@ -135,6 +135,23 @@ def test_a_schema_is_enforced_unless_it_refers_to_a_url(tmp_path: Path, file_ser
         render(write(tmp_path, {"web/values.schema.json": json.dumps(local)}))
 
 
+@pytest.mark.parametrize(
+    ("schema", "reason"),
+    [
+        ('{"required": ["region"], "properties": {"replicas": {"$ref": "https://example.com/a.json"}}}', "region"),
+        ('{"required": [', "not valid JSON"),
+    ],
+)
+def test_a_reference_or_a_syntax_error_does_not_turn_a_schema_off(tmp_path: Path, schema: str, reason: str) -> None:
+    with pytest.raises(SourceError, match=reason):
+        render(write(tmp_path, chart("web") | {"web/values.schema.json": schema}))
+
+
+def test_references_that_are_not_followed_reject_no_values(tmp_path: Path) -> None:
+    schema = json.dumps({"oneOf": [{"$ref": f"https://example.com/{name}.json"} for name in "ab"]})
+    assert replicas(render(write(tmp_path, chart("web") | {"web/values.schema.json": schema}))) == {"web": 1}
+
+
 @pytest.mark.parametrize("name", ["db/../../../escaped", "/escaped", "db\\..\\..\\escaped"])
 def test_an_archive_cannot_name_a_file_outside_the_chart(tmp_path: Path, name: str) -> None:
     repository = write(tmp_path, {"db-1.0.0.tgz": archive(chart("db") | {name: ""})})

@@ -13,7 +13,7 @@ from evenkeel.audit.regressions.unaudited import affects_services
 from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.wording import relative_path
-from evenkeel.sources import kustomize
+from evenkeel.sources import kustomize, sandbox, values_schema
 from evenkeel.sources.model import Environment, Overlay, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -47,6 +47,24 @@ def _contents(repository: Repository, directory: Path) -> set[str]:
         objects = {document.reference for document in rendered.documents if affects_services(document)}
         return objects | {gap.name for gap in rendered.gaps if not gap.kinds}
     return {"something that can't be rendered"}
+
+
+def unenforced_schemas(tree: BaseTree, environments: Sequence[Environment]) -> Iterator[Difference]:
+    """Yield the changed values schemas that refer to another document. One that did not in the base fails."""
+    for file in sorted(path / values_schema.FILE_NAME for path in _read_paths(environments)):
+        earlier = tree.counterpart(file)
+        content = _schema(tree.work_tree, file)
+        if values_schema.refers_elsewhere(content) and content != (before := _schema(tree.root, earlier)):
+            message = "refers to a document that is not read, so Helm may reject the chart's values"
+            remedy = "copy what its `$ref` or `$schema` names into the schema"
+            yield _difference(file, message, remedy, fails=not values_schema.refers_elsewhere(before))
+
+
+def _schema(root: Path, file: Path) -> bytes:
+    try:
+        return sandbox.Quota().read(file, root)
+    except (OSError, SourceError):  # there is none, or its chart is a gap
+        return b""
 
 
 def _read_paths(environments: Sequence[Environment]) -> set[Path]:

@@ -7,7 +7,7 @@ import pytest
 from evenkeel.base.result.model import Verdict
 from evenkeel.report.terminal import base_text
 from tests.audit.regressions.test_base import application, change, checkout, overlay  # noqa: F401
-from tests.audit.regressions.test_gate import OVERLAYS, US, Files, without_service
+from tests.audit.regressions.test_gate import HELM, OVERLAYS, US, Files, without_service
 from tests.sources.conftest import renderers  # noqa: F401
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
@@ -46,3 +46,23 @@ def test_a_new_service_in_an_unused_component_fails(files: Files) -> None:
 def test_other_changes_to_components_pass(base: dict[str, str], files: Files) -> None:
     result = change(OVERLAYS | base, files, "deploy")
     assert result.verdict is Verdict.PASS, base_text.render(result)
+
+
+SCHEMA = "deploy/c/values.schema.json"
+REMOTE_SCHEMA = '{"properties": {"replicas": {"$ref": "https://example.com/v1.json"}}}'
+
+
+@pytest.mark.parametrize("schema", [REMOTE_SCHEMA, '{"$ref": "file:///a.json"}', '{"$schema": "https://example.com"}'])
+def test_a_schema_that_begins_to_refer_to_another_document_fails(schema: str) -> None:
+    assert change(HELM, {SCHEMA: schema}, "deploy").verdict is Verdict.FAIL
+
+
+@pytest.mark.parametrize(
+    ("files", "verdict"),
+    [
+        ({"deploy/c/values.yaml": "enabled: true\nreplicas: 4\n"}, Verdict.PASS),
+        ({SCHEMA: REMOTE_SCHEMA.replace("v1", "v2")}, Verdict.UNKNOWN),
+    ],
+)
+def test_a_schema_may_keep_referring_to_another_document(files: Files, verdict: Verdict) -> None:
+    assert change(HELM | {SCHEMA: REMOTE_SCHEMA}, files, "deploy").verdict is verdict

@@ -1,0 +1,76 @@
+"""Keeps Helm from opening a URL or a file for a chart's values schema, and lets it enforce the rest.
+
+A schema only rejects values, so the rendered objects are the same with less of it.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from evenkeel.sources.model import SourceError
+
+FILE_NAME = "values.schema.json"
+_BUILT_IN_SCHEMA = re.compile(r"https?://json-schema\.org/(draft-0[467]/|draft/(2019-09|2020-12)/)?schema#?")
+_REFERENCES = ("$ref", "$dynamicRef", "$recursiveRef")
+_IDENTIFIERS = ("$id", "id")
+_ANYTHING = "x-evenkeel-anything"
+_NOT_MONOTONIC = frozenset({"not", "oneOf", "if", "maxContains", "unevaluatedProperties", "unevaluatedItems"})
+"""With these keywords, a schema can reject more values if a part of it accepts more."""
+
+
+def self_contained(content: bytes) -> bytes:
+    """Return a schema in which each reference to another document accepts anything.
+
+    If that could reject values which the original accepts, the whole schema accepts anything.
+
+    Raises:
+        SourceError: The schema is no JSON.
+    """
+    if not content:
+        return content
+    schema, mappings = _parse(content)
+    references = [(each, key) for each in mappings for key in _REFERENCES if _is_external(each, key)]
+    if references:
+        # Below an identifier, `#` means that part and not the whole schema.
+        is_bundle = any(_is_external(each, key) for each in mappings if each is not schema for key in _IDENTIFIERS)
+        if is_bundle or not isinstance(schema, dict) or any(_NOT_MONOTONIC & each.keys() for each in mappings):
+            return b"{}"
+        schema[_ANYTHING] = {}
+    for each, key in references:
+        each[key] = f"#/{_ANYTHING}"
+    for each in mappings:
+        for key in (*_IDENTIFIERS, "$schema"):
+            if _is_external(each, key):
+                del each[key]  # with an identifier, `#` would refer to that URL
+    return json.dumps(schema).encode()
+
+
+def refers_elsewhere(content: bytes) -> bool:
+    """Return whether a schema refers to another document, so that Helm may reject values that an audit accepts."""
+    try:
+        return any(_is_external(each, key) for each in _parse(content)[1] for key in (*_REFERENCES, "$schema"))
+    except SourceError:
+        return False
+
+
+def _parse(content: bytes) -> tuple[Any, list[dict[str, Any]]]:
+    """Return a schema and all the mappings in it."""
+    mappings: list[dict[str, Any]] = []
+
+    def collect(mapping: dict[str, Any]) -> dict[str, Any]:
+        mappings.append(mapping)
+        return mapping
+
+    try:
+        return json.loads(content.decode("utf-8-sig", errors="replace"), object_hook=collect), mappings
+    except (ValueError, RecursionError):
+        raise SourceError(f"the {FILE_NAME} of a chart is not valid JSON; correct it") from None
+
+
+def _is_external(mapping: dict[str, Any], key: str) -> bool:
+    value = mapping.get(key)
+    if not isinstance(value, str) or value.startswith("#"):
+        return False
+    return key != "$schema" or not _BUILT_IN_SCHEMA.fullmatch(value)
