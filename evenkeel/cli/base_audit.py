@@ -113,7 +113,7 @@ def compare(
             *change.unread_files(paths, earlier),
             *proposed.changes(tree),
             *find_redirects(tree, current, earlier),
-            *unchecked.unused_components(tree, current),
+            *unchecked.unused_components(tree, paths, current),
             *unchecked.unenforced_schemas(tree, current),
         ]
     comparisons = comparison.with_shared(comparisons, shared)

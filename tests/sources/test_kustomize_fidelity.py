@@ -91,7 +91,7 @@ SCALE = json.dumps([{"op": "replace", "path": "/spec/replicas", "value": 3}])
     ],
 )
 def test_no_object_may_depend_on_the_origin_annotation(tmp_path: Path, fields: dict[str, Any]) -> None:
-    escaped = r'[{op: copy, from: "/metadata/\x61nnotations", path: /spec/selector}]'
+    escaped = r'- {op: copy, from: "/metadata/\x61nnotations", path: /spec/selector}'
     with pytest.raises(SourceError, match=f"depend on {ORIGIN}"):
         build(tmp_path, fields, {"prod/escaped.yaml": escaped})
 
@@ -124,7 +124,7 @@ def test_nothing_but_a_schema_is_cut_from_a_resource(tmp_path: Path, text: str) 
 
 
 def test_a_patch_that_names_a_schema_with_escapes_gets_all_of_it(tmp_path: Path) -> None:
-    patch = r'[{op: copy, from: "/spec/versions/0/schema/openAPIV3\x53chema", path: /copy}]'
+    patch = r'- {op: copy, from: "/spec/versions/0/schema/openAPIV3\x53chema", path: /copy}'
     fields = {"resources": ["crd.yaml"], "patches": [{"target": {"name": "carts.shop.example"}, "patch": patch}]}
     rendered = build(tmp_path, fields, {"prod/crd.yaml": DEFINITION})
     assert [each.content["copy"]["type"] for each in rendered.documents if each.kind != "Deployment"] == ["object"]

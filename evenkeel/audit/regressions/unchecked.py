@@ -5,6 +5,7 @@ Many repositories have such parts, and they are harmless in the base. A change m
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -14,25 +15,31 @@ from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.wording import relative_path
 from evenkeel.sources import kustomize, sandbox, values_schema
+from evenkeel.sources.kustomize.kustomization import FILE_NAMES
 from evenkeel.sources.model import Environment, Overlay, SourceError
 from evenkeel.sources.repository import Repository
 
 
-def unused_components(tree: BaseTree, environments: Sequence[Environment]) -> Iterator[Difference]:
-    """Yield the Kustomize components that gain an object, but that no overlay uses. Kustomize builds one alone too."""
+def unused_components(
+    tree: BaseTree, paths: Sequence[Path], environments: Sequence[Environment]
+) -> Iterator[Difference]:
+    """Yield the components below `paths` that gain an object and that no overlay uses. Kustomize builds one alone."""
     layers = (layer for each in environments for document in each.documents.values() for layer in document.layers)
     used = {layer.directory for layer in layers if isinstance(layer, Overlay)}
     checkout, base = Repository(tree.work_tree), Repository(tree.root)
     changed = {path for file in tree.changed_files for path in (file, *file.parents)}
-    for directory in sorted(_read_paths(environments) - used):
-        file = kustomize.kustomization.find_file(directory)
-        if file is None or not kustomize.is_component(checkout, directory):
+    audited = [Path(os.path.realpath(path)) for path in paths]
+    for file in sorted(tree.work_tree / name for name in tree.listed if name.endswith(FILE_NAMES)):
+        directory = file.parent
+        is_unused = directory not in used and any(map(file.is_relative_to, audited))
+        if not is_unused or file.name not in FILE_NAMES or not kustomize.is_component(checkout, directory):
             continue
         if changed.isdisjoint({file, *kustomize.inputs(checkout, directory)}):
             continue
         if added := _contents(checkout, directory) - _contents(base, tree.counterpart(directory)):
             message = f"adds {min(added)}, but is not audited: no overlay uses this component"
-            yield _difference(file, message, "list it in the `components` of an overlay, or make it a Kustomization")
+            remedy = "list it in the `components` of an overlay, or make it a Kustomization"
+            yield _difference(tree, file, message, remedy)
 
 
 def _contents(repository: Repository, directory: Path) -> set[str]:
@@ -51,13 +58,14 @@ def _contents(repository: Repository, directory: Path) -> set[str]:
 
 def unenforced_schemas(tree: BaseTree, environments: Sequence[Environment]) -> Iterator[Difference]:
     """Yield the changed values schemas that refer to another document. One that did not in the base fails."""
-    for file in sorted(path / values_schema.FILE_NAME for path in _read_paths(environments)):
-        earlier = tree.counterpart(file)
+    read = {path for environment in environments for path in environment.read_paths}
+    for file in sorted(path / values_schema.FILE_NAME for path in read if os.path.isdir(path)):
         content = _schema(tree.work_tree, file)
-        if values_schema.refers_elsewhere(content) and content != (before := _schema(tree.root, earlier)):
+        before = _schema(tree.root, tree.counterpart(file)) if content else b""
+        if content != before and values_schema.refers_elsewhere(content):
             message = "refers to a document that is not read, so Helm may reject the chart's values"
             remedy = "copy what its `$ref` or `$schema` names into the schema"
-            yield _difference(file, message, remedy, fails=not values_schema.refers_elsewhere(before))
+            yield _difference(tree, file, message, remedy, fails=not values_schema.refers_elsewhere(before))
 
 
 def _schema(root: Path, file: Path) -> bytes:
@@ -67,11 +75,7 @@ def _schema(root: Path, file: Path) -> bytes:
         return b""
 
 
-def _read_paths(environments: Sequence[Environment]) -> set[Path]:
-    return {path for environment in environments for path in environment.read_paths}
-
-
-def _difference(file: Path, predicate: str, remedy: str, *, fails: bool = True) -> Difference:
+def _difference(tree: BaseTree, file: Path, predicate: str, remedy: str, *, fails: bool = True) -> Difference:
     name = relative_path(str(file))
     return Difference(
         kind="gap",
@@ -80,5 +84,5 @@ def _difference(file: Path, predicate: str, remedy: str, *, fails: bool = True) 
         subject=name,
         message=f"{name} {predicate}",
         remedy=remedy,
-        source=SourceLine(file=name, line=1),
+        source=SourceLine(file=name, line=1, edit="changed" if file in tree.changed_files else "unchanged"),
     )

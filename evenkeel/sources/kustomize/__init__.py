@@ -79,7 +79,9 @@ def unedited(repository: Repository, directory: Path) -> Rendered:
     tree = staging.stage(kustomization.read(repository, directory), staging.Scope(repository, building.build))
     rendered = Rendered(gaps=tree.result.gaps)
     for path, content in tree.resource_files().items():
-        rendered.extend(plain.parse_text(repository, tree.origins[path].location.file, content.decode(errors="replace")))
+        rendered.extend(
+            plain.parse_text(repository, tree.origins[path].location.file, content.decode(errors="replace"))
+        )
     return rendered
 
 

@@ -25,7 +25,9 @@ _NOISE = re.compile(
 _STAGED_FILE = re.compile(r"\b\d+\.yaml\b")
 _NO_PATCH_TARGET = re.compile(r"no matches for Id (\S+); failed to find unique target")
 _NO_REPLICAS_TARGET = re.compile(r"resource with name (\S+) does not match a config")
-_NO_GENERATOR_BASE = re.compile(r'Kind:"(\w+)".*?Name:"([^"]*)", Namespace:"([^"]*)".*? does not exist; cannot merge or replace')
+_NO_GENERATOR_BASE = re.compile(
+    r'Kind:"(\w+)".*?Name:"([^"]*)", Namespace:"([^"]*)".*? does not exist; cannot merge or replace'
+)
 
 
 @dataclass(frozen=True)
