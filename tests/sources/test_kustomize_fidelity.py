@@ -23,6 +23,8 @@ pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
         ({"helmCharts": [{"name": "a", "valuesInline": {"a": 1}, "ValuesInline": {"a": 3}}]}, "two spellings"),
         ({"namePre\N{LATIN SMALL LIGATURE FI}x": "a-"}, "unknown field"),
         ({"replicas": 0}, "wrong type"),
+        ({"resources": [None]}, "list of strings"),
+        ({"helmCharts": [{"name": "a", "values": {}}]}, "unknown field"),
     ],
 )
 def test_a_field_that_kustomize_reads_differently_is_refused(
@@ -30,6 +32,11 @@ def test_a_field_that_kustomize_reads_differently_is_refused(
 ) -> None:
     with pytest.raises(SourceError, match=reason):
         build(tmp_path, fields)
+
+
+def test_only_the_first_document_of_a_kustomization_counts(tmp_path: Path) -> None:
+    rendered = build(tmp_path, {}, {"base/kustomization.yaml": "---\n---\nresources: [all.yaml]"})
+    assert (rendered.documents, [gap.name for gap in rendered.gaps]) == ([], ["base"])
 
 
 def test_a_directory_with_two_kustomization_files_is_refused(tmp_path: Path) -> None:

@@ -9,13 +9,14 @@ import os
 from pathlib import Path
 
 from evenkeel.sources import charts, helm, plain
-from evenkeel.sources.kustomize.kustomization import Kustomization, entries, is_remote, parse, respell, texts
+from evenkeel.sources.kustomize.kustomization import Kustomization, entries, is_remote, only_known, parse, texts
 from evenkeel.sources.model import HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
 _FIELDS = (
     *("name", "version", "repo", "releaseName", "namespace"),
     *("valuesFile", "valuesInline", "valuesMerge", "additionalValuesFiles", "includeCRDs", "skipHooks", "skipTests"),
+    *("apiVersions", "kubeVersion", "nameTemplate", "debug", "devel"),
 )
 
 
@@ -25,7 +26,7 @@ def declared(kustomization: Kustomization) -> list[Manifest]:
     Raises:
         SourceError: The field is invalid.
     """
-    return [respell(entry, _FIELDS) for entry in entries(kustomization.fields, "helmCharts")]
+    return [only_known(entry, _FIELDS) for entry in entries(kustomization.fields, "helmCharts")]
 
 
 def local_paths(kustomization: Kustomization, entry: Manifest) -> list[str]:
@@ -75,7 +76,8 @@ def render(repository: Repository, kustomization: Kustomization, index: int, nam
 
 
 def _chart_path(kustomization: Kustomization, entry: Manifest) -> str:
-    home = respell(kustomization.fields.get("helmGlobals") or {}, ["chartHome"]).get("chartHome") or "charts"
+    options = only_known(kustomization.fields.get("helmGlobals") or {}, ["chartHome", "configHome"])
+    home = options.get("chartHome") or "charts"
     name = entry.get("name")
     if entry.get("repo") and entry.get("version"):
         return f"{home}/{name}-{entry['version']}/{name}"

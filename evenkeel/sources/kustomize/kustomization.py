@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -77,7 +77,8 @@ def read(repository: Repository, directory: Path) -> Kustomization:
     if sum(os.path.isfile(directory / name) for name in FILE_NAMES) > 1:
         raise SourceError(f"{repository.label(directory)} has several kustomization files; keep one")
     text = plain.read_text(repository, file)
-    fields: Any = next(iter(parse(text, repository.label(file))), {})
+    documents = _all_documents(text, repository.label(file))
+    fields: Any = documents[0] if any(documents) else {}  # Kustomize reads only the first, even if it is empty
     if not isinstance(fields, dict):
         raise SourceError(f"{repository.label(file)} is not a kustomization; correct it")
     return Kustomization(directory, file, normalize(fields), text)
@@ -89,8 +90,12 @@ def parse(text: str, label: str) -> list[Any]:
     Raises:
         SourceError: The YAML is invalid.
     """
+    return [value for value in _all_documents(text, label) if value is not None]
+
+
+def _all_documents(text: str, label: str) -> list[Any]:
     try:
-        return [value for value, _ in load_documents(text) if value is not None]
+        return [value for value, _ in load_documents(text)]
     except yaml.YAMLError as error:
         raise SourceError(bounded_yaml.format_error(Path(label), error).partition("\n")[0]) from None
 
@@ -101,15 +106,25 @@ def normalize(fields: Manifest) -> Manifest:
     Raises:
         SourceError: A field is unknown. A later Kustomize might read a file or URL that it names.
     """
-    fields = respell(fields, _FIELDS)
-    if unknown := [name for name in fields if name not in _FIELDS]:
-        raise SourceError(f"a kustomization has the unknown field {unknown[0]!r:.40}; remove it")
+    fields = only_known(fields, _FIELDS)
     for name, value in fields.items():  # Kustomize never sees an empty one, so it can't reject its type
         expected = str if name in _TEXT_FIELDS else dict if name in _MAPPING_FIELDS else list
         if value is not None and not value and not isinstance(value, expected):
             raise SourceError(f"`{name}` in a kustomization has the wrong type; remove it")
     fields["resources"] = texts(fields, "resources") + texts(fields, "bases")
     return {name: value for name, value in fields.items() if value and name != "bases"}
+
+
+def only_known(mapping: Any, names: Collection[str]) -> Manifest:
+    """Return a mapping as `respell` does, if it has no other fields than `names`.
+
+    Raises:
+        SourceError: It has another one, or `respell` rejects it.
+    """
+    fields = respell(mapping, names)
+    if unknown := [name for name in fields if name not in names]:
+        raise SourceError(f"a kustomization has the unknown field {unknown[0]!r:.40}; remove it")
+    return fields
 
 
 def respell(mapping: Any, names: Iterable[str]) -> Manifest:
@@ -133,7 +148,7 @@ def respell(mapping: Any, names: Iterable[str]) -> Manifest:
 
 
 def entries(fields: Manifest, name: str) -> list[Any]:
-    """Return the entries of a list field that are not null.
+    """Return the entries of a list field.
 
     Raises:
         SourceError: The field is no list.
@@ -141,7 +156,7 @@ def entries(fields: Manifest, name: str) -> list[Any]:
     value = fields.get(name) or []
     if not isinstance(value, list):
         raise SourceError(f"`{name}` in a kustomization should be a list; correct it")
-    return [entry for entry in value if entry is not None]
+    return list(value)
 
 
 def texts(fields: Manifest, name: str) -> list[str]:
@@ -178,7 +193,7 @@ def with_overrides(fields: Manifest, overrides: Manifest) -> Manifest:
             existing = entries(fields, name)
             if name in ("images", "replicas"):
                 replaced = [respell(entry, ["name"]).get("name") for entry in value]
-                existing = [entry for entry in existing if respell(entry, ["name"]).get("name") not in replaced]
+                existing = [entry for entry in existing if respell(entry or {}, ["name"]).get("name") not in replaced]
             merged[name] = existing + [entry for entry in value if not (isinstance(entry, str) and entry in existing)]
         elif isinstance(value, dict) and isinstance(fields.get(name), dict):
             merged[name] = fields[name] | value
