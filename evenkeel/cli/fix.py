@@ -60,12 +60,13 @@ def fix(
         exit_with_error(f"--kubernetes-version {kubernetes_version} is no version such as 1.29", EXIT_BAD_INPUT)
     # `--manifests` is not read again. It says where the measured dependencies are looked for.
     arguments = [*evaluation_args, *options.to_arguments(manifests=list(paths))]
-    audit = partial(run_audit, arguments=arguments, suites=suites or (), version=kubernetes_version)
+    audit = partial(run_audit, arguments=arguments, suites=suites or ())
     with exit_on_error(FixError, OSError, LimitError, SourceError, SelectionError):
         if killed := writing.find_killed_write(find_root(paths, reader.render_options()), clean_up=write):
             print_stderr(wrap_to_terminal(fix_text.describe_killed_write(killed, cleaned_up=write)))
+        progress = DelayedProgress().show
         proposal = propose(
-            paths, reader.render_options(), audit, reader.environment, DelayedProgress().show, scale or ()
+            paths, reader.render_options(), audit, reader.environment, progress, scale or (), kubernetes_version
         )
         if write:
             writing.write_changes(proposal.root, proposal.changes)
@@ -87,18 +88,11 @@ def _command_line(paths: Sequence[Path], reader: environments.EnvironmentReader,
     return command + (" --set=…" if reader.set_values else "")
 
 
-def run_audit(
-    environment: Environment, arguments: Sequence[str] = (), suites: Sequence[Path] = (), version: str = ""
-) -> Run:
-    """Return the audit of an environment. End the command if it is incomplete, because it then shows nothing.
-
-    `version` is that of Kubernetes in the cluster, if the user gave it.
-    """
+def run_audit(environment: Environment, arguments: Sequence[str] = (), suites: Sequence[Path] = ()) -> Run:
+    """Return the audit of an environment. End the command if it is incomplete, because it then shows nothing."""
     from evenkeel.base.result.model import State
     from evenkeel.cli import suite_runner
 
-    if version:
-        environment.snapshot.cluster["version"] = version
     result = suite_runner.audit_environment(replace(environment, is_being_fixed=True), arguments, custom_suites=suites)
     if result.run is None:
         raise typer.Exit(result.exit_code or EXIT_BAD_INPUT)

@@ -42,6 +42,7 @@ def explain(proposal: Proposal, *, written: bool, has_version: bool = False) -> 
         _section("Estimated by rendering and simulating again", _improvements(proposal)),
         _section("To change by hand", _remaining(proposal)),
         _section("Not evaluated, and so not fixed", _gaps(proposal)),
+        _version_bound(proposal),
         _report_only(proposal),
         _changed_environments(proposal),
         _time_limit() if proposal.timed_out else "",
@@ -168,6 +169,15 @@ def _gaps(proposal: Proposal) -> Iterator[str]:
             subjects[matrix.reason].append(Subject(name, "the failure matrix"))
     for reason, members in subjects.items():
         yield f"{_names(proposal, members)}: {reason}"
+
+
+def _version_bound(proposal: Proposal) -> str:
+    if (bound := proposal.version_bound) is None:
+        return ""
+    return (
+        f"The fixes are for Kubernetes 1.{bound.minor}, the last version that serves the {bound.api_version} of "
+        f"{bound.reference}. If the cluster has another version, add --kubernetes-version."
+    )
 
 
 def _report_only(proposal: Proposal) -> str:

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.audit.application import versions
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
+from evenkeel.kube.api_versions import api_version_problem
 from evenkeel.kube.objects.base import FieldError, Object
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
@@ -49,7 +49,7 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
     for resource in chain(*snapshot.objects.values(), snapshot.other_objects):
         for error in resource.errors or ():
             _report(resource, error, expect)
-        if version_problem := versions.api_version_problem(resource.api_version, resource.kind):
+        if version_problem := api_version_problem(resource.api_version, resource.kind):
             _report(resource, FieldError("apiVersion", version_problem, resource.api_version), expect)
 
 

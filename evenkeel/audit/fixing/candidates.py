@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from evenkeel.audit.fixing.model import Audited, Fix
 from evenkeel.base.result.matrix import Cause
 from evenkeel.model.impact import remedies
+from evenkeel.model.impact.cluster_version import cluster_minor
 
 
 def open_causes(audited: Audited) -> Iterator[Cause]:
@@ -30,4 +31,4 @@ def find_fixes(environment: str, audited: Audited) -> Iterator[Fix]:
         manifest = cause.patch.manifest
         patched = f"{manifest['kind']} {remedies.namespace_of(cause)}/{manifest['metadata']['name']}"
         if document := audited.documents.get(cause.object if cause.patch.new else patched):
-            yield Fix(environment, cause, cause.patch, document)
+            yield Fix(environment, cause, cause.patch, document, audited.environment.snapshot.derive(cluster_minor))

@@ -16,6 +16,7 @@ from evenkeel.audit.fixing.model import Audited, FixError, State
 from evenkeel.audit.fixing.workspace import read_if_present
 from evenkeel.base.result.model import Run
 from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.impact import cluster_version
 from evenkeel.sources import kustomize
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.model import Environment, HelmValues, Overlay
@@ -33,7 +34,8 @@ NO_SOURCE = "a cluster dump has no source to edit; name the manifests, chart or 
 class Evaluator:
     """Evaluates `paths` in `repository`. With `whole_repository`, the other environments are evaluated too.
 
-    `patterns` are those of `--environment`, and `scale` those of `--scale`.
+    `patterns` are those of `--environment`, and `scale` those of `--scale`. Without a `kubernetes_version`, the
+    `version_bound` of all environments holds for each, because the input does not show which of them share a cluster.
     """
 
     repository: Repository
@@ -42,7 +44,9 @@ class Evaluator:
     audit: Audit
     progress: Callable[[str], None]
     scale: Sequence[str] = ()
+    kubernetes_version: str = ""
     whole_repository: bool = False
+    version_bound: cluster_version.Bound | None = None
     _runs: dict[tuple[str, bytes], Run] = field(default_factory=dict)
 
     def evaluate(self) -> State:
@@ -55,16 +59,18 @@ class Evaluator:
         if not environments:
             raise FixError(NO_SOURCE)
         chosen = {each.name for each in select_environments(environments, self.patterns)}
+        others = read_environments([self.repository.root], self._options_for_others) if self.whole_repository else []
+        others = [each for each in others if not each.snapshot.live]
+        if not self.kubernetes_version and not self.version_bound:
+            self.version_bound = cluster_version.upper_bound(each.snapshot for each in (*environments, *others))
         state = {}
-        for environment in environments:
+        for environment in map(self._as_declared, environments):
             run = self._run(environment)
             is_chosen = environment.name in chosen
             is_selected = is_chosen if self.patterns else run.cluster.gates
             state[environment.name] = Audited(environment, run, selected=is_selected, excluded=not is_chosen)
-        if self.whole_repository:
-            for environment in read_environments([self.repository.root], self._options_for_others):
-                if not environment.snapshot.live:
-                    state[f"/{environment.name}"] = Audited(environment, self._run(environment), selected=False)
+        for environment in map(self._as_declared, others):
+            state[f"/{environment.name}"] = Audited(environment, self._run(environment), selected=False)
         evidence = second_pods.find_evidence(state, self.scale)
         return {name: replace(audited, second_pod_evidence=evidence[name]) for name, audited in state.items()}
 
@@ -95,6 +101,13 @@ class Evaluator:
     def _options_for_others(self) -> RenderOptions:
         return replace(self.repository.options, values=(), set_values=())
 
+    def _as_declared(self, environment: Environment) -> Environment:
+        """Add what its objects do not say. The snapshot is copied, because it may have cached results without that."""
+        snapshot = environment.snapshot.with_objects(environment.snapshot.objects)
+        if version := f"1.{self.version_bound.minor}" if self.version_bound else self.kubernetes_version:
+            snapshot.cluster["version"] = version
+        return replace(environment, snapshot=snapshot)
+
     def _is_selected(self, path: Path) -> bool:
         return any(path.is_relative_to(selected) for selected in self.paths)
 
@@ -120,7 +133,7 @@ class Evaluator:
 
 def _fingerprint(snapshot: Snapshot) -> bytes:
     """Return a digest of all that an audit depends on, except for line numbers."""
-    digest = hashlib.sha256(repr(([gap.name for gap in snapshot.gaps], len(snapshot.problems))).encode())
+    digest = hashlib.sha256(repr((snapshot.cluster, [gap.name for gap in snapshot.gaps], len(snapshot.problems))).encode())
     for objects in (*snapshot.objects.values(), snapshot.other_objects):
         for obj in objects:
             digest.update(repr(msgspec.structs.replace(obj, line=0)).encode(errors="backslashreplace"))

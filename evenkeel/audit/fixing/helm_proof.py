@@ -14,6 +14,7 @@ from evenkeel.audit.fixing.model import EditError, Fix, FixKey, TemplateError
 from evenkeel.base.inputs import bounded_file, work_tree
 from evenkeel.kube import merging
 from evenkeel.kube.merging import FieldPath, value_at, with_value
+from evenkeel.model.impact.cluster_version import without_newer_fields
 from evenkeel.sources import helm, subcharts
 from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
 from evenkeel.sources.repository import Repository
@@ -177,6 +178,7 @@ class _Proof:
 
     def _find_field(self, path: FieldPath, value: Any) -> Manifest:
         name = str(path[-1])
+        value = without_newer_fields(value, self.fix.kubernetes_minor, name)
 
         def has_effect(after: _Objects) -> bool:
             actual = value_at(after.get(self.key), path)

@@ -85,6 +85,7 @@ class Fix:
     cause: Cause
     patch: Patch
     document: Document
+    kubernetes_minor: int | None = None  # of the cluster, unless it is taken to be current
 
     @property
     def key(self) -> FixKey:

@@ -14,6 +14,7 @@ from evenkeel.audit.fixing.search import Search
 from evenkeel.audit.fixing.workspace import FileChange
 from evenkeel.base.inputs import bounded_file
 from evenkeel.kube.snapshot import manifests
+from evenkeel.model.impact.cluster_version import Bound
 from evenkeel.sources import archives
 from evenkeel.sources.kustomize import kustomization
 from evenkeel.sources.rendering import mentions_installer
@@ -29,7 +30,8 @@ class Proposal:
     `report_only` names the environments that were not fixed because the policy only reports them.
     `timed_out` says that not all fixes were tried. `fixes` are those that were applied, and `to_paste` those for
     which a chart offers no way. `changed_environments` names each environment that changes, selected or not.
-    `substitutes` says what was done where that differs from the remedy.
+    `substitutes` says what was done where that differs from the remedy. `version_bound` is the version of
+    Kubernetes that the fixes are for, if the user gave none and the objects need an old one.
     """
 
     root: Path
@@ -44,6 +46,7 @@ class Proposal:
     to_paste: Sequence[Fix] = ()
     changed_environments: Sequence[str] = ()
     substitutes: Mapping[FixKey, str] = field(default_factory=dict)
+    version_bound: Bound | None = None
 
 
 def find_root(paths: Sequence[Path], options: RenderOptions) -> Path:
@@ -70,6 +73,7 @@ def propose(
     environments: Sequence[str] = (),
     progress: Callable[[str], None] = lambda _: None,
     scale: Sequence[str] = (),
+    kubernetes_version: str = "",
 ) -> Proposal:
     """Return the fixes for the environments in `paths`. They are tried on a copy, and no file is changed.
 
@@ -89,7 +93,7 @@ def propose(
         values = tuple(map(copy.copy_of, options.values))
         repository = Repository(copy.root, replace(options, root=copy.root, values=values))
         copied_paths = [copy.copy_of(_directory_if_definition(path)) for path in paths]
-        evaluator = Evaluator(repository, copied_paths, environments, audit, progress, scale)
+        evaluator = Evaluator(repository, copied_paths, environments, audit, progress, scale, kubernetes_version)
         before = evaluator.evaluate()
         report_only = [name for name, each in before.items() if not each.selected and not each.excluded]
         if evaluator.may_affect_others(before):
@@ -112,6 +116,7 @@ def propose(
             search.to_paste,
             _changed_environments(before, search.state),
             search.substitutes,
+            evaluator.version_bound,
         )
 
 

@@ -113,7 +113,9 @@ def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenar
     if len(cluster.state.nodes) == 1 and scenario is Scenario.NODE:
         return redundancy.no_other_node(owner)
     if scenario is Scenario.DRAIN:
-        return evictions.lax_disruption_budget(pod.budgets[0]) if pod.budgets else evictions.no_disruption_budget(owner)
+        if pod.budgets:
+            return evictions.lax_disruption_budget(owner, pod.budgets[0])
+        return evictions.no_disruption_budget(owner)
     topology = "zone" if scenario is Scenario.ZONE else "node"
     if cluster.from_manifests and len(owner.pods) == 1:
         return redundancy.no_rule_between_workloads(owner, topology)
@@ -190,7 +192,7 @@ def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:
         case ObstacleKind.BUDGET_OVERLAP:
             return evictions.overlapping_budgets(owner, obstacle.detail)
         case ObstacleKind.BUDGET if obstacle.budget is not None:
-            return evictions.budget_blocks_evictions(obstacle.budget, obstacle.detail)
+            return evictions.budget_blocks_evictions(owner, obstacle.budget, obstacle.detail)
     return _SIMPLE_OBSTACLES[obstacle.kind](owner)
 
 

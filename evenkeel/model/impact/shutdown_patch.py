@@ -5,19 +5,17 @@ Source: Kubernetes documentation, "Container Lifecycle Hooks" and "Sidecar Conta
 
 from __future__ import annotations
 
-from contextlib import suppress
 from math import ceil
 from typing import Any
 
 from evenkeel.base.result.matrix import Patch
-from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Container
-from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.kube.snapshot.views.control_plane import parse_minor
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.ports import ISTIO_AUTO_IMAGE, serving_containers
 from evenkeel.kube.snapshot.views.shutdown import SHELLS, shutdown_config
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.kube.unstructured import get_nested
+from evenkeel.model.impact.cluster_version import cluster_minor
 from evenkeel.model.impact.patches import DEFAULT_GRACE_S, SHUTDOWN_DELAY_S, patch_pod_spec
 
 SLEEP_ACTION_SINCE_MINOR = 30
@@ -59,20 +57,13 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
 
 def has_native_sleep(snapshot: Snapshot) -> bool:
     """Return whether the API server and all kubelets know the sleep action. An unknown version is a current one."""
-    return snapshot.derive(_oldest_minor) >= SLEEP_ACTION_SINCE_MINOR
+    return (snapshot.derive(cluster_minor) or SLEEP_ACTION_SINCE_MINOR) >= SLEEP_ACTION_SINCE_MINOR
 
 
 def has_sleep_action(patch: Patch) -> bool:
     """Return whether a patch adds a hook with the sleep action."""
     containers = get_nested(patch.manifest, "spec.template.spec.containers") or ()
     return any(get_nested(container, "lifecycle.preStop.sleep") for container in containers)
-
-
-def _oldest_minor(snapshot: Snapshot) -> int:
-    versions = [str(snapshot.cluster.get("version", ""))]
-    with suppress(Unreadable):
-        versions += [node.status.node_info.kubelet_version for node in snapshot.list_objects(Node)]
-    return min(filter(None, map(parse_minor, versions)), default=SLEEP_ACTION_SINCE_MINOR)
 
 
 def _has_other_hook(container: Container) -> bool:

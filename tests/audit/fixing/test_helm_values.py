@@ -58,6 +58,17 @@ def test_the_values_that_have_the_effect_are_set_despite_random_output(tmp_path:
     assert "release" not in values  # the name of the release was a guess
 
 
+@pytest.mark.parametrize("field", ["topologySpreadConstraints", "affinity"])
+def test_values_have_no_field_that_an_old_cluster_rejects(tmp_path: Path, field: str) -> None:
+    old = "apiVersion: policy/v1beta1\nkind: PodSecurityPolicy\nmetadata: {name: old}\n"
+    template = TEMPLATE.replace("topologySpreadConstraints", field)
+    write(tmp_path, CHART | {"chart/templates/web.yaml": template, "chart/templates/old.yaml": old})
+    fix(tmp_path)
+    values = (tmp_path / "chart/values.yaml").read_text()
+    assert "topologyKey" in values
+    assert "matchLabelKeys" not in values
+
+
 def test_a_values_file_is_edited_and_not_the_chart(tmp_path: Path) -> None:
     write(tmp_path, CHART | {"mine.yaml": "# mine\n"})
     assert changed(fix(tmp_path, "chart", values=["mine.yaml"])) == {"mine.yaml"}

@@ -61,6 +61,39 @@ def test_an_old_cluster_gets_no_sleep_action(tmp_path: Path) -> None:
     assert "needs the program sleep in the image" in " ".join(result.stderr.split())
 
 
+def old_object(api_version: str, kind: str) -> str:
+    return f"---\napiVersion: {api_version}\nkind: {kind}\nmetadata: {{name: old}}\n"
+
+
+SHELL_APPLICATION = application(replicas=2).replace("        ports:", "        command: [sh, run]\n        ports:")
+
+
+@pytest.mark.parametrize("file", ["prod/old.yaml", "staging/old.yaml"])
+def test_a_removed_api_in_any_environment_limits_the_fixes_to_a_version_that_serves_it(
+    tmp_path: Path, file: str
+) -> None:
+    old = old_object("policy/v1beta1", "PodSecurityPolicy")
+    write(tmp_path, {"prod/web.yaml": SHELL_APPLICATION, "staging/web.yaml": SHELL_APPLICATION, file: old})
+    proposal = fix(tmp_path)
+    written = (tmp_path / "prod/web.yaml").read_text()
+    assert all(each in written for each in ("sleep 5", "topologySpreadConstraints", "PodDisruptionBudget"))
+    assert not any(each in written for each in ("sleep:", "matchLabelKeys", "unhealthyPodEvictionPolicy"))
+    assert "for Kubernetes 1.24, the last version that serves the policy/v1beta1" in explain(proposal, written=True)
+
+
+def test_a_budget_is_held_back_for_a_cluster_that_lacks_its_api(tmp_path: Path) -> None:
+    write(tmp_path, {"web.yaml": SHELL_APPLICATION})
+    proposal = propose([tmp_path], RenderOptions(root=tmp_path), simulate, kubernetes_version="1.17")
+    assert not any(word in each.new for each in proposal.changes for word in (b"policy/v1", b"topologySpread"))
+    assert "(its patch needs Kubernetes 1.21)" in explain(proposal, written=False)
+
+
+def test_a_declared_version_overrides_what_the_objects_suggest(tmp_path: Path) -> None:
+    write(tmp_path, {"web.yaml": SHELL_APPLICATION + old_object("policy/v1beta1", "PodSecurityPolicy")})
+    [change] = propose([tmp_path], RenderOptions(root=tmp_path), simulate, kubernetes_version="1.33").changes
+    assert b"sleep:" in change.new
+
+
 def test_spreading_never_leaves_a_pod_pending(tmp_path: Path) -> None:
     write(tmp_path, {"web.yaml": application()})
     assert effects(fix(tmp_path), "node") == {"part"}

@@ -46,6 +46,12 @@ def test_the_grace_period_covers_the_sleep_and_the_open_requests(grace_s: int, a
     assert spec["terminationGracePeriodSeconds"] == new_s
 
 
+def test_an_object_that_only_an_old_cluster_serves_rules_out_the_sleep_action() -> None:
+    old = {"apiVersion": "autoscaling/v2beta1", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "other"}}
+    objects = snapshot(*web(2, spec={"containers": [MAIN]}), old, live=False)
+    assert shutdown_delay(objects.derive(all_workloads)[0], 5) is None
+
+
 def test_an_old_cluster_gets_a_sleep_command_only_if_the_image_shows_a_shell() -> None:
     with_shell = MAIN | {"command": ["/bin/sh", "-c", "exec server"]}
     [container] = patched_spec(with_shell, version="v1.29.4-eks")["containers"]

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Patch
 from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.impact import cluster_version
 from evenkeel.model.simulation.model import Owner
 from evenkeel.model.simulation.registry import adapter_for
 
@@ -28,13 +29,18 @@ def workload_cause(
     patch: Callable[[Workload], Patch | None] = lambda _: None,
 ) -> Cause:
     """Return a cause that lies in the owner. `patch` is offered only for a workload that no operator manages."""
+    offered = None
+    if owner.workload is not None and owner.operator is None and (wanted := patch(owner.workload)):
+        offered = cluster_version.for_cluster(wanted, owner.workload.snapshot)
+        if offered is None:
+            remedy += f" (its patch needs Kubernetes 1.{cluster_version.needed_minor(wanted)})"
     return Cause(
         code=code,
         object=owner.reference,
         what=problem,
         remedy=remedy,
         controls=list(controls),
-        patch=patch(owner.workload) if owner.workload is not None and owner.operator is None else None,
+        patch=offered,
     )
 
 

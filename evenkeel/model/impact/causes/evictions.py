@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from evenkeel.base.result.cause_codes import CauseCode
-from evenkeel.base.result.matrix import Cause
-from evenkeel.model.impact import patches
+from evenkeel.base.result.matrix import Cause, Patch
+from evenkeel.model.impact import cluster_version, patches
 from evenkeel.model.impact.causes.common import SCALING_CHECK, cluster_cause, workload_cause
 from evenkeel.model.simulation.model import Budget, Owner
 
@@ -17,7 +17,7 @@ def do_not_disrupt(owner: Owner) -> Cause:
     )
 
 
-def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
+def budget_blocks_evictions(owner: Owner, budget: Budget, reason: str) -> Cause:
     """Return the cause for a PodDisruptionBudget that allows no eviction."""
     resource = budget.object
     problem = f"allows no eviction: {reason}"
@@ -43,11 +43,11 @@ def budget_blocks_evictions(budget: Budget, reason: str) -> Cause:
         what=problem,
         remedy="Let the disruption budget allow one eviction",
         controls=["APP-13"],
-        patch=patches.allow_one_eviction(resource),
+        patch=_allow_one_eviction(owner, budget),
     )
 
 
-def lax_disruption_budget(budget: Budget) -> Cause:
+def lax_disruption_budget(owner: Owner, budget: Budget) -> Cause:
     """Return the cause for a PodDisruptionBudget that lets a drain evict all pods of a service at once."""
     return Cause(
         code=CauseCode.LAX_DISRUPTION_BUDGET,
@@ -55,8 +55,13 @@ def lax_disruption_budget(budget: Budget) -> Cause:
         what="lets a drain evict all pods of the service at once",
         remedy="Let the disruption budget allow only one eviction at a time",
         controls=["APP-14"],
-        patch=patches.allow_one_eviction(budget.object),
+        patch=_allow_one_eviction(owner, budget),
     )
+
+
+def _allow_one_eviction(owner: Owner, budget: Budget) -> Patch | None:
+    patch = patches.allow_one_eviction(budget.object)
+    return patch if owner.workload is None else cluster_version.for_cluster(patch, owner.workload.snapshot)
 
 
 def overlapping_budgets(owner: Owner, names: str) -> Cause:

@@ -53,11 +53,16 @@ _SERVED_VERSIONS = {
 _BUILT_IN_GROUPS = {version.rpartition("/")[0] for versions in _SERVED_VERSIONS.values() for version in versions}
 
 
+def removed_in(version: str, kind: str) -> str:
+    """Return the first Kubernetes version, such as "1.25", that no longer serves `kind` at `version`, or ""."""
+    return _REMOVED_IN.get(f"{version} {kind}") or _REMOVED_IN.get(version, "")
+
+
 @cache
 def api_version_problem(version: str, kind: str) -> str:
     """Return why Kubernetes does not serve `kind` at `version`, or "" if it does or the kind is not built in."""
-    if removed_in := _REMOVED_IN.get(f"{version} {kind}") or _REMOVED_IN.get(version):
-        return f"is not served since Kubernetes {removed_in}"
+    if release := removed_in(version, kind):
+        return f"is not served since Kubernetes {release}"
     served = _SERVED_VERSIONS.get(kind, [])
     if version.rpartition("/")[0] not in _BUILT_IN_GROUPS or not served or version in served:
         return ""
