@@ -187,9 +187,15 @@ def _report_only(proposal: Proposal) -> str:
 
 def _changed_environments(proposal: Proposal) -> str:
     names = proposal.changed_environments
-    if not names or (len(proposal.before) == 1 and list(proposal.before) == list(names)):
-        return ""
-    return f"Environments that the diff changes: {', '.join(names)}."
+    is_obvious = not names or (len(proposal.before) == 1 and list(proposal.before) == list(names))
+    sentences = [] if is_obvious else [f"Environments that the diff changes: {', '.join(names)}."]
+    for chart, waiting in proposal.to_release.items():
+        place = "" if is_obvious else f" in {', '.join(waiting)}"
+        sentences.append(
+            f"The edit of the chart has no effect{place} until you raise the version in {chart / 'Chart.yaml'}, "
+            "release the chart, and update any pin of that version."
+        )
+    return " ".join(sentences)
 
 
 def yaml_to_paste(proposal: Proposal) -> str:

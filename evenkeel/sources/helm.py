@@ -51,6 +51,7 @@ class Release:
     `chart` is a directory or an archive in the repository, or a result of `charts.locate`. `values` apply in order,
     and then `set_values` and `set_string_values`, which are Helm's `--set` and `--set-string`. `installed_by` is the
     location of the objects whose template is not in the repository. `editable` becomes the layer of the documents.
+    A release that takes its chart `by_version` does not follow an edit of the chart until that has a new version.
     """
 
     name: str
@@ -61,6 +62,7 @@ class Release:
     set_string_values: Sequence[str] = ()
     installed_by: Location | None = None
     editable: HelmValues | None = None
+    by_version: bool = False
 
 
 def render(repository: Repository, release: Release) -> Rendered:

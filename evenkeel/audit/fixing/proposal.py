@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from evenkeel.audit.fixing import verification, workspace
 from evenkeel.audit.fixing.evaluation import Audit, Evaluator
 from evenkeel.audit.fixing.model import Fix, FixError, FixKey, State
+from evenkeel.audit.fixing.placement import helm_layer
 from evenkeel.audit.fixing.search import Search
-from evenkeel.audit.fixing.workspace import FileChange
+from evenkeel.audit.fixing.workspace import FileChange, Workspace
 from evenkeel.base.inputs import bounded_file
 from evenkeel.kube.snapshot import manifests
 from evenkeel.model.impact.cluster_version import Bound
-from evenkeel.sources import archives
+from evenkeel.sources import archives, helm
 from evenkeel.sources.kustomize import kustomization
+from evenkeel.sources.model import Environment, HelmValues
 from evenkeel.sources.rendering import mentions_installer
 from evenkeel.sources.repository import RenderOptions, Repository
 from evenkeel.sources.root import check_links, open_repository
@@ -31,7 +33,8 @@ class Proposal:
     `timed_out` says that not all fixes were tried. `fixes` are those that were applied, and `to_paste` those for
     which a chart offers no way. `changed_environments` names each environment that changes, selected or not.
     `substitutes` says what was done where that differs from the remedy. `version_bound` is the version of
-    Kubernetes that the fixes are for, if the user gave none and the objects need an old one.
+    Kubernetes that the fixes are for, if the user gave none and the objects need an old one. `to_release` has each edited
+    chart, relative to the root, with the environments that install it by its version.
     """
 
     root: Path
@@ -47,6 +50,7 @@ class Proposal:
     changed_environments: Sequence[str] = ()
     substitutes: Mapping[FixKey, str] = field(default_factory=dict)
     version_bound: Bound | None = None
+    to_release: Mapping[Path, Sequence[str]] = field(default_factory=dict)
 
 
 def find_root(paths: Sequence[Path], options: RenderOptions) -> Path:
@@ -103,6 +107,7 @@ def propose(
         search.run()
         applied = {key: [file.relative_to(copy.root) for file in files] for key, files in search.applied.items()}
         after = _selected(search.state)
+        changed = _changed_environments(before, search.state)
         return Proposal(
             root,
             copy.changes(),
@@ -114,21 +119,36 @@ def propose(
             search.timed_out,
             search.fixes,
             search.to_paste,
-            _changed_environments(before, search.state),
+            [each.name for each in changed],
             search.substitutes,
             evaluator.version_bound,
+            _charts_to_release(copy, changed),
         )
 
 
-def _changed_environments(before: State, after: State) -> list[str]:
+def _changed_environments(before: State, after: State) -> list[Environment]:
     """Those in the paths may be there twice, the second time with a slash and their name in the whole repository."""
     changed = {name: each for name, each in before.items() if verification.is_changed(each, after[name])}
     named = {each.environment.source_paths for name, each in changed.items() if not name.startswith("/")}
     return [
-        each.environment.name
+        each.environment
         for name, each in changed.items()
         if not name.startswith("/") or each.environment.source_paths not in named
     ]
+
+
+def _charts_to_release(copy: Workspace, environments: Sequence[Environment]) -> dict[Path, list[str]]:
+    names: dict[Path, list[str]] = {}
+    for environment in environments:
+        layers = filter(None, map(helm_layer, environment.documents.values()))
+        for chart in dict.fromkeys(each.chart for each in layers if _takes_edit_by_version(each, copy.edits)):
+            names.setdefault(chart.relative_to(copy.root), []).append(environment.name)
+    return names
+
+
+def _takes_edit_by_version(layer: HelmValues, edited: Iterable[Path]) -> bool:
+    is_by_version = isinstance(layer.release, helm.Release) and layer.release.by_version
+    return is_by_version and any(file.is_relative_to(layer.chart) for file in edited)
 
 
 def _directory_if_definition(path: Path) -> Path:

@@ -62,12 +62,20 @@ def _render(release: Document, chart: Path, values: Values, repository: Reposito
         set_string_values=tuple(values.set_string_values),
         installed_by=release.location,
         editable=HelmValues(release.location, chart, ("spec", "values")),
+        by_version=_is_by_version(spec),
     )
     rendered = helm.render(repository, helm_release)
     for post_renderer in mappings(spec, "postRenderers"):
         if fields := patch_fields(mapping(post_renderer, "kustomize")):
             rendered = kustomize.transform(repository, rendered, fields)
     return rendered
+
+
+def _is_by_version(spec: Manifest) -> bool:
+    """Even of a chart in Git, Flux builds a new artifact only for a new version, unless the strategy is `Revision`."""
+    is_published = text(spec, "chart.spec.sourceRef.kind") == "HelmRepository"
+    follows_files = text(spec, "chart.spec.reconcileStrategy") == "Revision" and not is_published
+    return not follows_files and text(spec, "chartRef.kind") != "ExternalArtifact"
 
 
 def _locate_chart(release: Document, context: Context) -> tuple[Path, list[Manifest]]:

@@ -165,6 +165,7 @@ def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
                 set_string_values=list(_assignments(fields, "setString")),
                 installed_by=location,
                 editable=_editable(repository, release, location, chart),
+                by_version=not os.path.isdir(release.file.parent / text(fields, "chart")),
             )
             result.extend(helm.render(repository, helm_release))
     except SourceError as error:

@@ -65,6 +65,7 @@ def render(repository: Repository, kustomization: Kustomization, index: int, nam
         values=values,
         installed_by=kustomization.location_of(f"name: {entry.get('name')}"),
         editable=editable,
+        by_version=chart != repository.resolve(kustomization.directory, _chart_path(kustomization, entry)),
     )
     rendered = helm.template(repository, release, include_crds=bool(entry.get("includeCRDs")))
     for document in list(rendered.documents):

@@ -125,6 +125,37 @@ spec:
     assert len(yaml.safe_load((tmp_path / "apps/web.yaml").read_text())["spec"]["source"]["helm"]) == 1
 
 
+@pytest.mark.parametrize(
+    ("chart", "needs_release"),
+    [
+        ("chart: web, version: 1.0.0, sourceRef: {kind: HelmRepository, name: own}", True),
+        ("chart: ./chart, sourceRef: {kind: GitRepository, name: flux-system}", True),
+        ("chart: ./chart, sourceRef: {kind: GitRepository, name: flux-system}, reconcileStrategy: Revision", False),
+    ],
+    ids=["published", "Git", "each revision"],
+)
+def test_an_edit_of_a_chart_that_is_installed_by_version_is_said_to_need_a_release(
+    tmp_path: Path, chart: str, needs_release: bool
+) -> None:
+    manifests = f"""\
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {{name: web, namespace: flux-system}}
+spec:
+  chart:
+    spec: {{{chart}}}
+---
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: HelmRepository
+metadata: {{name: own, namespace: flux-system}}
+spec: {{url: "https://charts.example"}}
+"""
+    write(tmp_path, CHART | {"apps/web.yaml": manifests})
+    proposal = fix(tmp_path)
+    assert "chart/templates/pdb.yaml" in changed(proposal)
+    assert ("until you raise the version in chart/Chart.yaml" in explain(proposal, written=True)) is needs_release
+
+
 AFFINITY_TEMPLATE = TEMPLATE.replace("topologySpreadConstraints", "affinity")
 
 

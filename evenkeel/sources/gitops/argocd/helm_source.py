@@ -13,7 +13,7 @@ from evenkeel.kube.unstructured import mapping, mappings, text, texts
 from evenkeel.sources import helm, plain
 from evenkeel.sources.gitops.argocd import checkout
 from evenkeel.sources.gitops.argocd.documents import parse_mappings
-from evenkeel.sources.gitops.argocd.source import Source
+from evenkeel.sources.gitops.argocd.source import Source, is_chart
 from evenkeel.sources.model import HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -43,6 +43,7 @@ def render(source: Source) -> Rendered:
         ],
         installed_by=application.location,
         editable=_editable(source, options, files),
+        by_version=is_chart(source.fields),
     )
     rendered = helm.render(source.repository, release)
     rendered.inputs.update(files)
