@@ -106,6 +106,8 @@ class Evaluator:
         snapshot = environment.snapshot.with_objects(environment.snapshot.objects)
         if version := f"1.{self.version_bound.minor}" if self.version_bound else self.kubernetes_version:
             snapshot.cluster["version"] = version
+        pinned = snapshot.pinned_by_chart  # only a hint that one pod is intended, which the user's word overrides
+        snapshot.pinned_by_chart = frozenset(each for each in pinned if not second_pods.is_named(each, self.scale))
         return replace(environment, snapshot=snapshot)
 
     def _is_selected(self, path: Path) -> bool:

@@ -20,7 +20,7 @@ def find_evidence(state: State, named: Collection[str]) -> dict[str, dict[str, s
     workloads = [(name, each) for name in state for each in state[name].environment.snapshot.derive(all_workloads)]
     known: dict[object, str] = {}
     for name, workload in workloads:
-        if any(selects(pattern, f"{workload.namespace}/{workload.name}") for pattern in named):
+        if is_named(workload.reference, named):
             known |= dict.fromkeys(_identities(workload, state[name]), "you named it with --scale")
         elif workload.replicated and workload.effective_replicas > 1:
             reason = f"{workload.reference} runs several in {state[name].environment.name}"
@@ -30,6 +30,11 @@ def find_evidence(state: State, named: Collection[str]) -> dict[str, dict[str, s
         if workload.effective_replicas == 1:
             evidence[name][workload.reference] = _evidence(workload, state[name], known)
     return evidence
+
+
+def is_named(reference: str, patterns: Collection[str]) -> bool:
+    """Return whether one of the patterns of `--scale` selects the workload with this reference."""
+    return any(selects(pattern, reference.partition(" ")[2]) for pattern in patterns)
 
 
 def _evidence(workload: Workload, audited: Audited, known: Mapping[object, str]) -> str:

@@ -35,8 +35,9 @@ class Risk(NamedTuple):
         return f"{self.action}, then add a pod ({self.reason})"
 
 
-_ASK_WHY = "find out why it is limited to one pod"
+_IF_SAFE = "if two pods may run at once"
 _CHECK_PROGRAM = "check that the program supports two pods"
+_RECREATE_RISK = Risk(f"use strategy RollingUpdate {_IF_SAFE}", "strategy Recreate prevents that")
 
 
 def responsible_control(workload: Workload) -> str:
@@ -162,14 +163,14 @@ def _local_data_risk(workload: Workload) -> Risk | None:
 def _pod_limit_risk(workload: Workload) -> Risk | None:
     """Return the risk for a workload that its chart, its autoscaler or its update strategy limits to one pod."""
     if workload.reference in workload.snapshot.pinned_by_chart and workload.effective_replicas == 1:
-        return Risk(_ASK_WHY, "its chart pins one replica")
+        return Risk(f"change its template {_IF_SAFE}", "its chart pins one replica")
     scaler = workload.autoscaler
     if isinstance(scaler, HorizontalPodAutoscaler) and scaler.spec.max_replicas == 1:
-        return Risk(_ASK_WHY, f"{scaler.reference} allows only one")
+        return Risk(f"raise maxReplicas {_IF_SAFE}", f"{scaler.reference} allows only one")
     if isinstance(workload.object, Deployment):
         update = workload.object.spec.strategy.rolling_update
         if update is not None and update.max_surge in (0, "0%") and workload.effective_replicas == 1:
-            return Risk(_ASK_WHY, "maxSurge 0 keeps two from running at once")
+            return Risk(f"raise maxSurge {_IF_SAFE}", "maxSurge 0 prevents that")
     return None
 
 
@@ -195,7 +196,7 @@ def _host_port_risk(workload: Workload) -> Risk | None:
 
 
 def _recreate_strategy_risk(workload: Workload) -> Risk | None:
-    return Risk(_ASK_WHY, "strategy Recreate keeps two from running at once") if _uses_recreate(workload) else None
+    return _RECREATE_RISK if _uses_recreate(workload) else None
 
 
 def _uses_recreate(workload: Workload) -> bool:

@@ -13,7 +13,7 @@ from evenkeel.audit.fixing import verification
 from evenkeel.audit.fixing.model import Audited
 from evenkeel.base.result.model import Run
 from evenkeel.cli import fix as command
-from evenkeel.cli.fix_text import explain
+from evenkeel.cli.fix_text import explain, yaml_to_paste
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.repository import RenderOptions
 from tests.audit.fixing.repositories import application, changed, effects, fix
@@ -84,9 +84,17 @@ def test_a_value_with_another_effect_is_not_set(tmp_path: Path) -> None:
 
 def test_an_existing_template_is_never_edited(tmp_path: Path) -> None:
     write(tmp_path, CHART | {"chart/templates/web.yaml": application()})
-    proposal = fix(tmp_path)
+    proposal = fix(tmp_path, scale=())
     assert not proposal.changes
     assert "its chart pins one replica" in explain(proposal, written=False)
+
+
+def test_a_pinned_workload_that_scale_names_gets_yaml_to_paste_and_no_question(tmp_path: Path) -> None:
+    write(tmp_path, CHART | {"chart/templates/web.yaml": application()})
+    proposal = fix(tmp_path, scale=["web"])
+    assert not proposal.changes
+    assert "pins one replica" not in explain(proposal, written=False)
+    assert "spec:\n  replicas: 2" in yaml_to_paste(proposal)
 
 
 def test_the_values_of_a_helm_release_are_set_in_the_overlay_that_overrides_them(tmp_path: Path) -> None:
