@@ -66,6 +66,16 @@ def is_risk_unknown(workload: Workload) -> bool:
     return False
 
 
+def is_recreate_the_only_risk(workload: Workload) -> bool:
+    """Return whether nothing but strategy Recreate suggests that two pods must not run at once."""
+    if second_replica_risk(workload) != _RECREATE_RISK:
+        return False
+    try:
+        return not (_single_instance_risk(workload) or _host_port_risk(workload))
+    except Unreadable:
+        return False
+
+
 def _visible_risk(workload: Workload) -> Risk | None:
     return (
         _leader_election_risk(workload)

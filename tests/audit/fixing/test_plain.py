@@ -94,6 +94,16 @@ def test_a_declared_version_overrides_what_the_objects_suggest(tmp_path: Path) -
     assert b"sleep:" in change.new
 
 
+@pytest.mark.parametrize(("image", "advice"), [("shop/web:1", "strategy RollingUpdate"), ("redis:8", "keep strategy")])
+def test_recreate_is_not_its_own_reason_to_be_kept(tmp_path: Path, image: str, advice: str) -> None:
+    manifest = application(image=image).replace("  replicas: 1\n", "  replicas: 1\n  strategy: {type: Recreate}\n")
+    write(tmp_path, {"web.yaml": manifest})
+    proposal = fix(tmp_path)
+    [rollout] = [cell for each in proposal.before.values() for cell in each.rows[0].cells if cell.scenario == "rollout"]
+    assert advice in rollout.causes[0].remedy
+    assert not proposal.changes
+
+
 def test_spreading_never_leaves_a_pod_pending(tmp_path: Path) -> None:
     write(tmp_path, {"web.yaml": application()})
     assert effects(fix(tmp_path), "node") == {"part"}

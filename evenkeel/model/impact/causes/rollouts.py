@@ -122,5 +122,7 @@ def update_stops_singleton(owner: Owner, bounds: RolloutBounds) -> Cause:
     remedy = f"Make the pod start sooner, and {verb} strategy Recreate as long as two pods must not run at once"
     if verb == "use" and owner.workload is not None and singletons.is_risk_unknown(owner.workload):
         remedy = "Find out whether two pods may run at once; if so, update with maxUnavailable 0"
+    if owner.workload is not None and singletons.is_recreate_the_only_risk(owner.workload):
+        remedy = "Update with strategy RollingUpdate, unless two pods must not run at once"
     problem = f"runs only one pod, and an update stops it before the new one is Ready: {bounds.problem}"
     return workload_cause(CauseCode.UPDATE_STOPS_SINGLETON, owner, problem, remedy, *MEMBER_CONTROLS)
