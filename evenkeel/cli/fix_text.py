@@ -203,18 +203,23 @@ def yaml_to_paste(proposal: Proposal) -> str:
     by_place: dict[tuple[object, ...], Fix] = {}
     for fix in proposal.to_paste:
         by_place.setdefault((fix.document.location, fix.document.name, fix.cause.remedy), fix)
-    snippets = [_snippet(fix) for fix in by_place.values()]
+    snippets = [snippet for fix in by_place.values() for snippet in _snippets(fix)]
     if len(snippets) > MAX_ENTRIES:
         snippets[MAX_ENTRIES:] = [f"# and {len(snippets) - MAX_ENTRIES} more; name one chart at a time"]
     title = "To paste into the template, with its own names and labels (not verified)"
     return "\n---\n".join([title, *snippets]) if snippets else ""
 
 
-def _snippet(fix: Fix) -> str:
+def _snippets(fix: Fix) -> Iterator[str]:
+    if fix.parameters:
+        parameters = [{"name": name, "value": value} for name, value in fix.parameters.items()]
+        title = f"# Set in {fix.document.location.file.name}, and wherever another value is passed"
+        yield f"{title}\n{yaml_style.Style().block({'parameters': parameters})}"
     action = "Add beside" if fix.patch.new else "Merge into"
     place = f"{fix.document.kind} {fix.document.name} ({fix.document.location.file.name})"
     manifest = fix.patch.manifest if fix.patch.new else {"spec": fix.patch.manifest["spec"]}
-    return f"# {action} {place}\n{yaml_style.Style().block(manifest)}"
+    if manifest["spec"]:
+        yield f"# {action} {place}\n{yaml_style.Style().block(manifest)}"
 
 
 def _time_limit() -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 FieldPath = tuple[str | int, ...]
@@ -63,6 +63,15 @@ def with_value(value: Any, path: FieldPath, new: Any) -> Any:
         return [with_value(item, rest, new) if index == step else item for index, item in enumerate(value)]
     mapping = value if isinstance(value, dict) else {}
     return {**mapping, step: with_value(mapping.get(step), rest, new)}
+
+
+def without(value: Any, removed: Collection[FieldPath], path: FieldPath = ()) -> Any:
+    """Return a copy of `value` without the `removed` fields. Paths start at the object, which has `value` at `path`."""
+    if isinstance(value, dict):
+        return {k: without(v, removed, (*path, k)) for k, v in value.items() if (*path, k) not in removed}
+    if isinstance(value, list):
+        return [without(item, removed, (*path, index)) for index, item in enumerate(value)]
+    return value
 
 
 def changed_paths(old: Any, new: Any, path: FieldPath = ()) -> Iterator[FieldPath]:

@@ -88,12 +88,10 @@ class Draft:
 
     def source_of(self, document: Document) -> SourceObject:
         """Return the object in a file that a rendered one comes from. An overlay may have extended its name."""
-        file, line = document.location.file, document.location.line
-        pieces = [piece for piece, first_line in split_documents(self._rendered_text(file)) if first_line <= line]
-        objects = [content for _, content in _objects(pieces[-1] if pieces else "")]
-        if any(openshift_template.is_template(Document(content, document.location)) for content in objects):
+        file = document.location.file
+        if self.template_of(document):
             raise TemplateError(f"{self.repository.label(file)} is an OpenShift Template, which is not edited")
-        of_kind = [content for content in objects if content.get("kind") == document.kind]
+        of_kind = [content for content in self._written_at(document) if content.get("kind") == document.kind]
         named = [content for content in of_kind if len(of_kind) == 1 or name_of(content) in document.name]
         if not named:
             raise EditError(
@@ -101,6 +99,11 @@ class Draft:
             )
         named.sort(key=lambda content: value_at(content, ("metadata", "namespace")) != document.namespace)
         return SourceObject(file, max(named, key=lambda content: len(name_of(content))))
+
+    def template_of(self, document: Document) -> Manifest | None:
+        """Return the OpenShift Template that a rendered object comes from, if any."""
+        written = (Document(content, document.location) for content in self._written_at(document))
+        return next((each.content for each in written if openshift_template.is_template(each)), None)
 
     def edit_object(self, source: SourceObject, change: Callable[[Manifest], Manifest]) -> None:
         """Replace an object by `change(object)`."""
@@ -124,6 +127,11 @@ class Draft:
             terminator = "" if piece.endswith("\n") else style.newline
             pieces[index] = f"{piece}{terminator}---{style.newline}{style.block(manifest)}{style.newline}"
         self.write(source.file, "".join(pieces))
+
+    def _written_at(self, document: Document) -> list[Manifest]:
+        file, line = document.location.file, document.location.line
+        pieces = [piece for piece, first_line in split_documents(self._rendered_text(file)) if first_line <= line]
+        return [content for _, content in _objects(pieces[-1] if pieces else "")]
 
     def _locate(self, source: SourceObject) -> tuple[list[str], int, FieldPath]:
         """Return the documents of the file, the index of the one with the object, and the object's path in that."""

@@ -204,7 +204,7 @@ class _Proof:
         """Yield `value` at each candidate. If its render repeated keys, yield it again without those keys."""
         for candidate in candidates:
             yield with_value({}, candidate, self._switched_on(candidate, value))
-            reduced = _without(value, path, self.repeated_keys)
+            reduced = merging.without(value, self.repeated_keys, path)
             if reduced != value:
                 yield with_value({}, candidate, self._switched_on(candidate, reduced))
 
@@ -317,15 +317,6 @@ class _Proof:
 
 def _contents(documents: _Documents) -> _Objects:
     return {key: document.content for key, document in documents.items()}
-
-
-def _without(value: Any, path: FieldPath, removed: Collection[FieldPath]) -> Any:
-    """Return a copy of `value` without the `removed` fields. Paths start at the object, which has `value` at `path`."""
-    if isinstance(value, dict):
-        return {k: _without(v, (*path, k), removed) for k, v in value.items() if (*path, k) not in removed}
-    if isinstance(value, list):
-        return [_without(item, (*path, index), removed) for index, item in enumerate(value)]
-    return value
 
 
 def _whole_field(path: FieldPath) -> FieldPath:

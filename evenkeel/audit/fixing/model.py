@@ -79,13 +79,17 @@ class FixKey:
 
 @dataclass(frozen=True)
 class Fix:
-    """A cause with its patch. `document` is the object to patch, or the workload that a new object belongs to."""
+    """A cause with its patch. `document` is the object to patch, or the workload that a new object belongs to.
+
+    `parameters` has the new value of each parameter of an OpenShift Template that stands for a field of the patch.
+    """
 
     environment: str
     cause: Cause
     patch: Patch
     document: Document
     kubernetes_minor: int | None = None  # of the cluster, unless it is taken to be current
+    parameters: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def key(self) -> FixKey:

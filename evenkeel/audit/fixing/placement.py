@@ -10,7 +10,7 @@ import os
 import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +19,12 @@ from evenkeel.audit.fixing.draft import Draft, SourceObject, name_of
 from evenkeel.audit.fixing.helm_proof import SPREAD_CONSTRAINTS, ValuesFinder
 from evenkeel.audit.fixing.model import EditError, Fix, FixKey, State, TemplateError
 from evenkeel.audit.fixing.overlays import OverlayEditor, Target
+from evenkeel.base.result.matrix import Patch
 from evenkeel.kube import merging
 from evenkeel.kube.merging import FieldPath, value_at, with_value
 from evenkeel.model.impact.remedies import adds_replicas
 from evenkeel.sources import kustomize
+from evenkeel.sources.formats.openshift_template import parameter_at
 from evenkeel.sources.kustomize import kustomization
 from evenkeel.sources.model import Document, HelmValues, Location, Manifest, Overlay, SourceError
 
@@ -71,6 +73,20 @@ class Editor:
             for file in files:
                 self._check_deployed(file)
         return files
+
+    def to_paste(self, fix: Fix) -> Fix:
+        """Return a fix that sets the parameters of an OpenShift Template instead of the fields that they stand for."""
+        template = None if fix.patch.new or helm_layer(fix.document) else self.draft.template_of(fix.document)
+        if template is None:
+            return fix
+        content = fix.document.content
+        wanted = merging.merge(content, {"spec": fix.patch.manifest["spec"]})
+        paths = list(merging.changed_paths(content, wanted))
+        names = {path: parameter_at(template, fix.document, path) for path in paths}
+        names = {path: name for path, name in names.items() if name and value_at(wanted, path) is not None}
+        rest = merging.without(fix.patch.manifest, names) if len(names) < len(paths) else {"spec": {}}
+        parameters = {name: str(value_at(wanted, path)) for path, name in names.items()}
+        return replace(fix, patch=Patch(manifest=rest), parameters=parameters)
 
     def _check_deployed(self, file: Path) -> None:
         for path in (path for path in self.paths if file.is_relative_to(path)):

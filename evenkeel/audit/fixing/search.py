@@ -176,7 +176,7 @@ def _write(editor: Editor, fixes: Sequence[Fix], trial: _Trial, has_time: Callab
         except EditError as error:
             trial.failures[fix.key] = str(error)
             if isinstance(error, TemplateError):
-                trial.to_paste.append(fix)
+                trial.to_paste.append(editor.to_paste(fix))
 
 
 def _edits_chart_defaults(fix: Fix) -> bool:

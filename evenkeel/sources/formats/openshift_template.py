@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.kube.merging import FieldPath, value_at
 from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.sources import plain, sandbox
@@ -49,6 +50,17 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
 def is_template(document: Document) -> bool:
     """Return whether a document is an OpenShift Template."""
     return document.kind == "Template" and document.group in ("", "template.openshift.io")
+
+
+def parameter_at(template: Manifest, document: Document, path: FieldPath) -> str:
+    """Return the name of the parameter that is the whole value of a field in one of the template's objects, or ""."""
+    for item in mappings(template, "objects"):
+        processed = _process(template | {"objects": [item]}, sandbox.Quota())
+        if any((each["kind"], text(each, "metadata.name")) == (document.kind, document.name) for each in processed):
+            value = str(value_at(item, path))
+            match = _TYPED_PARAMETER.fullmatch(value) or _PARAMETER.fullmatch(value)
+            return match[1] if match else ""
+    return ""
 
 
 def _render(repository: Repository, file: Path) -> Rendered:

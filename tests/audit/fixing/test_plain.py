@@ -272,16 +272,26 @@ def test_the_search_ends_at_its_time_limit_and_says_so(tmp_path: Path, monkeypat
     assert "Not all fixes were tried" in explain(proposal, written=False)
 
 
-def test_an_openshift_template_is_named_and_gets_yaml_to_paste(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("replicas", "snippet"),
+    [
+        ("1", {"spec": {"replicas": 2}}),
+        ("'${{REPLICAS}}'", {"parameters": [{"name": "REPLICAS", "value": "2"}]}),
+    ],
+)
+def test_an_openshift_template_gets_yaml_to_paste_that_keeps_its_parameters(
+    tmp_path: Path, replicas: str, snippet: object
+) -> None:
     template = {
         "apiVersion": "template.openshift.io/v1",
         "kind": "Template",
         "metadata": {"name": "web"},
         "parameters": [{"name": "REPLICAS", "value": "1"}],
-        "objects": list(yaml.safe_load_all(application(replicas="'${{REPLICAS}}'"))),
+        "objects": list(yaml.safe_load_all(application(replicas=replicas))),
     }
     write(tmp_path, {"web.yaml": yaml.safe_dump(template)})
     proposal = fix(tmp_path)
     assert not proposal.changes
     assert "web.yaml is an OpenShift Template" in explain(proposal, written=False)
-    assert "# Merge into Deployment web (web.yaml)\nspec:\n  replicas: 2" in yaml_to_paste(proposal)
+    snippets = list(yaml.safe_load_all(yaml_to_paste(proposal).partition("\n")[2]))
+    assert [each for each in snippets if "replicas" in str(each).lower()] == [snippet]
