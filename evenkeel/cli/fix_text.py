@@ -147,7 +147,8 @@ def _remaining(proposal: Proposal) -> Iterator[str]:
                 continue  # it is tried again with the second pod
             if cause.object[:1].isupper():  # an object, unlike "the control plane", which no repository configures
                 subject = Subject(name, cause.object)
-                subjects[cause.remedy, proposal.rejected.get(FixKey(subject, cause.remedy), "")].append(subject)
+                default = "the time ran out" if proposal.timed_out and cause.patch else ""
+                subjects[cause.remedy, proposal.rejected.get(FixKey(subject, cause.remedy), default)].append(subject)
     for (remedy, reason), members in sorted(subjects.items(), key=lambda entry: -len(entry[1])):
         yield f"{_names(proposal, members)}: {remedy}." + (f" Not done: {reason}." if reason else "")
 
@@ -227,6 +228,8 @@ def _time_limit() -> str:
 
 
 def _conclusion(proposal: Proposal, *, written: bool) -> str:
+    if not proposal.changes and proposal.timed_out:
+        return "No file changes, because the time ran out before a fix was verified."
     if not proposal.changes and _held_back(proposal):
         return "No file changes until you answer the question below."
     if not proposal.changes:

@@ -135,7 +135,9 @@ class Evaluator:
 
 def _fingerprint(snapshot: Snapshot) -> bytes:
     """Return a digest of all that an audit depends on, except for line numbers."""
-    digest = hashlib.sha256(repr((snapshot.cluster, [gap.name for gap in snapshot.gaps], len(snapshot.problems))).encode())
+    digest = hashlib.sha256(
+        repr((snapshot.cluster, [gap.name for gap in snapshot.gaps], len(snapshot.problems))).encode()
+    )
     for objects in (*snapshot.objects.values(), snapshot.other_objects):
         for obj in objects:
             digest.update(repr(msgspec.structs.replace(obj, line=0)).encode(errors="backslashreplace"))

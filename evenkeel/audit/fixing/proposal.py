@@ -33,8 +33,8 @@ class Proposal:
     `timed_out` says that not all fixes were tried. `fixes` are those that were applied, and `to_paste` those for
     which a chart offers no way. `changed_environments` names each environment that changes, selected or not.
     `substitutes` says what was done where that differs from the remedy. `version_bound` is the version of
-    Kubernetes that the fixes are for, if the user gave none and the objects need an old one. `to_release` has each edited
-    chart, relative to the root, with the environments that install it by its version.
+    Kubernetes that the fixes are for, if the user gave none and the objects need an old one. `to_release` has each
+    edited chart, relative to the root, with the environments that install it by its version.
     """
 
     root: Path

@@ -1,7 +1,8 @@
 """Finds the largest set of fixes that improves the audit and makes nothing worse.
 
 All fixes are tried at once, because each evaluation renders the repository. Only if the result is worse somewhere are
-the objects under suspicion taken out, or the set is halved if there is no suspect.
+the objects under suspicion taken out, or the set is halved if there is no suspect. When time gets short, the objects
+whose fixes look good are settled first, so that the time limit does not leave an empty diff.
 """
 
 from __future__ import annotations
@@ -22,6 +23,9 @@ from evenkeel.audit.fixing.workspace import Workspace
 from evenkeel.base.inputs.limits import FIX_SEARCH_S
 from evenkeel.model.impact import remedies
 from evenkeel.sources.model import Location, Overlay
+
+_HURRY_AFTER_SHARE = 0.2
+"""The share of the time limit after which that is done. It costs more trials, and may part fixes that help together."""
 
 
 @dataclass
@@ -68,13 +72,26 @@ class Search:
         accepted = -1
         while accepted < len(self.applied) and self._has_time():
             accepted = len(self.applied)
+            earlier_reasons, earlier_to_paste = self.rejected, self.to_paste
             self.rejected, self.to_paste = {}, []
             selected = (fix for fix in _all_fixes(self.state) if self.state[fix.environment].selected)
             self._settle(list(dict.fromkeys(fix.key.subject for fix in selected)))
+            if self.timed_out:  # this pass did not reach all that the one before had left out
+                self.rejected = earlier_reasons | self.rejected
+                self.to_paste += [fix for fix in earlier_to_paste if fix.key not in self.applied]
 
     def _has_time(self) -> bool:
-        self.timed_out = time.monotonic() - self._started_s > FIX_SEARCH_S.value
+        self.timed_out = self._elapsed_s() > FIX_SEARCH_S.value
         return not self.timed_out
+
+    def _elapsed_s(self) -> float:
+        return time.monotonic() - self._started_s
+
+    def _promising(self, trial: _Trial, blamed: Collection[Subject]) -> list[Subject]:
+        """Return the objects whose fixes improved something in a rejected trial, and are not blamed for its failure."""
+        improved = {subject for each in verification.improvements(self.state, trial.state) for subject in each.subjects}
+        edited = dict.fromkeys(key.subject for key in trial.files)
+        return [subject for subject in edited if subject in improved and subject not in blamed]
 
     def _settle(self, subjects: Sequence[Subject]) -> None:
         """Accept the fixes of these objects that pass the comparison, and record why the others don't."""
@@ -101,6 +118,10 @@ class Search:
                 self.rejected |= objections
                 blamed = {key.subject for key in objections}  # their fixes may pass once these are pasted
                 self.to_paste += [fix for fix in trial.to_paste if fix.key.subject in blamed]
+                is_short_of_time = self._elapsed_s() > FIX_SEARCH_S.value * _HURRY_AFTER_SHARE
+                if is_short_of_time and (promising := self._promising(trial, blamed)):
+                    self._settle(promising)
+                    subjects = [subject for subject in subjects if subject not in promising]
                 continue
             edited = list(dict.fromkeys(key.subject for key in trial.files))
             first_half = edited[: len(edited) // 2]

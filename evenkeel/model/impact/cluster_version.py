@@ -74,7 +74,9 @@ def for_cluster(patch: Patch, snapshot: Snapshot) -> Patch | None:
     """Return a patch in a form that the cluster accepts, or None if there is none."""
     if (minor := snapshot.derive(cluster_minor)) is None:
         return patch
-    return replace(patch, manifest=without_newer_fields(patch.manifest, minor)) if needed_minor(patch) <= minor else None
+    return (
+        replace(patch, manifest=without_newer_fields(patch.manifest, minor)) if needed_minor(patch) <= minor else None
+    )
 
 
 def without_newer_fields(value: Any, minor: int | None, name: str = "") -> Any:

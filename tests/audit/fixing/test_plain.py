@@ -266,10 +266,36 @@ def test_a_second_pod_must_fit_into_the_quota(tmp_path: Path, pods: int, replica
 
 def test_the_search_ends_at_its_time_limit_and_says_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("evenkeel.audit.fixing.search.FIX_SEARCH_S", Limit("EVENKEEL_FIX_S", 0, "s"))
-    write(tmp_path, {"web.yaml": application()})
-    proposal = fix(tmp_path)
+    write(tmp_path, {"web.yaml": application(), "api.yaml": application("api")})
+    proposal = fix(tmp_path, scale=["web"])
     assert not proposal.changes
-    assert "Not all fixes were tried" in explain(proposal, written=False)
+    text = explain(proposal, written=False)
+    assert "Not all fixes were tried" in text
+    assert "Not done: the time ran out" in text
+    assert text.endswith("No file changes, because the time ran out before a fix was verified.")
+
+
+def test_a_search_that_runs_out_of_time_keeps_the_fixes_that_were_not_objected_to(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    audits = []
+
+    def slow_audit(environment: Environment) -> Run:
+        """Object to each change of `api`."""
+        audits.append(environment)
+        api = next(each for each in environment.snapshot.list_objects(Deployment) if each.name == "api")
+        spec = api.spec.template.spec
+        is_changed = spec.topology_spread_constraints or any(each.lifecycle for each in spec.containers or ())
+        findings = [Finding(object=api.reference, message="no")] if is_changed else []
+        control = Control(id="X-01", title="", verdict=Verdict.FAIL, findings=findings)
+        return replace(simulate(environment), controls=[control])
+
+    monkeypatch.setattr("evenkeel.audit.fixing.search.FIX_SEARCH_S", Limit("EVENKEEL_FIX_S", 1, "s"))
+    monkeypatch.setattr("evenkeel.audit.fixing.search.Search._elapsed_s", lambda _: 0.4 * (len(audits) - 1))
+    write(tmp_path, {"web.yaml": application(replicas=2), "api.yaml": application("api", replicas=2)})
+    proposal = fix(tmp_path, audit=slow_audit)
+    assert proposal.timed_out
+    assert changed(proposal) == {"web.yaml"}
 
 
 @pytest.mark.parametrize(
