@@ -33,6 +33,9 @@ _NOT_DEPLOYED = re.compile(r"(?:^|/)(tests|testdata|fixtures|archive|deprecated|
 _Use = tuple[str, tuple[Path, ...]]
 """One deployment of a manifest: the name of the environment, and the directories of its overlays, innermost first."""
 
+Received = dict[tuple[Path, Path, str], Manifest | None]
+"""Objects by the directory that emits them, their file, and their reference in the environment."""
+
 
 @dataclass
 class Editor:
@@ -41,6 +44,8 @@ class Editor:
     `paths` are those that the user named. Outside them, only the outermost layer of an object is changed, because the
     environments that share the other layers are not known. The fixes in `overridden` had no effect further in, because
     of a component or a patch for many objects, so they become the last patch of the outermost layer.
+    `received` remembers objects as inner kustomizations emit them. Only their names and labels are used, which no fix
+    changes, so it may outlive the draft and save its successors the builds.
     """
 
     draft: Draft
@@ -49,6 +54,7 @@ class Editor:
     paths: Sequence[Path]
     values_finder: ValuesFinder
     overridden: Collection[FixKey] = ()
+    received: Received = field(default_factory=dict)
     _uses: dict[tuple[Location, str], set[_Use]] = field(default_factory=lambda: defaultdict(set))
     _builds: dict[Path, list[Document]] = field(default_factory=dict)
 
@@ -223,6 +229,9 @@ class Editor:
 
     def _built(self, directory: Path, document: Document) -> Manifest | None:
         """Return the object as an inner kustomization emits it, or None if that can't be built by itself."""
+        key = directory, document.location.file, document.reference
+        if key in self.received:
+            return self.received[key]
         if directory not in self._builds:
             try:
                 self._builds[directory] = kustomize.build(self.draft.repository, directory).documents
@@ -230,7 +239,8 @@ class Editor:
                 self._builds[directory] = []
         same = [d for d in self._builds[directory] if (d.location, d.kind) == (document.location, document.kind)]
         named = [each.content for each in same if len(same) == 1 or each.name in document.name]
-        return max(named, key=lambda content: len(name_of(content)), default=None)
+        self.received[key] = max(named, key=lambda content: len(name_of(content)), default=None)
+        return self.received[key]
 
 
 def helm_layer(document: Document) -> HelmValues | None:

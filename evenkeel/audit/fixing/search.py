@@ -17,7 +17,7 @@ from evenkeel.audit.fixing.draft import Draft
 from evenkeel.audit.fixing.evaluation import Evaluator
 from evenkeel.audit.fixing.helm_proof import ValuesFinder
 from evenkeel.audit.fixing.model import EditError, Fix, FixKey, State, Subject, TemplateError
-from evenkeel.audit.fixing.placement import Editor, helm_layer
+from evenkeel.audit.fixing.placement import Editor, Received, helm_layer
 from evenkeel.audit.fixing.verification import Regression
 from evenkeel.audit.fixing.workspace import Workspace
 from evenkeel.base.inputs.limits import FIX_SEARCH_S
@@ -57,6 +57,7 @@ class Search:
     fixes: list[Fix] = field(default_factory=list)
     to_paste: list[Fix] = field(default_factory=list)
     _overridden: set[FixKey] = field(default_factory=set)
+    _received: Received = field(default_factory=dict)
     _started_s: float = field(default_factory=time.monotonic)
 
     def __post_init__(self) -> None:
@@ -166,7 +167,15 @@ class Search:
             if not pending or not self._has_time():
                 return trial
             draft = Draft(self.evaluator.repository)
-            editor = Editor(draft, trial.state, problems, self.evaluator.paths, self._values_finder, self._overridden)
+            editor = Editor(
+                draft,
+                trial.state,
+                problems,
+                self.evaluator.paths,
+                self._values_finder,
+                self._overridden,
+                self._received,
+            )
             scaling = [fix for fix in pending if remedies.adds_replicas(fix.patch)]
             _write(editor, scaling or pending, trial, self._has_time)
             if draft.texts:

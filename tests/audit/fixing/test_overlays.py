@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from evenkeel.cli.fix import run_audit
+from evenkeel.sources import kustomize
 from tests.audit.fixing.repositories import application, changed, effects, fix
 from tests.sources.files import write
 from tests.sources.test_gating import policy
@@ -101,3 +103,13 @@ def test_a_workload_whose_labels_all_come_from_its_kustomization_is_fixed(tmp_pa
     unlabelled = application().replace(labelled[0], "").replace(labelled[1], "")
     write(tmp_path, {"web.yaml": unlabelled, "kustomization.yaml": "commonLabels: {app: web}\nresources: [web.yaml]\n"})
     assert effects(fix(tmp_path), "drain") == {"ok"}
+
+
+def test_a_base_is_built_by_itself_only_once_for_all_rounds_of_fixes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    build = Mock(wraps=kustomize.build)
+    monkeypatch.setattr("evenkeel.audit.fixing.placement.kustomize", Mock(build=build))
+    overlays(tmp_path, east="")
+    assert len(fix(tmp_path).applied) > 2
+    assert build.call_count == 1
