@@ -13,7 +13,7 @@ from evenkeel.audit.fixing.writing import KilledWrite
 from evenkeel.base.inputs.limits import FIX_SEARCH_S
 from evenkeel.base.wording import join_truncated
 from evenkeel.cli.output import wrap_to_terminal
-from evenkeel.model.impact import shutdown_patch
+from evenkeel.model.impact import cluster_version, shutdown_patch
 from evenkeel.model.impact.remedies import adds_replicas
 from evenkeel.report.matrix import format_cell
 from evenkeel.report.overview import prove_command
@@ -175,9 +175,11 @@ def _gaps(proposal: Proposal) -> Iterator[str]:
 def _version_bound(proposal: Proposal) -> str:
     if (bound := proposal.version_bound) is None:
         return ""
+    needed = max((cluster_version.needed_minor(fix.patch) for fix in proposal.fixes), default=0)
+    minimum = f" They need at least 1.{needed}." if needed else ""
     return (
         f"The fixes are for Kubernetes 1.{bound.minor}, the last version that serves the {bound.api_version} of "
-        f"{bound.reference}. If the cluster has another version, add --kubernetes-version."
+        f"{bound.reference}.{minimum} If the cluster has another version, add --kubernetes-version."
     )
 
 

@@ -79,6 +79,7 @@ def test_a_removed_api_in_any_environment_limits_the_fixes_to_a_version_that_ser
     assert all(each in written for each in ("sleep 5", "topologySpreadConstraints", "PodDisruptionBudget"))
     assert not any(each in written for each in ("sleep:", "matchLabelKeys", "unhealthyPodEvictionPolicy"))
     assert "for Kubernetes 1.24, the last version that serves the policy/v1beta1" in explain(proposal, written=True)
+    assert "They need at least 1.21" in explain(proposal, written=True)
 
 
 def test_a_budget_is_held_back_for_a_cluster_that_lacks_its_api(tmp_path: Path) -> None:
