@@ -30,11 +30,11 @@ def test_recreate_stops_every_pod_before_the_new_ones_start() -> None:
     assert (estimate.effect, estimate.seconds) == (Effect.OUT, 9)
 
 
-def test_the_remedy_for_a_single_instance_workload_keeps_strategy_recreate() -> None:
+def test_the_remedy_for_one_recreated_pod_is_a_rolling_update_only_if_two_may_run() -> None:
     recreated = {"strategy": {"type": "Recreate"}}
     [cause] = cell(Scenario.ROLLOUT, *NODES, *web(1, **recreated), *pods("a")).causes
     assert "strategy Recreate" in cause.what
-    assert "keep strategy Recreate" in cause.remedy
+    assert "RollingUpdate, unless two pods must not run at once" in cause.remedy
     assert (cause.controls[0], cause.patch) == ("APP-01", None), "RollingUpdate would run two at once"
     redis = {"containers": [container() | {"image": "redis:8"}]}
     at_once = {"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}}

@@ -173,7 +173,7 @@ cases:
     change:
       Deployment shop/shop-operator spec.strategy: {type: Recreate}
       Deployment shop/shop-operator spec.template.spec.serviceAccountName: null
-    finds: Deployment shop/shop-operator Recreate find out why
+    finds: Deployment shop/shop-operator Recreate RollingUpdate
 
   fails-member-with-a-volume-of-its-own:
     change:
