@@ -26,8 +26,10 @@ class _Risk(IntEnum):
     POSSIBLE_OUTAGE = 2
     BLOCKED = 3
     UNKNOWN = 4
-    SCALED_TO_ZERO = 5
-    NONE = 6
+    WAIVED = 5
+    SCALED_TO_ZERO = 6
+    WITHIN_LIMITS = 7
+    NONE = 8
 
 
 _PREDICATES = {
@@ -35,7 +37,9 @@ _PREDICATES = {
     _Risk.POSSIBLE_OUTAGE: ("may have outages over the limit", "may have outages over the limit"),
     _Risk.BLOCKED: ("can block maintenance", "can block maintenance"),
     _Risk.UNKNOWN: ("is not fully evaluated", "are not fully evaluated"),
+    _Risk.WAIVED: ("has waived outages", "have waived outages"),
     _Risk.SCALED_TO_ZERO: ("has workloads that are scaled to zero", "have workloads that are scaled to zero"),
+    _Risk.WITHIN_LIMITS: ("has no outage over the limit", "have no outage over the limit"),
 }
 """What is said about one run with each risk, and about several."""
 
@@ -68,14 +72,19 @@ def has_claim(run: Run, runs: Sequence[Run]) -> bool:
 def _claims(gating: Sequence[Run]) -> dict[str, list[Run]]:
     """Return the first claims, each with the runs that it holds for.
 
-    They are about what is known to run somewhere. Without that, one is enough: the others are often its variants.
+    Production comes first, also if it survives or could not be evaluated: a claim about anything else would be taken
+    for one about it. The claims are about what is known to run somewhere. Without that, the worst other run is
+    enough, because the rest are often its variants.
     """
     evaluated = list(filter(environments.has_evaluated_services, gating))
-    placed = [run for run in evaluated if run.cluster.has_destination]
+    production = [run for run in gating if environments.is_production(run) and environments.rows_of(run)]
+    subjects = [*production, *(run for run in evaluated if not environments.is_production(run))] or gating[:1]
+    placed = [run for run in subjects if run.cluster.has_destination]
     claims: dict[str, list[Run]] = defaultdict(list)
-    for run in placed or evaluated or gating[:1]:
+    for run in placed or subjects:
         claims[_claim(run)].append(run)
-    return dict(list(claims.items())[: MAX_CLAIMS if placed else 1])
+    wanted = list(claims)[:MAX_CLAIMS] if placed else map(_claim, [subjects[0], *evaluated[:1]])
+    return {claim: claims[claim] for claim in wanted}
 
 
 def _claim(run: Run) -> str:
@@ -126,7 +135,11 @@ def _risk(run: Run) -> _Risk:
     has_unknown_cell = any(cell.effect is Effect.UNKNOWN for row in rows for cell in row.cells)
     if has_unknown_cell or not (rows or _is_fully_evaluated(run)):
         return _Risk.UNKNOWN
-    return _Risk.SCALED_TO_ZERO if has_stopped else _Risk.NONE
+    if any(row.waived or any(cell.waived for cell in row.cells) for row in rows):
+        return _Risk.WAIVED
+    if has_stopped:
+        return _Risk.SCALED_TO_ZERO
+    return _Risk.WITHIN_LIMITS if rows and not any(row.impaired for row in rows) else _Risk.NONE
 
 
 def _is_fully_evaluated(run: Run) -> bool:

@@ -21,7 +21,8 @@ def find_destinations(groups: Sequence[Group], declared_names: Sequence[str]) ->
     """Return whether the repository shows where each group runs.
 
     A repository with named Flux clusters says what runs in them, so other Flux resources prove nothing there. A name
-    such as `prod` is evidence only if GitOps resources are not the main way in which the repository is deployed.
+    such as `prod`, or a namespace such as `shop-prod`, is evidence only if GitOps resources are not the main way in
+    which the repository is deployed.
     """
     has_clusters = any(group.is_flux_cluster and group.label for group in groups)
     installed = (group for group in groups if group.gitops and not group.side_directory)
@@ -34,7 +35,8 @@ def find_destinations(groups: Sequence[Group], declared_names: Sequence[str]) ->
             return True
         if has_clusters:
             return group.is_flux_cluster and bool(group.label)
-        return group.gitops or (bool(declared_as) and len(group.components) >= installed_size)
+        is_named = bool(declared_as or group.production_namespaces)
+        return group.gitops or (is_named and len(group.components) >= installed_size)
 
     return list(map(has_destination, groups, declared_names))
 

@@ -1,0 +1,50 @@
+"""The headline of a repository can't be taken for a claim about something else than it is about."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.sources.test_gating import FRAGILE, ROBUST, audit, policy
+
+REMOTE = "resources: [https://example.invalid/base]"
+
+
+def headline(directory: Path, files: dict[str, str], *options: str) -> str:
+    return " ".join(audit(directory, files, *options).stdout.split("\n\n")[1].split())
+
+
+def stages(**manifests: str) -> dict[str, str]:
+    """Return the namespaces of one cluster, each in a directory of its own."""
+    return {
+        f"iowa/shop-{stage}/web.yaml": text.replace("namespace: shop", f"namespace: shop-{stage}")
+        for stage, text in manifests.items()
+    }
+
+
+def test_production_that_survives_comes_before_the_stages_that_do_not(tmp_path: Path) -> None:
+    text = headline(tmp_path, {"prod/web.yaml": ROBUST, "dev/web.yaml": FRAGILE})
+    assert text.startswith("prod (plain manifests): No single failure takes a service down. dev (plain manifests): If")
+
+
+def test_a_production_namespace_gets_a_claim_like_the_stages_beside_it(tmp_path: Path) -> None:
+    text = headline(tmp_path, stages(prod=ROBUST, dev=FRAGILE))
+    assert "iowa (plain manifests): No single failure takes a service down." in text
+
+
+def test_production_that_is_unknown_is_not_replaced_by_what_may_run_nowhere(tmp_path: Path) -> None:
+    files = {"prod/kustomization.yaml": REMOTE, "dev/kustomization.yaml": REMOTE, "base/web.yaml": FRAGILE}
+    text = headline(tmp_path, files)
+    assert text.startswith("prod (not rendered): The impact of failures is unknown.")
+    assert "base (" not in text
+    assert text.endswith("whether or where it is deployed: base. It has outages over the limit.")
+
+
+@pytest.mark.parametrize(
+    ("manifest", "sentence"),
+    [(ROBUST, "It has no outage over the limit."), (FRAGILE, "It has outages over the limit.")],
+)
+def test_every_environment_gets_a_word_also_if_it_survives(tmp_path: Path, manifest: str, sentence: str) -> None:
+    files = {"prod/web.yaml": FRAGILE, "dev/web.yaml": manifest}
+    assert headline(tmp_path, files, *policy(tmp_path, "{report_only: [dev]}")).endswith(f"dev. {sentence}")
