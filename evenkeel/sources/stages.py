@@ -52,7 +52,9 @@ def split(group: Group) -> Iterator[Group]:
     for namespaces in by_stage.values():
         stage = stages[namespaces[0]]
         label = f"{group.label}/{stage}" if group.label else stage
-        yield replace(_without(group, by_namespace.keys() - namespaces, label), is_stage_of_cluster=True)
+        own = _without(group, by_namespace.keys() - namespaces, label)
+        sources = [] if group.installers else [part.path for part in own.parts if part.workloads]
+        yield replace(own, sources=sources or group.sources, is_stage_of_cluster=True)
 
 
 def _cluster_stage(stages: Sequence[str]) -> str:

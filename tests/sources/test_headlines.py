@@ -48,3 +48,8 @@ def test_production_that_is_unknown_is_not_replaced_by_what_may_run_nowhere(tmp_
 def test_every_environment_gets_a_word_also_if_it_survives(tmp_path: Path, manifest: str, sentence: str) -> None:
     files = {"prod/web.yaml": FRAGILE, "dev/web.yaml": manifest}
     assert headline(tmp_path, files, *policy(tmp_path, "{report_only: [dev]}")).endswith(f"dev. {sentence}")
+
+
+def test_a_stage_is_proposed_as_report_only_although_production_is_in_the_directory_beside_it(tmp_path: Path) -> None:
+    result = audit(tmp_path, stages(prod=ROBUST, dev=FRAGILE))
+    assert result.stderr.endswith("`evenkeel init` proposes to only report dev.\n")
