@@ -6,7 +6,8 @@ import os
 from collections import Counter
 from collections.abc import Sequence
 
-from evenkeel.sources.directory_names import environment_label, is_pre_production, stage_word
+from evenkeel.base.wording import join_truncated
+from evenkeel.sources.directory_names import environment_label, is_pre_production, is_production, stage_word
 from evenkeel.sources.formats import helmfile, openshift_template
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.kustomize import has_kustomization
@@ -46,7 +47,15 @@ def describe(group: Group) -> str:
     if group.is_stage_of_cluster:
         return "pre-production namespaces"
     namespace = _namespace_of_another_stage(group)
-    return _describe_sources(group) + (f", including namespaces such as {namespace}" if namespace else "")
+    including = f", including namespaces such as {namespace}" if namespace else ""
+    return _describe_sources(group) + including + _describe_unapplied_values(group)
+
+
+def _describe_unapplied_values(group: Group) -> str:
+    """Name the values files that would change the group's charts, those for production first."""
+    files = {part.repository.label(file) for part in group.parts for file in part.unapplied_values}
+    ordered = sorted(files, key=lambda file: (not is_production(file), file))
+    return f"; not with {join_truncated(ordered, 1)}, which may override them" if files else ""
 
 
 def _namespace_of_another_stage(group: Group) -> str:

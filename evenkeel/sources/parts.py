@@ -34,7 +34,8 @@ class Part:
     resources among them can be followed. Those in `decoded` were read directly, which is faster. `label` names the
     environment if the source itself says so. A `plain` part is a directory of manifests that need no rendering.
     `kind` and `installs_charts` are those of its `Source`. `is_unused_variant` marks a chart with a values file that
-    nothing installs, although something installs the chart.
+    nothing installs, although something installs the chart. `unapplied_values` are the files elsewhere that fit a
+    chart which was rendered without them.
     """
 
     repository: Repository
@@ -47,6 +48,7 @@ class Part:
     kind: str = ""
     installs_charts: bool = False
     is_unused_variant: bool = False
+    unapplied_values: Sequence[Path] = ()
 
     @classmethod
     def from_snapshot(cls, repository: Repository, path: Path, snapshot: Snapshot) -> Part:

@@ -75,9 +75,11 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
     result.parts += unused_files.embedded_workloads(repository, [f for f in manifest_files if f not in used])
     result.parts += unused_files.encrypted(repository, [file for file in loose_files if file not in used])
     if _may_have_unapplied_values(repository, inventory, result):
-        result.parts += unused_files.unapplied_values(
-            repository, [file for file in loose_files if file not in used], top
-        )
+        values = list(unused_files.unapplied_values(repository, [f for f in loose_files if f not in used], top))
+        for part in (part for part in result.parts if part.kind == helm_chart.KIND and not part.label):
+            fits = partial(helm_chart.may_override, repository, part.path)
+            part.unapplied_values = list(filter(fits, (each.path for each in values)))
+        result.parts += values
     return result
 
 

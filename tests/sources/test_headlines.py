@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.sources.test_environments import CHART, deployment
 from tests.sources.test_gating import FRAGILE, ROBUST, audit, policy
 
 REMOTE = "resources: [https://example.invalid/base]"
@@ -53,3 +54,22 @@ def test_every_environment_gets_a_word_also_if_it_survives(tmp_path: Path, manif
 def test_a_stage_is_proposed_as_report_only_although_production_is_in_the_directory_beside_it(tmp_path: Path) -> None:
     result = audit(tmp_path, stages(prod=ROBUST, dev=FRAGILE))
     assert result.stderr.endswith("`evenkeel init` proposes to only report dev.\n")
+
+
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
+@pytest.mark.parametrize(("values", "fits"), [("replicas: 3", True), ("replicaCount: 3", False)])
+def test_a_claim_about_defaults_names_the_values_that_may_override_them(
+    tmp_path: Path, values: str, fits: bool
+) -> None:
+    files = {
+        "chart/Chart.yaml": CHART,
+        "chart/values.yaml": "replicas: 1",
+        "chart/templates/web.yaml": deployment("web", "{{ .Values.replicas }}"),
+        "environments/values.dev.yaml": values,
+        "environments/values.prod.yaml": values,
+    }
+    text = headline(tmp_path, files)
+    caveat = "; not with environments/values.prod.yaml and 1 more, which may override them" if fits else ""
+    assert text.startswith("values.prod.yaml (not rendered): The impact of failures is unknown.")
+    assert f"chart (chart with default values{caveat}): If a node dies" in text

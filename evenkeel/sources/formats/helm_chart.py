@@ -61,6 +61,11 @@ def _variant_files(repository: Repository, directory: Path, file_names: Sequence
             yield re.sub(r"^values[-._]|[-._/]values$", "", relative), file
 
 
+def may_override(repository: Repository, chart: Path, file: Path) -> bool:
+    """Return whether most keys of a file are among the defaults of a chart."""
+    return _overrides_defaults(_top_level_keys(repository, file), _top_level_keys(repository, chart / "values.yaml"))
+
+
 def _top_level_keys(repository: Repository, file: Path) -> set[str]:
     with suppress(SourceError):
         return {key for document in _read_values(repository, file) for key in document}
