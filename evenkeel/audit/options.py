@@ -40,7 +40,7 @@ OPTIONS = {
     ),
     "environment": Option("Only this environment of the repository; a name or a glob, may be repeated.", "NAME", []),
     "helm_values": Option("Values file for charts that nothing else installs; may be repeated.", "FILE", []),
-    "helm_set": Option("A value for those charts, as for helm; may be repeated.", "KEY=VALUE", []),
+    "helm_set": Option("A value for those charts, in every environment; may be repeated.", "KEY=VALUE", []),
     "fetch": Option("Download the charts that the repository refers to; default: no network access.", default=False),
     "allow_helmfile": Option(
         "Render Helmfiles, which can run programs and read the environment. Fetches helmfile if it is missing.",

@@ -98,9 +98,10 @@ def _source_kind(part: Part) -> str:
     if not is_chart:
         return "plain manifests"
     options = part.repository.options
-    if options.values or options.set_values:
+    if options.values:
         return "chart{s} with the given values"
-    return "chart{s} with the values of that name" if part.label else "chart{s} with default values"
+    values = "the values of that name" if part.label else "default values"
+    return f"chart{{s}} with {values}{' and --set' if options.set_values else ''}"
 
 
 def _has_only_chart_layers(part: Part) -> bool:

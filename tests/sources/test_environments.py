@@ -204,7 +204,7 @@ class TestRendering:
         assert replicas([environment]) == {".": {}}
         assert environment.snapshot.gaps
 
-    def test_each_values_file_of_a_chart_is_an_environment_unless_the_user_gives_values(self, tmp_path: Path) -> None:
+    def test_each_values_file_of_a_chart_is_an_environment_unless_the_user_gives_one(self, tmp_path: Path) -> None:
         files = {
             "Chart.yaml": CHART,
             "values.yaml": "replicas: 3",
@@ -213,7 +213,19 @@ class TestRendering:
         }
         write(tmp_path, files)
         assert replicas(read(tmp_path)) == {"default-values": {"web": 3}, "prod": {"web": 1}}
-        assert replicas(read(tmp_path, RenderOptions(set_values=("replicas=2",)))) == {".": {"web": 2}}
+        assert replicas(read(tmp_path, RenderOptions(values=(tmp_path / "values-prod.yaml",)))) == {".": {"web": 1}}
+
+    def test_a_value_from_the_command_line_adds_to_each_values_file(self, tmp_path: Path) -> None:
+        files = {
+            "Chart.yaml": CHART,
+            "values.yaml": "replicas: 3",
+            "values-prod.yaml": "replicas: 1",
+            "templates/web.yaml": deployment("NAME", "{{ .Values.replicas }}").replace(
+                "NAME", "{{ .Values.app.name }}"
+            ),
+        }
+        environments = read(write(tmp_path, files), RenderOptions(set_values=("app.name=web",)))
+        assert replicas(environments) == {"default-values": {"web": 3}, "prod": {"web": 1}}
 
     def test_a_broken_chart_costs_only_itself(self, tmp_path: Path) -> None:
         files = {"bad/Chart.yaml": CHART, "bad/templates/web.yaml": "{{ end }}", "web.yaml": deployment("web")}

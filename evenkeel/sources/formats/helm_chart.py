@@ -26,12 +26,15 @@ _MAX_RELEASE_NAME_LENGTH = 53
 
 
 def find_sources(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[Source]:
-    """Yield the chart with the user's values, or else with its defaults and with each values file beside it."""
+    """Yield the chart with the user's values files, or else with its defaults and with each values file beside it.
+
+    The user's `--set` applies on top of each.
+    """
     if "Chart.yaml" not in file_names:
         return
     options = repository.options
     chart = partial(Source, directory, KIND, owns_directory=True)
-    if options.values or options.set_values:
+    if options.values:
         yield chart(partial(render, repository, directory, [file.resolve() for file in options.values]))
         return
     variants: dict[str, Path] = {}
