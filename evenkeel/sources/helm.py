@@ -32,6 +32,7 @@ from evenkeel.sources.repository import Repository
 _SOURCE_COMMENT = re.compile(r"^# Source: (.+)$", re.MULTILINE)
 _TEMPLATE_POSITION = re.compile(r"[\w./-]{1,200}/templates/[\w./-]{1,200}(?::\d+)?")
 _BEFORE_CAUSE = re.compile(r"(?:execution error at \(\S+\)|error calling \w+|>):\s")
+_MISSING_VALUE = re.compile(r"<\$?\.Values\.([\w.]{1,100}\w)>:\s+nil pointer")
 _CONTENT = re.compile(r"^(?!---\s*$)[ \t]*[^\s#]", re.MULTILINE)
 _DEFINITION_KIND = re.compile(r"^kind: CustomResourceDefinition\s*$", re.MULTILINE)
 _OTHER_TOP_LEVEL_LINE = re.compile(
@@ -41,7 +42,11 @@ _INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-
 
 
 class TemplateError(SourceError):
-    """The templates or the schema of a chart raised an error."""
+    """The templates or the schema of a chart raised an error. `missing_value` is the key that they lack, if known."""
+
+    def __init__(self, message: str, missing_value: str = "") -> None:
+        super().__init__(message)
+        self.missing_value = missing_value
 
 
 @dataclass(frozen=True)
@@ -200,7 +205,15 @@ def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> 
     confidential = [release.values, assigned, list(redaction.likely_secrets(_defaults(chart)))]
     cause = redaction.one_line(_BEFORE_CAUSE.split(message)[-1], confidential)
     place = f" at {position[0]}" if position and position[0] not in cause else ""
-    return TemplateError(f"helm failed{place}: {cause}")
+    return TemplateError(f"helm failed{place}: {cause}", _missing_value(message, confidential))
+
+
+def _missing_value(message: str, confidential: object) -> str:
+    """Return the key of the value that a template failed to read. In a subchart, the key would lack its prefix."""
+    match = _MISSING_VALUE.search(message)
+    if match is None or "/charts/" in message:
+        return ""
+    return match[1] if redaction.one_line(match[1], confidential) == match[1] else ""
 
 
 def _defaults(chart: subcharts.AssembledChart, marker: bytes = b"") -> list[Manifest]:

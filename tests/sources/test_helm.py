@@ -173,6 +173,20 @@ def test_a_chart_that_rejects_its_defaults_asks_for_values(tmp_path: Path) -> No
         source.render()
 
 
+@pytest.mark.parametrize(
+    ("template", "advice"),
+    [
+        ("{{ .Values.image.repository }}", "add --set image.repository=VALUE"),
+        ('{{ required "no host" .Values.host }}', "pass them with --set"),
+    ],
+)
+def test_a_values_file_that_lacks_a_value_says_how_to_add_it(tmp_path: Path, template: str, advice: str) -> None:
+    files = chart("web") | {"web/templates/app.yaml": template, "web/values-prod.yaml": "replicas: 2"}
+    _, source = helm_chart.find_sources(write(tmp_path, files), tmp_path / "web", ["Chart.yaml", "values-prod.yaml"])
+    with pytest.raises(SourceError, match=f"{advice}$"):
+        source.render()
+
+
 def test_an_error_names_the_template_and_quotes_no_secret(tmp_path: Path) -> None:
     template = '\n{{ fail (printf "wrong: %s %s" .Values.given .Values.password) }}'
     files = chart("web") | {"web/templates/app.yaml": template, "web/values.yaml": "password: hunter3"}

@@ -35,15 +35,15 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
     options = repository.options
     chart = partial(Source, directory, KIND, owns_directory=True)
     if options.values:
-        yield chart(partial(render, repository, directory, [file.resolve() for file in options.values]))
+        yield chart(partial(_render_or_advise, repository, directory, [file.resolve() for file in options.values]))
         return
     variants: dict[str, Path] = {}
     for variant, file in _variant_files(repository, directory, file_names):
         variants[file.relative_to(directory).as_posix() if variant in variants else variant] = file
     has_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
-    yield chart(partial(_render_defaults if has_values else _render_without_values, repository, directory, []))
+    yield chart(partial(_render_defaults if has_values else _render_or_advise, repository, directory, []))
     for variant, file in variants.items():
-        yield chart(partial(render, repository, directory, [file]), frozenset({file}), variant=variant)
+        yield chart(partial(_render_or_advise, repository, directory, [file]), frozenset({file}), variant=variant)
 
 
 def _variant_files(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[tuple[str, Path]]:
@@ -88,12 +88,20 @@ def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path])
         return Rendered()
 
 
-def _render_without_values(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
-    """Render a chart for which only the defaults are known. Many charts reject those on purpose."""
+def _render_or_advise(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
+    """Render a chart, or say how to pass what it lacks. Many need values that only the job that deploys them sets."""
     try:
         return render(repository, chart, files)
-    except helm.TemplateError as error:
-        raise SourceError(f"{error}; if it needs your values, pass them with -f or --set") from None
+    except SourceError as error:
+        raise SourceError(f"{error}{_advice(error, files)}") from None
+
+
+def _advice(error: SourceError, files: Sequence[Path]) -> str:
+    if not isinstance(error, helm.TemplateError):
+        return ""
+    if error.missing_value:
+        return f"; if your deployment sets it, add --set {error.missing_value}=VALUE"
+    return f"; if it needs your values, pass them with {'--set' if files else '-f or --set'}"
 
 
 def render(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
