@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum
 from pathlib import Path
@@ -18,7 +18,14 @@ Manifest = dict[str, Any]
 
 
 class SourceError(Exception):
-    """A chart, an overlay or a GitOps resource can't be rendered. The message is one line, with the next step."""
+    """A chart, an overlay or a GitOps resource can't be rendered. The message is one line, with the next step.
+
+    `inputs` are the other sources that it would have used, which mean nothing without it.
+    """
+
+    def __init__(self, message: str, inputs: Collection[Path] = ()) -> None:
+        super().__init__(message)
+        self.inputs = inputs
 
 
 @dataclass(frozen=True)

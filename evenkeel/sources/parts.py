@@ -111,6 +111,7 @@ def _render_source(repository: Repository, source: Source, position: str) -> Par
         rendered = source.render()
     except SourceError as error:
         rendered = Rendered(gaps=[CoverageGap(name=name, reason=str(error), file=str(source.path))])
+        rendered.inputs.update(error.inputs)
     rendered.inputs |= source.inputs
     part = Part(repository, source.path, rendered, label=source.variant, plain=source.kind == plain.KIND)
     return replace(part, kind=source.kind, installs_charts=source.installs_charts)

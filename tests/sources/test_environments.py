@@ -233,6 +233,22 @@ class TestRendering:
         assert replicas([environment]) == {".": {"web": 1}}
         assert [gap.name for gap in environment.snapshot.gaps] == ["chart bad"]
 
+    @pytest.mark.parametrize(("parent", "evaluated"), [("shop", []), ("examples", ["db"])])
+    def test_a_subchart_is_not_judged_without_the_values_of_its_broken_parent(
+        self, tmp_path: Path, parent: str, evaluated: list[str]
+    ) -> None:
+        dependencies = "dependencies: [{name: db, version: 1.0.0, repository: 'file://../db'}]"
+        files = {
+            f"{parent}/Chart.yaml": CHART.replace("}", f", {dependencies}}}"),
+            f"{parent}/templates/web.yaml": '{{ fail "broken" }}',
+            "db/Chart.yaml": CHART.replace("shop", "db"),
+            "db/templates/db.yaml": deployment("db"),
+        }
+        environments = read(write(tmp_path, files))
+        (gap,) = (gap for each in environments for gap in each.snapshot.gaps)
+        assert [name for each in replicas(environments).values() for name in each] == evaluated
+        assert gap.reason.endswith("also not evaluated: its subcharts db") == (not evaluated)
+
     def test_an_environment_that_another_one_extends_is_still_evaluated(self, tmp_path: Path) -> None:
         files = {
             "overlays/base/web.yaml": deployment("web", 5),

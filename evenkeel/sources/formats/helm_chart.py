@@ -12,8 +12,8 @@ import yaml
 
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
-from evenkeel.sources import helm, plain, unresolved
-from evenkeel.sources.directory_names import is_for_linting, is_pre_production, names_environment
+from evenkeel.sources import helm, plain, subcharts, unresolved
+from evenkeel.sources.directory_names import is_for_linting, is_pre_production, names_environment, side_directory
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import HelmValues, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -93,7 +93,20 @@ def _render_or_advise(repository: Repository, chart: Path, files: Sequence[Path]
     try:
         return render(repository, chart, files)
     except SourceError as error:
-        raise SourceError(f"{error}{_advice(error, files)}") from None
+        used = _subcharts_elsewhere(repository, chart)
+        # With all their names in the reason, a change that hides another chart in this way has a new gap.
+        left_out = f"; also not evaluated: its subcharts {', '.join(map(repository.label, used))}" if used else ""
+        raise SourceError(f"{error}{_advice(error, files)}{left_out}", used) from None
+
+
+def _subcharts_elsewhere(repository: Repository, chart: Path) -> list[Path]:
+    """Return the charts outside its directory that a chart gives their values. An example does not own its subject."""
+    if not side_directory(Path(repository.label(chart)).parts):
+        with suppress(SourceError):
+            repository.check_deadline()
+            directories = {each.resolve() for each in subcharts.assemble(repository, chart).directories.values()}
+            return sorted(each for each in directories if not each.is_relative_to(chart))
+    return []
 
 
 def _advice(error: SourceError, files: Sequence[Path]) -> str:
