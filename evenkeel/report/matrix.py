@@ -241,10 +241,7 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
     dns = " Cluster DNS goes down too." if not worst_row.shared and _takes_dns_down(matrix, worst.scenario) else ""
     at_risk = count_services(matrix.rows, lambda c: c.scenario is worst.scenario and c.is_outage and c.fails)
     more = 0 if worst_row.shared else at_risk - count
-    within_limit = 0 if worst_row.shared else _count_outages(matrix, worst.scenario) - at_risk
-    allowed = (
-        f" The policy accepts the outage of {wording.count(within_limit, 'other service')}." if within_limit else ""
-    )
+    allowed = "" if worst_row.shared else _other_outages(matrix, worst.scenario, at_risk)
     if event:
         if worst.possible:
             return f"{subject.capitalize()} may go down with {event}.{allowed}{dns}"
@@ -271,6 +268,24 @@ def _count_outages(matrix: Matrix, scenario: Scenario) -> int:
     return count_services(matrix.rows, lambda cell: cell.scenario is scenario and cell.is_outage)
 
 
+def _count_outages_over_limit(matrix: Matrix, scenario: Scenario) -> int:
+    return count_services(matrix.rows, lambda c: c.scenario is scenario and c.is_outage and c.exceeds_limit)
+
+
+def _other_outages(matrix: Matrix, scenario: Scenario, failing: int) -> str:
+    """Return a sentence each for the outages that are waived and for those within their limit, after a space."""
+    over_limit = _count_outages_over_limit(matrix, scenario)
+    counts = {
+        "over the limit, but waived": over_limit - failing,
+        "within the limit": _count_outages(matrix, scenario) - over_limit,
+    }
+    return "".join(
+        f" The outage of {wording.count(count, 'other service')} is {state}."
+        for state, count in counts.items()
+        if count
+    )
+
+
 def _allowed_node_outages(matrix: Matrix) -> str:
     """Return a sentence about the outages of a matrix in which none fails, or an empty string."""
     total = _count_outages(matrix, Scenario.NODE)
@@ -280,7 +295,10 @@ def _allowed_node_outages(matrix: Matrix) -> str:
     subject = _evaluated_services_phrase(certain or total, matrix).capitalize()
     verb = "may not" if not certain else "does not" if certain == 1 else "do not"
     others = f", and {total - certain:,} more may not" if 0 < certain < total else ""
-    return f"{subject} {verb} survive the failure of a node{others}; the policy allows that."
+    waived = _count_outages_over_limit(matrix, Scenario.NODE)
+    extent = "" if waived == total else f" for {waived:,} of them"
+    state = f"over the limit{extent}, but waived" if waived else "within the limit"
+    return f"{subject} {verb} survive the failure of a node{others}; that is {state}."
 
 
 def _no_violation_sentence(matrix: Matrix, *, unknown: bool) -> str:

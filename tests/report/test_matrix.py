@@ -76,7 +76,20 @@ def test_headline_with_a_gap_counts_certain_and_possible_allowed_outages_apart(
 ) -> None:
     rows = [Row(name=str(n), cells=[outage_cell(Scenario.NODE, 4, possible=each)]) for n, each in enumerate(possible)]
     assert matrix.headline(Matrix(rows=[*rows, Row(name="chart db", gap=True)])) == (
-        f"The impact of failures is only partly known. {sentence}; the policy allows that."
+        f"The impact of failures is only partly known. {sentence}; that is within the limit."
+    )
+
+
+def test_a_waived_outage_is_not_said_to_be_within_the_limit() -> None:
+    short = Row(name="short", cells=[outage_cell(Scenario.NODE, 4)])
+    failing = Row(name="failing", cells=[outage_cell(Scenario.NODE, 358)])
+    debt = Row(name="debt", cells=[replace(outage_cell(Scenario.NODE, 358), waived=True)])
+    gap = Row(name="chart db", gap=True)
+    assert matrix.headline(Matrix(rows=[debt, gap])).endswith("; that is over the limit, but waived.")
+    assert matrix.headline(Matrix(rows=[debt, short, gap])).endswith("over the limit for 1 of them, but waived.")
+    assert matrix.headline(Matrix(rows=[failing, debt, short])).endswith(
+        "The outage of 1 other service is over the limit, but waived. "
+        "The outage of 1 other service is within the limit."
     )
 
 

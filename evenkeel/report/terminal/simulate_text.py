@@ -151,7 +151,7 @@ def _partial_outage_lines(services: Sequence[ServiceImpact]) -> Iterator[str]:
     if services:
         durations = [service.cell.seconds for service in services if service.cell.seconds is not None]
         longest = f"for up to {format_estimate(max(durations))}" if len(durations) == len(services) else "until fixed"
-        yield f"Some requests fail {longest}, which the policy allows:"
+        yield f"Some requests fail {longest}, which is within the limit:"
         yield f"  {join_truncated([service.name for service in services], MAX_ENTRIES)}"
 
 

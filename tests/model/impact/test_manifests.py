@@ -148,7 +148,7 @@ def test_the_headline_mentions_the_outages_that_are_allowed() -> None:
     [row] = estimate_matrix(*web(1), live=False).rows
     allowed = replace(row, name="shop/cart", workloads=[], cells=[replace(each, allowed_s=None) for each in row.cells])
     text = headline(Matrix(rows=[row, allowed]))
-    assert text == "If a node dies, 1 of 2 services goes down. The policy accepts the outage of 1 other service."
+    assert text == "If a node dies, 1 of 2 services goes down. The outage of 1 other service is within the limit."
 
 
 def test_recreate_is_no_remedy_for_a_claim_that_another_workload_holds() -> None:
