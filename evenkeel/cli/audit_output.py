@@ -18,7 +18,7 @@ from evenkeel.cli.output import print_json, print_stderr
 from evenkeel.cli.suite_runner import AuditResult
 from evenkeel.report import repository_run
 from evenkeel.sources.model import Environment
-from evenkeel.sources.proposals import propose_report_only
+from evenkeel.sources.proposals import leaving_a_service, propose_report_only
 
 MAX_WIDTH = 120
 MAX_ERRORS = 4
@@ -59,10 +59,13 @@ def print_errors(results: Sequence[AuditResult], *, show_all: bool = False) -> N
 def print_init_hint(environments: Sequence[Environment], results: Sequence[AuditResult]) -> None:
     """Name the failing environments that `evenkeel init` would leave out, unless the user has decided already."""
     has_policy = any(result.run is not None and result.run.profile.policy for result in results)
-    if has_policy or any(each.always_gates for each in environments):
+    runs = [result.run for result in results if result.run is not None]
+    evaluated = [run.cluster.environment for run in runs if run.matrix and run.matrix.has_evaluated_service]
+    if has_policy or not evaluated or any(each.always_gates for each in environments):
         return
+    proposals = leaving_a_service(propose_report_only(environments), evaluated)
     failing = {result.run.cluster.environment for result in results if result.run and result.exit_code}
-    if names := [proposal.name for proposal in propose_report_only(environments) if proposal.name in failing]:
+    if names := [proposal.name for proposal in proposals if proposal.name in failing]:
         print_stderr(f"`evenkeel init` proposes to only report {one_line(join_truncated(names))}.")
 
 

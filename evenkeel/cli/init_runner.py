@@ -23,7 +23,7 @@ from evenkeel.base.profile import baseline, baseline_runs, policy_file
 from evenkeel.base.profile.baseline import Baseline
 from evenkeel.base.result.model import TESTS_LAYER, State
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
-from evenkeel.base.wording import relative_path
+from evenkeel.base.wording import join_truncated, one_line, relative_path
 from evenkeel.chaos import interrupt
 from evenkeel.cli import environment_audits, options, suite_runner
 from evenkeel.cli.environments import EnvironmentReader
@@ -31,7 +31,7 @@ from evenkeel.cli.output import exit_with_error, print_stderr
 from evenkeel.report import runs
 from evenkeel.report.wording import count
 from evenkeel.sources.model import Environment
-from evenkeel.sources.proposals import propose_report_only
+from evenkeel.sources.proposals import ReportOnlyProposal, leaving_a_service, propose_report_only
 
 DEBT_DAYS = 90
 """How long the entries of a new baseline are valid."""
@@ -63,13 +63,12 @@ class Subject:
         names = ("kubeconfig", "context", "namespace", "snapshot", "profile", "policy")
         return options.to_arguments(cluster=self.source.cluster, **{name: getattr(self.source, name) for name in names})
 
-    def draft(self) -> first_policy.Draft:
-        """Return the proposals for a new policy."""
+    def draft(self, report_only: Sequence[ReportOnlyProposal]) -> first_policy.Draft:
+        """Return the proposals for a new policy, in which the other environments gate."""
         source = self.source
         if not self.environments:
             opened = open_input(replace(source, policy=""))  # the policy does not exist yet
             return first_policy.draft_policy([opened.snapshot(evidence=False)], opened.profile, (), source.profile)
-        report_only = propose_report_only(self.environments)
         names = {proposal.name for proposal in report_only}
         snapshots = [environment.snapshot for environment in self.environments if environment.name not in names]
         profile = profiles.load(source.profile).for_manifests()
@@ -94,11 +93,21 @@ class Subject:
             name = environment.name if environment else ""
             unreadable = unreadable_files(environment, baseline_path) if environment else {}
             audits.append(baseline_runs.Audit(name, result.run, unreadable))
-        if all(each.is_unevaluated for each in audits if each.run.cluster.gates):
-            gaps = (gap for each in audits if each.run.coverage for gap in each.run.coverage.gaps)
-            cause = next((f" ({gap.name}: {gap.reason})" for gap in gaps), "")
-            exit_with_error(f"no service could be evaluated{cause}; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
         return audits
+
+
+def _require_service(audits: Sequence[baseline_runs.Audit]) -> None:
+    """End the command if the environments that gate have no evaluated service, so that no audit could pass."""
+    gating = [each for each in audits if each.run.cluster.gates]
+    if all(each.is_unevaluated for each in gating):
+        exit_with_error(f"{_describe_unevaluated(gating)}; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
+
+
+def _describe_unevaluated(audits: Sequence[baseline_runs.Audit]) -> str:
+    names = join_truncated([each.environment for each in audits if each.run.cluster.environment])
+    gaps = (gap for each in audits if each.run.coverage for gap in each.run.coverage.gaps)
+    cause = next((f" ({gap.name}: {gap.reason})" for gap in gaps), "")
+    return one_line(f"no service could be evaluated{f' in {names}' if names else ''}{cause}")
 
 
 def initialize(subject: Subject) -> list[str]:
@@ -113,20 +122,31 @@ def initialize(subject: Subject) -> list[str]:
     baseline_path = _named_baseline(policy) if has_policy else policy.with_name(baseline.FILE_NAME)
     if os.path.lexists(baseline_path):
         exit_with_error(f"{baseline_path} exists already; to record it again, delete it, or use --prune")
-    draft = None if has_policy else subject.draft()
+    draft = None if has_policy else subject.draft(propose_report_only(subject.environments))
+    warnings = []
     with interrupt.graceful_shutdown(), ExitStack() as created:
         if draft is not None:
             created.enter_context(_new_file(policy, first_policy.render(draft)))
         created.enter_context(_new_file(baseline_path, baseline.render(baseline.EMPTY)))
-        audits = [each for each in subject.audit(baseline_path) if each.run.cluster.gates]
+        audits = subject.audit(baseline_path)
+        evaluated = [each.environment for each in audits if not each.is_unevaluated]
+        if draft is not None and (kept := leaving_a_service(draft.report_only, evaluated)) != draft.report_only:
+            cause = _describe_unevaluated([each for each in audits if each.run.cluster.gates])
+            warnings.append(f"{cause}; so the audit gates on {one_line(join_truncated(evaluated))} instead")
+            draft = subject.draft(kept)
+            _write(policy, first_policy.render(draft))
+            audits = subject.audit(baseline_path)
+        _require_service(audits)
+        audits = [each for each in audits if each.run.cluster.gates]
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
-        _write(baseline_path, debt)
+        _write(baseline_path, baseline.render(debt))
     broken_tests = {each.id for audit in audits for each in audit.run.controls if each.layer == TESTS_LAYER}
+    warnings += [f"{name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)]
     command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
     return [
         *(_describe_draft(policy, draft) if draft is not None else [f"Kept {policy}."]),
         f"Wrote {baseline_path}: {_describe_debt(debt)}.",
-        *(f"WARNING: {name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)),
+        *(f"WARNING: {warning}" for warning in warnings),
         "",
         f"Next, with the same options: {command}",
     ]
@@ -144,9 +164,10 @@ def prune(subject: Subject) -> list[str]:
     path = _named_baseline(subject.policy_path)
     before = baseline.read(path)
     audits = subject.audit(path)
+    _require_service(audits)
     after = reduce(baseline_runs.prune, audits, before)
     if after != before:
-        _write(path, after)
+        _write(path, baseline.render(after))
     lines = [f"Removed {count(len(before.entries) - len(after.entries), 'line')} from {path}."]
     lines.append(f"Left: {_describe_debt(after)}.")
     if others := {entry.environment or "a cluster" for entry in after.entries} - {
@@ -176,9 +197,9 @@ def _new_file(path: Path, text: str) -> Iterator[None]:
         raise
 
 
-def _write(path: Path, debt: Baseline) -> None:
+def _write(path: Path, text: str) -> None:
     mode = path.stat().st_mode
-    runs.write_atomically(path, baseline.render(debt).encode())
+    runs.write_atomically(path, text.encode())
     path.chmod(mode)  # unlike a report, the file is meant to be shared
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import glob
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from evenkeel.sources.directory_names import is_production
@@ -35,3 +35,12 @@ def propose_report_only(environments: Sequence[Environment]) -> list[ReportOnlyP
         if environment.guess.purpose is not best
         and not any(map(is_production, (environment.name, *environment.source_paths)))
     ]
+
+
+def leaving_a_service(
+    proposals: Sequence[ReportOnlyProposal], evaluated_names: Collection[str]
+) -> list[ReportOnlyProposal]:
+    """Return the proposals. If they would leave no evaluated service to gate, return only those that have none."""
+    if set(evaluated_names) - {proposal.name for proposal in proposals}:
+        return list(proposals)
+    return [proposal for proposal in proposals if proposal.name not in evaluated_names]

@@ -162,6 +162,23 @@ def test_nothing_is_written_if_no_service_was_evaluated() -> None:
     assert [file.name for file in Path().iterdir()] == ["config.yaml"]
 
 
+def test_what_was_evaluated_gates_if_production_cannot_be_rendered() -> None:
+    remote = "resources: [https://example.invalid/base]"
+    write({"examples/web.yaml": service("web", 1), "clusters/prod/kustomization.yaml": remote})
+    assert "proposes to only report" not in evenkeel("audit", ".").output
+    result = evenkeel("init", ".")
+    assert result.exit_code == 0
+    assert "WARNING: no service could be evaluated in prod" in " ".join(result.output.split())
+    run = audit()
+    assert (run.summary.verdict, run.summary.exit_code) == (Verdict.UNKNOWN, 0)
+
+
+def test_an_audit_does_not_recommend_init_if_that_would_refuse() -> None:
+    write({f"{name}/kustomization.yaml": "resources: [https://example.invalid/a]" for name in ("prod", "examples")})
+    assert "evenkeel init" not in evenkeel("audit", ".").output
+    assert evenkeel("init", ".").exit_code == 5
+
+
 def test_an_environment_that_cannot_be_rendered_is_debt_and_another_one_is_not() -> None:
     remote = "resources: [https://example.invalid/base]"
     write({"clusters/eu/web.yaml": service("web"), "clusters/us/kustomization.yaml": remote})
