@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,7 +14,7 @@ from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.base.result.model import SCHEMA
 from evenkeel.kube.kubernetes_yaml import Loader
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
-from evenkeel.sources import plain, unresolved
+from evenkeel.sources import ansible_vault, plain, unresolved
 from evenkeel.sources.directory_names import environment_label
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.model import Rendered, SourceError
@@ -74,10 +74,11 @@ def is_for_another_program(repository: Repository, file: Path) -> bool:
     return has_tag and outer_words.isdisjoint({"apiVersion", "<<"}) and not outer_words >= {"kind", "metadata"}
 
 
-def encrypted(repository: Repository, unused_files: Iterable[Path]) -> Iterator[Part]:
+def encrypted(repository: Repository, unused_files: Sequence[Path]) -> Iterator[Part]:
     """Yield a part with a gap for each file in which encryption hides a workload, values for one, or everything."""
+    harmless = ansible_vault.variables_for_machines(repository, unused_files)
     for file in unused_files:
-        if _hides_workload(repository, file):
+        if file not in harmless and _hides_workload(repository, file):
             yield _gap(repository, file, unresolved.ENCRYPTED)
 
 
