@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from evenkeel.base.extensions import collect_by_key
 from evenkeel.base.inputs.limits import MAX_GITOPS_RESOURCES
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.kube.unstructured import mappings, text
+from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.sources import gitops, reach
 from evenkeel.sources.gitops.flux_kustomization import with_bootstrap_variables
 from evenkeel.sources.gitops.installer import Context, Installer, MissingReferenceError
-from evenkeel.sources.model import Document, Rendered, SourceError
+from evenkeel.sources.model import Document, Location, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 from evenkeel.sources.threads import in_parallel
 
@@ -66,6 +66,7 @@ def reconcile(
             waiting = []
         if not pending and not waiting:
             pending = clusters.add(LOCAL, prerequisites(clusters.documents(LOCAL)))
+    clusters.remove_reinstalled(documents)
     return clusters.results()
 
 
@@ -106,6 +107,14 @@ def _matches_template(template: object, value: object) -> bool:
     if isinstance(template, list) and isinstance(value, list):
         return len(template) == len(value) and all(map(_matches_template, template, value))
     return template == value or (isinstance(template, str) and "${" in template)
+
+
+def _is_placed(document: Document, other: Document) -> bool:
+    """Return whether `other` was rendered in the same way as `document`, and has only gained a namespace."""
+    if document.namespace or document.layers != other.layers:
+        return False
+    metadata = mapping(document.content, "metadata") | {"namespace": other.namespace}
+    return document.content | {"metadata": metadata} == other.content
 
 
 class _Clusters:
@@ -153,6 +162,23 @@ class _Clusters:
             reason = str(MAX_GITOPS_RESOURCES.exceeded("the environment has more than"))
             self._results[destination].gaps.append(resource.gap(reason))
         return self._followed <= MAX_GITOPS_RESOURCES.value
+
+    def remove_reinstalled(self, entry_point: Iterable[Document]) -> None:
+        """Remove the entry point's objects without a namespace that a GitOps resource installs unchanged into one.
+
+        A kustomization may list the Application that installs it. Its objects then run once, where that says.
+        """
+        objects = self._objects[LOCAL]
+        placed: dict[Location, list[Document]] = defaultdict(list)
+        for document in objects.values():
+            if document.namespace:
+                placed[document.location].append(document)
+        for document in entry_point:
+            identity = (document.group, document.reference)
+            if objects.get(identity) is document and any(
+                _is_placed(document, each) for each in placed[document.location]
+            ):
+                del objects[identity]
 
     def results(self) -> dict[str, Rendered]:
         for destination in self._objects:

@@ -278,3 +278,15 @@ def test_go_templates_show_missing_parameters_and_have_no_environment() -> None:
     assert templates.fill(["{{ .absent }}", "{{ .a }}"], [{"a": ""}], go_template=True) == [["<no value>", ""]]
     with pytest.raises(SourceError, match="function env"):
         templates.fill('{{ env "HOME" }}', [{}], go_template=True)
+
+
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
+def test_a_kustomization_that_lists_its_own_application_runs_once(tmp_path: Path) -> None:
+    files = {
+        "apps/web/kustomization.yaml": "resources: [application.yaml, web.yaml]",
+        "apps/web/application.yaml": application(path="apps/web"),
+        "apps/web/web.yaml": deployment("web"),
+    }
+    (environment,) = read_environments([write(tmp_path, files)], RenderOptions())
+    assert [each.reference for each in environment.snapshot.list_objects(Deployment)] == ["Deployment shop/web"]
