@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from textwrap import shorten
 
 from evenkeel.base.result.coverage import Coverage, CoverageGap
 from evenkeel.base.result.model import Run
@@ -84,6 +83,15 @@ def gap_lines(runs: Iterable[Run], max_names: int = 2) -> list[str]:
     for gap in distinct_gaps(runs):
         names_by_reason.setdefault(gap.reason, {})[gap.name] = None
     return [
-        f"{join_truncated(list(names), max_names)}: {shorten(reason, MAX_REASON_LENGTH, placeholder=' …')}"
+        f"{join_truncated(list(names), max_names)}: {without_middle(reason, MAX_REASON_LENGTH)}"
         for reason, names in sorted(names_by_reason.items(), key=lambda item: -len(item[1]))
     ]
+
+
+def without_middle(text: str, length: int) -> str:
+    """Return `text` on one line of at most `length` characters. The end stays, because it says what to do next."""
+    line = " ".join(text.split())
+    if len(line) <= length:
+        return line
+    end = line[-(length * 2 // 5) :].partition(" ")[2]
+    return f"{line[: length - len(end) - 3].rsplit(' ', 1)[0]} … {end}".rstrip()

@@ -63,6 +63,13 @@ def test_no_report_of_a_run_with_a_gap_passes_or_reassures() -> None:
         assert "No single failure" not in report
 
 
+def test_a_long_reason_keeps_what_to_do_next() -> None:
+    gap = replace(GAP, reason=f"helm failed: {'so sorry ' * 60}; pass them with --set")
+    run = audit(environment(ROBUST, gaps=(gap,)), "--controls=APP-36")
+    for output in (short_text.render([run]), text.render(run)):
+        assert "pass them with --set" in " ".join(output.split())
+
+
 def test_workload_that_is_not_understood_prevents_a_pass_whichever_controls_are_selected(tmp_path: Path) -> None:
     model = "apiVersion: example.com/v1\nkind: Model\nmetadata: {name: m}\nspec: {replicas: 1, image: 'm:1'}\n"
     write(tmp_path, {"web.yaml": ROBUST.read_text(), "model.yaml": model})

@@ -118,7 +118,7 @@ class _Summary:
         worst = self.runs[0]
         rows = [row for group in self.groups for row in rows_of(group[0])]
         prefix = matrix.common_namespace(rows)
-        gaps = coverage.gap_lines(self.runs)
+        gaps = [coverage.without_middle(line, MAX_ENTRY_LENGTH) for line in coverage.gap_lines(self.runs)]
         unknown = matrix_notes.unknown_reasons(rows, prefix, limit=None)
         chains = matrix_notes.chains(rows_of(worst), prefix, limit=None)
         what_if = self._what_if_lines()
