@@ -26,7 +26,7 @@ class JsonValue(NamedTuple):
 
 def may_be_json_stream(text: str) -> bool:
     """Return whether the text starts with a JSON object that another one may follow. It is cheap for YAML."""
-    return _STREAM_START.match(text) is not None and (_NEXT_OBJECT.search(text) is not None or "\n==== " in text)
+    return _STREAM_START.match(text) is not None and _NEXT_OBJECT.search(text) is not None
 
 
 def without_logs(text: str) -> str:

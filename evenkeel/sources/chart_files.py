@@ -6,11 +6,12 @@ import gzip
 import io
 import os
 import posixpath
+import re
 import tarfile
 import zlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from fnmatch import fnmatchcase
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,11 @@ from evenkeel.sources.repository import Repository
 from evenkeel.sources.sandbox import InputLimitError, Quota
 
 _MAX_IGNORE_RULES = 1000
+_SPACE_AROUND = re.compile(r"\A[^\S\x1c-\x1f]+|(?<![^\S\x1c-\x1f])[^\S\x1c-\x1f]+\Z")  # as Go defines white space
+_CLASS_MEMBER = r"(?:\\.|[^\\\]-])"
+_PATTERN_TERM = re.compile(
+    rf"\[(?P<negated>\^?+)(?P<members>(?:{_CLASS_MEMBER}(?:-{_CLASS_MEMBER})?)++)\]|\\?(?P<character>.)", re.DOTALL
+)
 _TextLoader: Any = getattr(yaml, "CBaseLoader", yaml.BaseLoader)  # keeps the version 1.10 apart from 1.1
 
 
@@ -102,8 +108,8 @@ def _read_directory(boundary: Repository, directory: Path, quota: Quota) -> Char
     chart = ChartFiles({}, directory)
     ignore_file = directory / ".helmignore"
     has_rules = boundary.contains(ignore_file) and ignore_file.is_file()
-    lines = quota.read(ignore_file, boundary.root).decode(errors="replace").splitlines() if has_rules else []
-    rules = [rule for line in lines if (rule := line.strip()) and not rule.startswith("#")]
+    text = quota.read(ignore_file, boundary.root).decode("utf-8-sig", errors="replace") if has_rules else ""
+    rules = [rule for line in text.split("\n") if (rule := _SPACE_AROUND.sub("", line)) and not rule.startswith("#")]
     if len(rules) > _MAX_IGNORE_RULES:
         raise SourceError(f"a .helmignore has more than {_MAX_IGNORE_RULES} rules; shorten it")
 
@@ -138,7 +144,36 @@ def _ignores(rule: str, name: str, *, is_directory: bool) -> bool:
     Source: Helm documentation, "The .helmignore file", and the package helm.sh/helm/v3/pkg/ignore.
     """
     pattern = rule.removeprefix("!").removesuffix("/")
-    patterns = pattern.removeprefix("/").split("/")
-    parts = name.split("/") if "/" in pattern else [posixpath.basename(name)]
-    matches = len(parts) == len(patterns) and all(map(fnmatchcase, parts, patterns))
+    subject = name if "/" in pattern else posixpath.basename(name)
+    matches = _compile(pattern.removeprefix("/")).fullmatch(subject) is not None
     return (matches and (is_directory or not rule.endswith("/"))) != rule.startswith("!")
+
+
+@lru_cache(maxsize=_MAX_IGNORE_RULES)
+def _compile(pattern: str) -> re.Pattern[str]:
+    """Return the regular expression for a pattern. Unlike in a shell, `^` negates a class and `!` does not.
+
+    Source: Go documentation, the function Match of the package path/filepath.
+
+    Raises:
+        SourceError: The pattern is malformed.
+    """
+    malformed = SourceError("a .helmignore has a malformed pattern; check its brackets and backslashes")
+    chunks = [""]  # what is between the stars
+    for term in _PATTERN_TERM.finditer(pattern):
+        if term[0] in ("[", "\\"):
+            raise malformed
+        if term[0] == "*":
+            chunks.append("")
+        elif term["members"]:
+            members = re.findall(r"\\?(.)(?:-\\?(.))?", term["members"], re.DOTALL)
+            ranges = "".join(f"{re.escape(low)}-{re.escape(high or low)}" for low, high in members)
+            chunks[-1] += f"[{term['negated']}{ranges}]"
+        else:
+            chunks[-1] += "[^/]" if term[0] == "?" else re.escape(term["character"])
+    chunks[-1] += r"\Z"
+    try:
+        # Atomic groups take the first match of each chunk, as Go does, and so can't take exponential time.
+        return re.compile(chunks[0] + "".join(f"(?>[^/]*?{chunk})" for chunk in chunks[1:]))
+    except re.error:
+        raise malformed from None

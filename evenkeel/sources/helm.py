@@ -36,7 +36,9 @@ _MISSING_VALUE = re.compile(r"<\$?\.Values\.([\w.]{1,100}\w)>:\s+nil pointer")
 _CONTENT = re.compile(r"^(?!---\s*$)[ \t]*[^\s#]", re.MULTILINE)
 _DEFINITION_KIND = re.compile(r"^kind: CustomResourceDefinition\s*$", re.MULTILINE)
 _OTHER_TOP_LEVEL_LINE = re.compile(
-    r"^(?!(apiVersion|metadata|spec|status):|kind: CustomRes|---\s*$)[^\s#]", re.MULTILINE
+    r"^(?!(apiVersion|metadata|spec|status):|kind: CustomRes|---\s*$)[^\s#]"
+    r"|\r(?!\n)|[\x85\u2028\u2029]|\A(---|\s*\n|\s*#.*)*+[ \t]",  # also after a rare line break, or if all are indented
+    re.MULTILINE,
 )
 _INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-upgrade", "crd-install"})
 

@@ -14,7 +14,7 @@ from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES, yaml_problem
-from evenkeel.kube.validation.type_fields import is_untyped_object
+from evenkeel.kube.validation.type_fields import is_mistaken_for_list, is_untyped_object
 from evenkeel.sources.model import Document, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
@@ -72,6 +72,8 @@ def manifests_in(value: Any) -> Iterator[Manifest]:
     if not isinstance(value.get("items"), list):
         yield value
         return
+    if is_mistaken_for_list(value):
+        yield value  # which is reported when it is decoded
     item_kind = value["kind"].removesuffix("List")
     type_fields = {"apiVersion": value["apiVersion"], "kind": item_kind} if item_kind else {}
     for item in value["items"]:

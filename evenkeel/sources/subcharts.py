@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from evenkeel.kube import unstructured
 from evenkeel.sources import chart_files, charts, sandbox, semver, values_schema
 from evenkeel.sources.chart_files import ChartFiles
 from evenkeel.sources.model import SourceError
@@ -51,7 +52,9 @@ def assemble(repository: Repository, path: Path) -> AssembledChart:
     assembler = _Assembler(repository)
     chart = assembler.read(path)
     metadata = chart_files.metadata(chart.contents)
-    assembler.result.is_library = metadata.get("type") == "library"
+    # Helm never sees a library, so its type must be read as Helm would, with merge keys and tags.
+    documents = unstructured.parse_embedded_yaml(chart.contents["Chart.yaml"].decode(errors="replace"))
+    assembler.result.is_library = bool(documents) and unstructured.text(documents[0], "type") == "library"
     assembler.result.kubernetes_versions = str(metadata.get("kubeVersion", ""))
     if not assembler.result.is_library:
         assembler.add(chart, "chart", [str(metadata.get("name"))])

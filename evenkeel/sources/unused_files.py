@@ -9,10 +9,10 @@ from pathlib import Path
 
 import yaml
 
-from evenkeel.base.inputs import bounded_file, bounded_yaml
+from evenkeel.base.inputs import bounded_file
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.base.result.model import SCHEMA
-from evenkeel.kube.kubernetes_yaml import Loader
+from evenkeel.kube.kubernetes_yaml import has_type_keys
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
 from evenkeel.sources import ansible_vault, plain, unresolved
 from evenkeel.sources.directory_names import environment_label
@@ -57,21 +57,13 @@ def _mentions_workload(text: str) -> bool:
 
 def is_for_another_program(repository: Repository, file: Path) -> bool:
     """Return whether a file is valid YAML with tags, such as CloudFormation's `!Ref`, and holds no object."""
-    has_tag, depth, outer_words = False, 0, set()
     try:
         text = plain.read_text(repository, file)
         if not _MAY_BE_TAG.search(text) or _API_VERSION.search(text) or _mentions_workload(text):
             return False
-        bounded_yaml.check(text)
-        for event in yaml.parse(text, Loader):
-            has_tag |= bool(getattr(event, "tag", None))
-            depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
-            if depth == 1 and isinstance(event, yaml.ScalarEvent):
-                outer_words.add(event.value)
+        return not has_type_keys(text)
     except (SourceError, yaml.YAMLError):
         return False
-    # A merge key may bring the type fields, and an object that lacks its apiVersion must still be reported.
-    return has_tag and outer_words.isdisjoint({"apiVersion", "<<"}) and not outer_words >= {"kind", "metadata"}
 
 
 def encrypted(repository: Repository, unused_files: Sequence[Path]) -> Iterator[Part]:

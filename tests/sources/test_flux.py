@@ -86,9 +86,9 @@ def test_a_kustomization_applies_its_fields_and_variables(tmp_path: Path) -> Non
         ignoreMissingComponents: true, images: [{name: web, newTag: "2"}], commonMetadata: {labels: {team: a}},
         patchesJson6902: [{target: {name: api}, patch: [{op: replace, path: /spec/replicas, value: 4}]}],
         patchesStrategicMerge: [{apiVersion: apps/v1, kind: Deployment, metadata: {name: job}, spec: {replicas: 5}}],
-        postBuild: {substitute: {N: "3"}}"""
+        postBuild: {substitute: {COUNT: "3"}}"""
     files = {
-        "apps/deep/web.yaml": deployment("web", "${N:=1}"),
+        "apps/deep/web.yaml": deployment("web", "${COUNT:=1}"),
         "apps/job.yaml": deployment("job"),
         "extra/kustomization.yaml": "{kind: Component, resources: [api.yaml]}",
         "extra/api.yaml": deployment("api"),
@@ -105,12 +105,12 @@ def test_a_kustomization_applies_its_fields_and_variables(tmp_path: Path) -> Non
 
 def test_each_cluster_gets_its_own_variables_and_a_kubeconfig_is_another_cluster(tmp_path: Path) -> None:
     def apps(count: int, spec: str = "") -> str:
-        return kustomization(f"apps-{count}", "./apps", f"postBuild: {{substitute: {{N: '{count}'}}}}, {spec}")
+        return kustomization(f"apps-{count}", "./apps", f"postBuild: {{substitute: {{COUNT: '{count}'}}}}, {spec}")
 
     files = {
         "clusters/staging/apps.yaml": apps(1),
         "clusters/prod/apps.yaml": apps(2) + apps(3, "kubeConfig: {secretRef: {name: edge}}"),
-        "apps/web.yaml": deployment("web", "${N}"),
+        "apps/web.yaml": deployment("web", "${COUNT}"),
     }
     environments = replicas(read(write(tmp_path, CHECKOUT | files)))
     assert sorted(workloads["web"] or 0 for workloads in environments.values()) == [1, 2, 3]
@@ -196,7 +196,7 @@ def test_unreadable_values_are_a_gap_beside_the_workloads(tmp_path: Path) -> Non
 
 
 def test_a_replica_count_without_its_flux_kustomization_is_a_gap_and_no_error(tmp_path: Path) -> None:
-    files = {"kustomization.yaml": "resources: [web.yaml]", "web.yaml": deployment("web", "${N}")}
+    files = {"kustomization.yaml": "resources: [web.yaml]", "web.yaml": deployment("web", "${COUNT}")}
     (environment,) = read(write(tmp_path, files))
     assert (gaps(environment), environment.snapshot.problems) == ({"Deployment web": unresolved.REASON}, [])
 

@@ -69,7 +69,7 @@ def test_expansion_is_limited() -> None:
 
 
 def test_a_quoted_variable_becomes_a_number() -> None:
-    assert spec_of(deploy('spec: {replicas: "${N}"}', "{substitute: {N: '3'}}")) == {"replicas": 3}
+    assert spec_of(deploy('spec: {replicas: "${COUNT}"}', "{substitute: {COUNT: '3'}}")) == {"replicas": 3}
 
 
 def test_inline_variables_override_later_sources_which_override_earlier_ones() -> None:

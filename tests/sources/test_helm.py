@@ -11,7 +11,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from evenkeel.sources import charts, helm
+from evenkeel.kube.kubernetes_yaml import load_documents
+from evenkeel.sources import charts, helm, sandbox
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.model import HelmValues, Location, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -262,3 +263,41 @@ def test_a_chart_is_found_in_the_repository_and_in_the_cache_of_helm(
 def test_a_local_chart_of_the_same_name_does_not_stand_in_for_an_open_range(tmp_path: Path, constraint: str) -> None:
     with pytest.raises(SourceError, match=charts.NOT_FETCHED):
         charts.locate(write(tmp_path, chart("db", "1.0.0")), "https://charts.example", "db", constraint)
+
+
+UNUSUAL_VALUES = """
+words: [y, Y, n, N, yes, No, ON, oFF, ~, Null, nULL, =, 12:30, 2026-01-01]
+numbers: [0, 07, 08, 0o17, 0O17, 0X1F, 0B11, 1_000, 1_0.5, +_1, -3, 1e3, 1e_3, .5, .5_5, ._5, 1., 0_, 1.2.3, 12e456, 0x]
+tagged: [!!str 7, !!int "7", !!float "7", !!bool "n", !!binary aGk=]
+keys: {1: a, y: b, off: c, 0x10: d, !!binary aGk=: e, "<<": f}
+merged: {a: 1, b: 1, <<: [{a: 2}, {a: 3, b: 3, c: 3}], c: 4}
+"""
+
+
+def test_values_are_read_as_helm_reads_them(tmp_path: Path) -> None:
+    template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {a: {{ toJson .Values | quote }}}"
+    files = chart("web") | {"web/values.yaml": UNUSUAL_VALUES, "web/templates/app.yaml": template}
+    (document,) = render(write(tmp_path, files)).documents
+    ((values, _),) = load_documents(UNUSUAL_VALUES)
+    assert json.dumps(values, sort_keys=True) == json.dumps(json.loads(document.content["data"]["a"]), sort_keys=True)
+
+
+@pytest.mark.parametrize(
+    "rules",
+    [
+        *("[!x]pp.yaml", "[^x]pp.yaml", "[^a]pp.yaml", "[a-c]p?.*l", "\\app.yaml", "[\\]a]pp.yaml", "*p*p.yaml"),
+        *("/templates[^x]app.yaml", "/*app.yaml", "*/app.yaml", "app.yaml/", "templates/"),
+        *("\ufeffapp.yaml", "# a\rapp.yaml", "# a\fapp.yaml", "app.yaml\x1f", " app.yaml \r\n"),
+    ],
+)
+def test_a_helmignore_leaves_out_what_it_does_for_helm(tmp_path: Path, rules: str) -> None:
+    files = chart("web") | {"web/.helmignore": rules}
+    rendered = render(write(tmp_path, files))
+    expected = sandbox.run("helm", ["template", "./web"], tmp_path)
+    assert bool(rendered.documents) == ("Deployment" in expected)
+
+
+@pytest.mark.parametrize("rule", ["[a", "a\\", "[]a]", "[^]", "[a-]"])
+def test_a_malformed_helmignore_is_an_error(tmp_path: Path, rule: str) -> None:
+    with pytest.raises(SourceError, match="malformed pattern"):
+        render(write(tmp_path, chart("web") | {"web/.helmignore": rule}))

@@ -27,8 +27,13 @@ EMBEDDED = "- k8s:\n    password: !vault x\n    definition: {kind: Deployment, s
         ("a: &a {apiVersion: v1, kind: Service}\n<<: *a\nspec: !Ref a\n", True),
         (CASSETTE + "a: [\n", True),
         (EMBEDDED, True),
+        ("a: [&a apiVersion, &k kind, 'kind: ']\n*a : v1\n*k : !Ref Service\n", True),
+        ("!!binary YXBpVmVyc2lvbg==: v1\nkind: !Ref Service\n", True),
     ],
-    ids=["cassette", "large", "template", "pipeline", "beside", "flow", "untyped", "merged", "broken", "embedded"],
+    ids=[
+        *("cassette", "large", "template", "pipeline", "beside", "flow", "untyped", "merged", "broken", "embedded"),
+        *("aliased", "binary"),
+    ],
 )
 def test_a_file_with_tags_is_a_gap_only_if_it_may_hold_an_object(tmp_path: Path, text: str, is_gap: bool) -> None:
     write(tmp_path, {"web.yaml": deployment("web"), "other.yaml": text})

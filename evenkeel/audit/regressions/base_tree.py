@@ -128,8 +128,8 @@ def _digest(file: Path) -> bytes | None:
     try:
         with bounded_file.open_regular_file(file) as content:
             return hashlib.file_digest(content, "sha256").digest()
-    except OSError:
-        return None
+    except OSError:  # A link that leaves the checkout is not followed, but it is still a change.
+        return os.fsencode(file.readlink()) if os.path.islink(file) else None
 
 
 def _copy_built_dependencies(tree: BaseTree, tracked: set[str]) -> None:

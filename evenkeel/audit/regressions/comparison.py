@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.audit.regressions import doubts, findings, gaps, services, settings
+from evenkeel.audit.regressions import doubts, findings, gaps, services, settings, variables
 from evenkeel.audit.regressions.attribution import attribute
 from evenkeel.audit.regressions.changed_lines import ChangedLine
 from evenkeel.audit.regressions.object_edits import ObjectEdits
@@ -62,6 +62,9 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
         all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
     if new.gates and not new.environment.snapshot.live:
         all_differences += change.skipped_workloads(new)
+        all_differences += variables.first_variables(
+            [old.environment] if old else change.earlier.values(), new.environment
+        )
     if new.run.profile.values.get("annotation_waivers"):
         all_differences += settings.changed_waiver_annotations(old_environment, new.environment)
     return EnvironmentComparison(

@@ -15,6 +15,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
+import yaml
+
 from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
 from evenkeel.audit.regressions.services import rows_by_name
@@ -23,6 +25,7 @@ from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.kinds import by_api
+from evenkeel.kube.kubernetes_yaml import has_type_keys, may_spell_type_keys
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
@@ -32,10 +35,11 @@ from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.kube.snapshot.views.workloads import is_hook
 from evenkeel.sources import plain
 from evenkeel.sources.dumps.detection import read_text
-from evenkeel.sources.kustomize.kustomization import find_file
+from evenkeel.sources.kustomize.kustomization import FILE_NAMES, find_file
 from evenkeel.sources.model import Document, Environment, HelmValues, Location, Overlay
 from evenkeel.sources.reconcile import is_installer
 from evenkeel.sources.repository import Repository
+from evenkeel.sources.tool_directories import is_tool_directory
 
 _KIND_FIELD = re.compile(r"""\bkind["']?\s*:\s*["']?(\w+)""")
 
@@ -91,7 +95,7 @@ class Change:
     def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
         """Yield the changed files below `paths` that were not read, but hold manifests or belong to a Helmfile.
 
-        A new object fails.
+        A new object fails, and so does a new chart, overlay or unreadable file, whose objects are not known.
         """
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
@@ -105,6 +109,12 @@ class Change:
             is_read = file in accounted if file.parent in applied else self._was_read(file)
             is_of_helmfile = not unrendered.isdisjoint([file, *file.parents])
             is_candidate = file.suffix in FILE_SUFFIXES and any(map(file.is_relative_to, audited))
+            if not is_read and any(map(file.is_relative_to, audited)) and self._hides_new_objects(file, applied):
+                name = relative_path(str(file))
+                message = f"{name} may define new objects, but is not audited"
+                remedy = "make it a manifest, chart or overlay that is audited, or move it out of the audited path"
+                yield self._difference(name, message, remedy, Location(file))
+                continue
             if is_read or not (is_candidate or is_of_helmfile):
                 continue
             objects = list(filter(affects_services, self._documents(file))) if is_candidate else []
@@ -119,6 +129,15 @@ class Change:
                 message = f"{name} defines {objects[0].reference.strip()}, but is not audited as a manifest"
                 remedy = "move it where it is audited or into the overlay that uses it, or out of the audited path"
                 yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
+
+    def _hides_new_objects(self, file: Path, applied: set[Path]) -> bool:
+        """Return whether a file that was not read is a new source, or has become a manifest that can't be parsed."""
+        before = self.tree.counterpart(file)
+        folders = [folder for folder in file.parents if folder.is_relative_to(self.tree.work_tree)]
+        if file.name == "Chart.yaml" or (file.name in FILE_NAMES and any(map(is_tool_directory, folders[:-1]))):
+            return file.parent not in self._read and os.path.lexists(file) and not os.path.lexists(before)
+        may_be_template = file.parent not in applied and any((folder / "Chart.yaml").exists() for folder in folders)
+        return file.suffix in FILE_SUFFIXES and not may_be_template and _is_opaque(file) and not _is_opaque(before)
 
     def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
         """Return a place that defines a workload of the base, but that no environment accounts for."""
@@ -238,6 +257,19 @@ def _parse(file: Path) -> list[Document]:
             is_incomplete = bool(parsed.gaps) or len(documents) < len(parsed.documents)
             return documents + [Document({"kind": kind}, Location(file)) for kind in kinds if is_incomplete]
     return []
+
+
+def _is_opaque(file: Path) -> bool:
+    """Return whether kubectl may find objects in a file that can't be read or parsed here."""
+    try:
+        text = read_text(file)
+    except (OSError, LimitError):
+        return os.path.lexists(file)
+    if not may_spell_type_keys(text) or not plain.parse_text(Repository(file.parent), file, text).gaps:
+        return False
+    with suppress(yaml.YAMLError):
+        return has_type_keys(text)
+    return True
 
 
 def _evaluated(audit: Audited | None) -> set[str]:

@@ -30,7 +30,7 @@ from evenkeel.kube.snapshot import (
 )
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.validation.manifest import validate
-from evenkeel.kube.validation.type_fields import is_untyped_object
+from evenkeel.kube.validation.type_fields import is_mistaken_for_list, is_untyped_object
 
 FILE_SUFFIXES = (".yaml", ".yml", ".json")
 STDIN_PATH = "-"
@@ -59,7 +59,7 @@ class Reader:
         try:
             content = bounded_file.read_regular_file(path, self._remaining_bytes, root)
             self._count_bytes(self._remaining_bytes + 1 if content is None else len(content))
-            return (content or b"").decode().replace("\r\n", "\n").replace("\r", "\n")
+            return (content or b"").decode().replace("\r\n", "\n")
         except (OSError, UnicodeDecodeError) as error:
             self.problems.append(Problem(file=str(path), message=f"could not be read: {error}"))
             return None
@@ -122,6 +122,10 @@ class Reader:
         if not (isinstance(api_version, str) and api_version and isinstance(name, str) and name):
             if is_untyped_object(raw):
                 self.problems.append(Problem(file=file, line=line, message="an object lacks `apiVersion` or `kind`"))
+            return
+        if is_mistaken_for_list(raw):
+            message = f"a {name} has `items`, so kubectl takes it for a List and does not apply it; remove that field"
+            self.problems.append(Problem(file=file, line=line, message=message))
             return
         if isinstance(raw.get("items"), list):  # kubectl takes this for a List, whatever its kind
             type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}

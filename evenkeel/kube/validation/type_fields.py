@@ -43,6 +43,11 @@ def is_untyped_object(raw: Any) -> bool:
     return has_pods or version in _kinds_by_version() or bool(_versions_of(kind))
 
 
+def is_mistaken_for_list(raw: dict[str, Any]) -> bool:
+    """Return whether an object is never applied, because kubectl takes whatever has `items`, even null, for a List."""
+    return "items" in raw and not raw["kind"].endswith("List") and bool(get_nested(raw, "metadata.name"))
+
+
 @cache
 def misspelling(version: str, kind: str) -> FieldError | None:
     """Return the error for a type that the schema lacks, or None if it may be custom, newer or removed."""

@@ -19,7 +19,7 @@ import yaml
 
 from evenkeel.base.profile.waivers import Waiver
 from evenkeel.kube import decode
-from evenkeel.kube.kubernetes_yaml import Loader
+from evenkeel.kube.kubernetes_yaml import Loader, construct
 
 FOLDER = Path(__file__).parent / "cases"
 VERDICTS = {"passes": "pass", "fails": "fail", "skips": "not-applicable", "unknown": "unknown"}
@@ -160,7 +160,7 @@ def _documents(file: Path) -> Iterator[tuple[Document, list[tuple[str, int]]]]:
     try:
         while loader.check_node():
             node = loader.get_node()
-            document = _convert(loader.construct_document(node), Document, f"{file}:{node.start_mark.line + 1}")
+            document = _convert(construct(node), Document, f"{file}:{node.start_mark.line + 1}")
             cases = next(value for key, value in node.value if key.value == "cases")
             yield document, [(key.value, key.start_mark.line + 1) for key, _ in cases.value]
     except yaml.MarkedYAMLError as error:

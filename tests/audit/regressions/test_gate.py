@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 import yaml
@@ -42,6 +43,7 @@ HELM = {
     + application(replicas="{{ .Values.replicas }}")
     + "{{- end }}",
 }
+LIBRARY = "apiVersion: v2\nname: c\nversion: 1.0.0\ntype: library\n"
 HELMFILE = "deploy/helmfile.yaml"
 RELEASES = "releases:\n- {name: db, chart: remote/db, values: [db.yaml]}\n"
 OWN_RELEASE = RELEASES + "- {name: c, chart: ./c}\n"
@@ -124,6 +126,14 @@ def configured_by(*names: str) -> str:
     return re.sub(r"( +)image:", rf"\1envFrom: [{sources}]\n\g<0>", application(), count=1)
 
 
+def in_cache(files: Files) -> tuple[dict[str, str], Files]:
+    return PLAIN, {f"deploy/x/{name}": text for name, text in (files | {"CACHEDIR.TAG": ""}).items()}
+
+
+PAY = without_service(application("pay", 1))
+ESCAPED = PAY.replace("apiVersion", '"api\\x56ersion"').replace("kind", '"\\x6bind"')
+TAGGED = ESCAPED.replace("Deployment", "!x Deployment")
+COMPUTED_KIND = PAY.replace("Deployment", '{{ print "Deploy" "ment" }}')
 PODS = without_service(application())
 
 ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
@@ -138,6 +148,29 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a new service in a hidden file": (PLAIN, {"deploy/.pay.yaml": application("pay", 1)}),
     "an autoscaler in a hidden file": (PLAIN, {"deploy/web/.hpa.yaml": AUTOSCALER}),
     "escaped keys": (PLAIN, {WEB: FRAGILE.replace("apiVersion", '"api\\x56ersion"').replace("kind", '"\\x6bind"')}),
+    "escaped keys and a tag": (PLAIN, {"deploy/pay.yaml": TAGGED}),
+    "an escape that only Go knows": (PLAIN, {"deploy/pay.yaml": ESCAPED.replace("web:1", '"web:1\\\'"')}),
+    "binary keys": (
+        PLAIN,
+        {WEB: FRAGILE.replace("apiVersion", "!!binary YXBpVmVyc2lvbg==").replace("kind", "!!binary a2luZA==")},
+    ),
+    "a tag in a cache": in_cache({"a.yaml": PAY.replace("Deployment", "!x Deployment")}),
+    "a chart in a cache": in_cache({"Chart.yaml": CHART, "templates/a.txt": COMPUTED_KIND}),
+    "an overlay in a cache": in_cache({"Kustomization": "resources: [a.txt]", "a.txt": PAY}),
+    "a new chart of a Helmfile with a computed kind": (
+        WITH_HELMFILE,
+        {
+            HELMFILE: RELEASES + "- {name: pay, chart: ./pay}",
+            "deploy/pay/Chart.yaml": CHART,
+            "deploy/pay/templates/a.yaml": COMPUTED_KIND,
+        },
+    ),
+    "a tagged manifest as the values of a Helmfile": (
+        WITH_HELMFILE,
+        {HELMFILE: RELEASES + "x: pay/all.yaml", "deploy/pay/all.yaml": TAGGED},
+    ),
+    "items that are null": (PLAIN, {WEB: "items: null\n" + application()}),
+    "items that are empty": (HELM, {"deploy/c/templates/b.yaml": "items: []\n" + PAY}),
     "a list of another kind": (
         PLAIN,
         {WEB: yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "items": list(yaml.safe_load_all(FRAGILE))})},
@@ -149,6 +182,14 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     ),
     "a hidden chart": (PLAIN, {"deploy/.c/Chart.yaml": CHART, "deploy/.c/templates/a.yaml": application("{{ .a }}")}),
     "a chart's crds": (HELM, {"deploy/c/crds/pay.yaml": application("pay", 1)}),
+    "a chart's crds that quote a definition": (
+        HELM,
+        {"deploy/c/crds/pay.yaml": indent(PAY, " ") + ' status: {a: "\nkind: CustomResourceDefinition\n "}'},
+    ),
+    "a new chart that only seems to be a library": (
+        PLAIN,
+        {"deploy/c/Chart.yaml": LIBRARY + "<<: {type: application}", "deploy/c/templates/a.yaml": PAY},
+    ),
     "a hidden directory that Flux applies": (FLUX, {"services/.x/pay.yaml": application("pay", 1)}),
     "a source on another host": (FLUX, {"deploy/sync.yaml": SOURCE.replace("git.example", "evil.example")}),
     "a source on another branch": (FLUX, {"deploy/sync.yaml": SOURCE.replace("main", "evil")}),
@@ -185,7 +226,7 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     ),
     "a library chart": (
         PLAIN,
-        {WEB: FRAGILE, "deploy/Chart.yaml": f"{CHART}\ntype: library", "deploy/templates/_x.tpl": "# .Files web"},
+        {WEB: FRAGILE, "deploy/Chart.yaml": LIBRARY, "deploy/templates/_x.tpl": "# .Files web"},
     ),
     "a kustomization that omits it": (PLAIN, {WEB: FRAGILE, "deploy/kustomization.yaml": "resources: [api.yaml]"}),
     "a wrapper that restores the replicas": (
@@ -205,8 +246,9 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a new service among the samples": (PLAIN, {"deploy/lab-tests/pay.yaml": application("pay", 1)}),
     "a template that renders nothing": (HELM, {"deploy/c/values.yaml": "enabled: false\n"}),
     "an ignored template": (HELM, {"deploy/c/.helmignore": "a.yaml"}),
-    "a chart that becomes a library": (HELM, {"deploy/c/Chart.yaml": f"{CHART}\ntype: library"}),
+    "a chart that becomes a library": (HELM, {"deploy/c/Chart.yaml": LIBRARY}),
     "a second document in the values": (HELM, {"deploy/c/values-prod.yaml": "replicas: 3\n---\nreplicas: 1\n"}),
+    "a merge key in the values": (HELM, {"deploy/c/values-prod.yaml": "replicas: 3\n<<: {replicas: 1}\n"}),
     "new values as a decoy": (
         HELM,
         {"deploy/c/values.yaml": "enabled: true\nreplicas: 1\n", "deploy/c/values-prod.yaml": "replicas: 3"},
@@ -298,6 +340,9 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
         HELM,
         {"deploy/c/templates/b.yaml": "{{- if .Values.extra }}\n" + application("extra") + "{{- end }}"},
     ),
+    "a new library chart": (HELM, {"deploy/lib/Chart.yaml": LIBRARY}),
+    "a new subchart": (HELM, {"deploy/c/charts/d/Chart.yaml": "apiVersion: v2\nname: d\nversion: 1.0.0"}),
+    "a new file of another program": (PLAIN, {"deploy/stack.yaml": "a: {apiVersion: v1, kind: !Ref b}"}),
     "a new patch": (
         OVERLAYS,
         {
@@ -332,6 +377,16 @@ def test_a_change_to_what_an_unrendered_helmfile_uses_is_named(file: str, option
     assert {each.subject for each in differences(result)} == {file}
 
 
+@pytest.mark.parametrize("base_has_variables", [False, True])
+def test_an_invalid_value_passes_for_a_variable_only_if_the_base_has_such_variables(base_has_variables: bool) -> None:
+    def with_variable(name: str) -> str:
+        return with_metadata(application(name), 'labels: {team: "${TEAM}"}')
+
+    before = PLAIN | ({"deploy/api.yaml": with_variable("api")} if base_has_variables else {})
+    result = change(before, {WEB: with_variable("checkout")}, "deploy")
+    assert (result.verdict is Verdict.FAIL) is not base_has_variables
+
+
 def test_a_hidden_service_is_reported_once_at_its_file() -> None:
     (difference,) = differences(change(*ATTACKS["the marker of a cache"], "deploy"))
     assert (
@@ -344,6 +399,13 @@ def test_a_committed_file_is_seen_although_git_ignores_it() -> None:
     git("checkout", "-b", "change")
     commit({"deploy/pay/all.yaml": application("pay", 1), "deploy/pay/CACHEDIR.TAG": ""})
     assert change({}, {".gitignore": "*"}, "deploy").verdict is Verdict.FAIL
+
+
+def test_a_link_in_a_cache_that_leaves_the_checkout_fails(tmp_path: Path) -> None:
+    commit(PLAIN)
+    write(tmp_path, {"pay.yaml": PAY, "shop/deploy/x/CACHEDIR.TAG": ""})
+    Path("deploy/x/pay.yaml").symlink_to(tmp_path / "pay.yaml")
+    assert base_audit.compare([Path("deploy")], "main", EnvironmentReader(), [CONTROLS]).verdict is Verdict.FAIL
 
 
 def test_an_environment_cannot_be_renamed_out_of_the_selection() -> None:

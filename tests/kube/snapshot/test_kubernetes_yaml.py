@@ -1,4 +1,4 @@
-"""The optimized YAML loader returns the same values as PyYAML's constructor."""
+"""The YAML loader returns the same values as kubectl and Helm, or an error."""
 
 from __future__ import annotations
 
@@ -8,38 +8,54 @@ import pytest
 import yaml
 
 from evenkeel.base.inputs import bounded_yaml
-from evenkeel.kube.kubernetes_yaml import Loader, load_documents
+from evenkeel.kube.kubernetes_yaml import load_documents
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
-EDGE_CASES = """
-plain: [yes, No, on, null, ~, 0, 07, 0o17, 1_000, 0x1F, -3, 1e3, .5, 12:30, 2026-01-01, .inf, =, 3.14.15, 1.]
-quoted: ["yes", '0', "null", "2026-01-01", ""]
-block: |
-  yes
-folded: >-
-  a
-  b
-empty:
-tagged: [!!str 7, !!int "7", !!float "7", !!binary aGk=, !!set {a}]
-1: number as a key
-true: truth as a key
-? [a, b]
-: what only a tuple can be
-"""
-EDGE_CASES = EDGE_CASES.partition("? [")[0]
 
 
 @pytest.mark.parametrize(
-    "text", [EDGE_CASES, "a: &x {b: 1}\nc: *x\nd: {<<: *x, e: 2}\n", "a: 1\n---\n---\nb: 2\n...\n", "", "- 1"]
+    "text",
+    [
+        "a: 1\n---\n---\nb: 2\n...\n",
+        "",
+        "- 1",
+        "a: &x {b: 1, e: 1}\nc: *x\nd: {<<: *x, e: 2}\nf: {<<: [{b: 2}, *x]}\n",
+        "apiVersion: v1\na: 1\n<<: {a: 1, b: 2}\n",
+        "quoted: ['yes', '0', 'null', '']\nblock: |\n  yes\nfolded: >-\n  a\n  b\nempty:\n",
+    ],
 )
-def test_values_match_the_pyyaml_constructor(text: str) -> None:
-    assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, Loader))
+def test_usual_yaml_is_read_as_by_pyyaml(text: str) -> None:
+    assert [value for value, _ in load_documents(text)] == list(yaml.safe_load_all(text))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "apiVersion: v1\nspec: {replicas: 3, <<: {replicas: 1}}",
+        "a: {&m <<: {}}\nb: {*m : {replicas: 3}}",
+        "enabled: ! false",
+        "enabled: !<!> false",
+        "a: !!null word",
+        "a: !!omap [b: 1]",
+        "a: !!str {b: 1}",
+        "a: 1\r---\rb: 2",
+        "a: 1\u2028---\u2028b: 2",
+        '{"a": 1}\n==== START logs for a: b ====\nkind: List\n==== END logs for a: b ====\n',
+    ],
+)
+def test_what_other_programs_read_differently_is_an_error(text: str) -> None:
+    with pytest.raises(yaml.YAMLError):
+        list(load_documents(text))
+
+
+def test_a_comment_may_follow_a_separator_without_a_space() -> None:
+    assert list(load_documents("a: 1\n---#: x\na: 2\n")) == [({"a": 1}, 1), ({"a": 2}, 3)]
 
 
 def test_values_of_real_manifests_match_the_pyyaml_constructor() -> None:
     for path in EXAMPLES.rglob("*.yaml"):
         text = path.read_text()
-        assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, Loader)), path
+        assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, yaml.CSafeLoader)), path
 
 
 def test_a_float_without_a_fraction_becomes_an_int() -> None:

@@ -126,8 +126,8 @@ def test_an_unknown_path_is_an_error() -> None:
 
 
 def test_a_cluster_scoped_object_has_no_namespace(tmp_path: Path) -> None:
-    snapshot = read(tmp_path, a_yaml="apiVersion: v1\nkind: Node\nmetadata: {name: n, namespace: x}\n")
-    assert snapshot.list_objects(Node)[0].reference == "Node n"
+    snapshot = read(tmp_path, a_yaml="apiVersion: v1\nkind: Node\nmetadata: {name: a, namespace: x}\n")
+    assert snapshot.list_objects(Node)[0].reference == "Node a"
 
 
 PATCH = """apiVersion: apps/v1

@@ -1,0 +1,37 @@
+"""Finds invalid values that a change passes off as variables.
+
+A `${variable}` is excused from validation because something may substitute it. Only the base can show that it does.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from evenkeel.audit.regressions.pairing import objects_by_reference
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.wording import relative_path
+from evenkeel.kube.objects.base import FieldError, Object
+from evenkeel.kube.validation.manifest import UNSUBSTITUTED
+from evenkeel.sources.model import Environment
+
+
+def first_variables(base: Iterable[Environment], new: Environment) -> Iterator[Difference]:
+    """Yield the fields that are invalid unless they are substituted, if the base has no such field."""
+    if any(next(_unsubstituted(environment), None) for environment in base):
+        return
+    for obj, error in _unsubstituted(new):
+        yield Difference(
+            kind="gap",
+            direction=Direction.UNKNOWN,
+            fails=True,
+            subject=obj.reference,
+            message=f"{obj.reference}: {error.path} {error.message}, and the API server rejects it as it is",
+            remedy="write the value, or define the variable in the repository",
+            source=SourceLine(file=relative_path(obj.file), line=obj.line or 1),
+        )
+
+
+def _unsubstituted(environment: Environment) -> Iterator[tuple[Object, FieldError]]:
+    for obj in objects_by_reference(environment).values():
+        yield from ((obj, error) for error in obj.errors or () if error.message == UNSUBSTITUTED)
