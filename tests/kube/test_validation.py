@@ -146,3 +146,7 @@ def test_a_volume_that_a_claim_template_replaces_need_not_be_complete(claim: str
     spec = {"template": {"spec": pod}, "volumeClaimTemplates": [{"metadata": {"name": claim}}]}
     found = validate({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec})
     assert any(error.path.endswith("claimName") for error in found) is is_rejected
+
+
+def test_a_restart_policy_that_one_version_drops_is_not_certainly_invalid() -> None:
+    assert [error.certain for error in errors((*CONTAINER, "restartPolicy"), "Sometimes")] == [False]

@@ -247,7 +247,7 @@ VALUES: Mapping[str, Mapping[str, Check]] = {
     "core.ConfigMapEnvSource": {"name": formats.name_prefix},
     "core.ConfigMapKeySelector": {"name": dns_subdomain, "key": config_key},
     "core.ConfigMapVolumeSource": {"defaultMode": _MODE},
-    "core.Container": {"name": dns_label, "restartPolicy": one_of("Always", "OnFailure", "Never")},
+    "core.Container": {"name": dns_label},
     "core.ContainerPort": {"name": optional(port), "containerPort": port, "hostPort": optional(port)},
     "core.ContainerResizePolicy": {
         "resourceName": one_of("cpu", "memory"),

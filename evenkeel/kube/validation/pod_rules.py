@@ -24,6 +24,7 @@ from evenkeel.kube.validation.rules import (
     unique,
 )
 
+_restart_policy = formats.one_of("Always", "OnFailure", "Never")
 _PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
 _DEFAULT_GRACE_PERIOD_S = 30
 _RECURSION = formats.one_of("Disabled", "Enabled", "IfPossible")
@@ -63,7 +64,11 @@ def _pod_spec(spec: Part) -> Errors:
         names.add(name)
         if "lifecycle" in container:
             yield from _sleeps(container["lifecycle"], path, spec)
-        if path.startswith("init") and container.get("restartPolicy") != "Always":
+        is_init, policy = path.startswith("init"), container.get("restartPolicy")
+        if policy is not None and (problem := _restart_policy(policy)):
+            # Kubernetes 1.34 drops the field from any other container.
+            yield FieldError(f"{path}.restartPolicy", problem, policy, certain=is_init)
+        if is_init and policy != "Always":
             for field in container.keys() & {*_PROBES, "lifecycle"}:
                 yield FieldError(f"{path}.{field}", "needs restartPolicy: Always in an init container", incomplete=True)
     yield from _host_ports(spec)
