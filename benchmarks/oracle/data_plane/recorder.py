@@ -21,7 +21,6 @@ from benchmarks.oracle.recording import Recording
 from benchmarks.oracle.workload import Manifest
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.base.wording import count
 from evenkeel.kube import kinds
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, resource_path
@@ -30,6 +29,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.machines import cgroups
 from evenkeel.lab.machines.node import kubectl
 from evenkeel.lab.systems import deploy, network_policy, traefik
+from evenkeel.report.wording import count
 
 DRAINED_NODE = "worker-2"
 FAILED_NODE = "worker-3"
