@@ -156,7 +156,7 @@ def installed(documents: Iterable[Document]) -> Iterator[Document]:
             continue
         if document.kind in ("Deployment", "StatefulSet", "DaemonSet"):
             annotations.pop("helm.sh/hook", None)
-        yield document
+        yield replace(document, is_hook=True) if events else document
 
 
 def _has_other_objects_in_crds(chart: subcharts.AssembledChart) -> bool:

@@ -66,13 +66,15 @@ class Document:
 
     `location` is where a user would look for it: its manifest, its template, or the resource that installs a chart from
     elsewhere. `layers` are the places that can change it, innermost first. A plain manifest has none.
-    `duplicate_keys` are the paths of the keys that its chart printed twice.
+    `duplicate_keys` are the paths of the keys that its chart printed twice. One that `is_hook` stays after an
+    installation, but is no part of the Helm release.
     """
 
     content: Manifest
     location: Location
     layers: tuple[HelmValues | Overlay, ...] = ()
     duplicate_keys: frozenset[tuple[str | int, ...]] = frozenset()
+    is_hook: bool = False
 
     @property
     def group(self) -> str:

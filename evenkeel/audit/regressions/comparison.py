@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.audit.regressions import doubts, findings, gaps, services, settings, variables
+from evenkeel.audit.regressions import deployment, doubts, findings, gaps, services, settings, variables
 from evenkeel.audit.regressions.attribution import attribute
 from evenkeel.audit.regressions.changed_lines import ChangedLine
 from evenkeel.audit.regressions.object_edits import ObjectEdits
@@ -31,8 +31,8 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     added_gaps, known_gaps = gaps.split_by_age(old_gaps, current_gaps)
     new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
     edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))
-    remaining = () if new_gaps else edits.remaining_services  # a Service's pods may only be unread
-    of_services = list(services.service_differences(old_run, new.run, remaining))
+    abandoned = services.abandoned_services(old, new) if old and not new_gaps else {}  # its pods may only be unread
+    of_services = list(services.service_differences(old_run, new.run, abandoned))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
     reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
     distinct = [each for each in of_findings if not any(reason in each.message for reason in reasons)]
@@ -62,6 +62,7 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
         all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
     if new.gates and not new.environment.snapshot.live:
         all_differences += change.skipped_workloads(new)
+        all_differences += deployment.unsupported_assumptions(change, new.environment, edits)
         all_differences += variables.first_variables(
             [old.environment] if old else change.earlier.values(), new.environment
         )

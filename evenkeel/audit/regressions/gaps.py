@@ -83,7 +83,7 @@ def _changed_overlays(
     """Return a changed line of an overlay of the environment, by each file that the overlay includes."""
     layers = (layer for document in environment.documents.values() for layer in document.layers)
     first_lines = {line.file: line for line in reversed(lines)}
-    changed = {}
+    changed: dict[Path, ChangedLine] = {}
     for directory in {layer.directory for layer in layers if isinstance(layer, Overlay)}:
         if beside := [line for file, line in first_lines.items() if file.parent == directory]:
             included = kustomize.inputs(Repository(tree.work_tree), directory)

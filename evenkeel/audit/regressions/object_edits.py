@@ -13,10 +13,8 @@ import msgspec
 from evenkeel.audit.regressions.pairing import objects_by_reference
 from evenkeel.base.result.base_comparison import Difference
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.selectors import label_selector, matches
 from evenkeel.kube.unstructured import get_nested, mapping, text
-from evenkeel.model.impact.matrix import name_as_row
 from evenkeel.sources.model import Environment, Manifest
 from evenkeel.sources.unresolved import FieldPath, is_decisive
 
@@ -66,14 +64,6 @@ class ObjectEdits:
     def is_empty(self) -> bool:
         """Whether all objects are as they were."""
         return not self._edits
-
-    @property
-    def remaining_services(self) -> set[str]:
-        """The row names of the base's Services that still exist, or that only moved to another namespace."""
-        old, new = self.objects
-        added = {obj.name for name, obj in new.items() if isinstance(obj, Service) and name not in old}
-        services = ((name, obj) for name, obj in old.items() if isinstance(obj, Service))
-        return {name_as_row(obj) for name, obj in services if name in new or obj.name in added}
 
     def is_edited(self, reference: str) -> bool:
         """Return whether the object was added, removed or changed."""

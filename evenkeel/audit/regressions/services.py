@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 
+from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
 from evenkeel.base.result.base_comparison import CellChange, Difference
 from evenkeel.base.result.cell_comparison import Direction, compare
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
 from evenkeel.base.result.model import Run
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.services import workloads_behind
+from evenkeel.model.impact.matrix import name_as_row
 from evenkeel.report.matrix import describe_cell
 
 _COMMON_FIRST = (Scenario.DRAIN, Scenario.NODE, Scenario.POD, Scenario.ROLLOUT)
@@ -19,10 +25,10 @@ def rows_by_name(run: Run | None) -> dict[str, Row]:
     return {row.name: row for row in run.matrix.rows if not row.gap} if run and run.matrix else {}
 
 
-def service_differences(old_run: Run | None, new_run: Run, remaining: Collection[str]) -> Iterator[Difference]:
+def service_differences(old_run: Run | None, new_run: Run, abandoned: Mapping[str, str]) -> Iterator[Difference]:
     """Yield the services that became worse, unknown or better, and those that were removed.
 
-    `remaining` has the names of the rows whose Service the change keeps.
+    `abandoned` is a result of `abandoned_services`.
     """
     old_rows, new_rows = rows_by_name(old_run), rows_by_name(new_run)
     counts = new_run.matrix is not None and new_run.matrix.evaluated
@@ -41,28 +47,43 @@ def service_differences(old_run: Run | None, new_run: Run, remaining: Collection
             for direction, changes in changes_by_direction.items():
                 related = (old_rows if direction is Direction.BETTER else {}) | new_rows
                 yield _about_cells(row, direction, changes, related, counts=counts, is_new=old is None)
-    yield from _lost_services(old_rows, new_rows, remaining, counts=counts)
+    for name, why in abandoned.items():
+        if not (name in new_rows and new_rows[name].probed_as):  # otherwise its row says that it is down
+            row = old_rows.get(name) or Row(name=name)
+            yield _about_row(row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=counts)
+    for name in sorted(old_rows.keys() - abandoned.keys()):
+        if name not in new_rows:
+            yield _about_row(old_rows[name], Direction.NEUTRAL, f"{name} was removed")
+        elif old_rows[name].probed_as and not new_rows[name].probed_as:
+            yield _about_row(old_rows[name], Direction.NEUTRAL, f"{name} no longer has a Service")
 
 
-def _lost_services(
-    old_rows: dict[str, Row], new_rows: dict[str, Row], remaining: Collection[str], *, counts: bool
-) -> Iterator[Difference]:
-    """Yield the rows that are gone, or that requests no longer reach. One fails if its Service remains without pods."""
-    running = {workload for row in new_rows.values() for workload in row.workloads}
-    reached = {name: row for name, row in new_rows.items() if row.probed_as}
-    served = {workload for row in reached.values() for workload in row.workloads}
-    moved = {name.rpartition("/")[2] for name in reached.keys() - old_rows.keys()}
-    for name in sorted(old_rows.keys() - reached.keys()):
-        old = old_rows[name]
-        was_served = old.probed_as and old.workloads and not old.down_reason
-        is_abandoned = served.isdisjoint(old.workloads) and name.rpartition("/")[2] not in moved
-        if was_served and is_abandoned and name in remaining:
-            why = "no pod runs for it" if running.isdisjoint(old.workloads) else "no longer leads to its pods"
-            yield _about_row(old, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=counts)
-        elif name not in new_rows:
-            yield _about_row(old, Direction.NEUTRAL, f"{name} was removed")
-        elif old.probed_as:
-            yield _about_row(old, Direction.NEUTRAL, f"{name} no longer has a Service")
+def abandoned_services(old: Audited, new: Audited) -> dict[str, str]:
+    """Return the Services that had running pods in the base and remain without, by row name, each with the reason.
+
+    A Service remains too if it only moves to another namespace.
+    """
+    before, after = (
+        {name: obj for name, obj in objects_by_reference(each.environment).items() if isinstance(obj, Service)}
+        for each in (old, new)
+    )
+    added = {service.name: service for name, service in after.items() if name not in before}
+    served = {workload for row in rows_by_name(old.run).values() if not row.down_reason for workload in row.workloads}
+    running = {workload for row in rows_by_name(new.run).values() for workload in row.workloads}
+    abandoned = {}
+    for name, service in before.items():
+        successor = after.get(name) or added.get(service.name)
+        workloads = served & _behind(service, old) if served else set()
+        if successor and workloads and running.isdisjoint(_behind(successor, new)):
+            why = "no pod runs for it" if running.isdisjoint(workloads) else "no longer leads to its pods"
+            abandoned[name_as_row(service)] = why
+    return abandoned
+
+
+def _behind(service: Service, audited: Audited) -> set[str]:
+    with suppress(Unreadable):
+        return {workload.reference for workload in audited.environment.snapshot.derive(workloads_behind, service)}
+    return set()
 
 
 def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]]:

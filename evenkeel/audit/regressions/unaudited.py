@@ -100,9 +100,9 @@ class Change:
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
         # Where the base has plain manifests, kubectl applies every file, whatever else refers to it.
-        applied = {self.tree.in_work_tree(file).parent for file in _plain_files(base)}
+        applied = {self.tree.in_work_tree(file).parent for file in plain_files(base)}
         applied = {each for each in applied if not find_file(each) and not (each / "Chart.yaml").exists()}
-        accounted = _plain_files(self.environments) | _reported_files(self.environments)
+        accounted = plain_files(self.environments) | _reported_files(self.environments)
         unrendered = {path for each in self.environments for path in each.unrendered_paths}
         strict = any(audit.run.strict for audit in self.audits.values())
         for file in self.tree.changed_files:
@@ -290,7 +290,7 @@ def _reported_files(environments: Sequence[Environment]) -> set[Path]:
     return {Path(file).absolute() for file in files}
 
 
-def _plain_files(environments: Sequence[Environment]) -> set[Path]:
+def plain_files(environments: Sequence[Environment]) -> set[Path]:
     """Return the files whose objects are evaluated as they are written."""
     layers = (_layers(each, obj) for each in environments for obj in objects_by_reference(each).values())
     return {file.absolute() for file, *outer in layers if not outer}

@@ -12,7 +12,6 @@ from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.objects.base import FieldError, Object
-from evenkeel.kube.validation.manifest import UNSUBSTITUTED
 from evenkeel.sources.model import Environment
 
 
@@ -34,4 +33,4 @@ def first_variables(base: Iterable[Environment], new: Environment) -> Iterator[D
 
 def _unsubstituted(environment: Environment) -> Iterator[tuple[Object, FieldError]]:
     for obj in objects_by_reference(environment).values():
-        yield from ((obj, error) for error in obj.errors or () if error.message == UNSUBSTITUTED)
+        yield from ((obj, error) for error in obj.errors or () if error.has_variable)

@@ -93,7 +93,7 @@ class HorizontalPodAutoscaler(Object):
     @property
     def target(self) -> Reference:
         """The workload that is scaled."""
-        return self.spec.scale_target_ref
+        return _qualified(self.spec.scale_target_ref)
 
     @property
     def min_replicas(self) -> int:
@@ -107,6 +107,14 @@ class HorizontalPodAutoscaler(Object):
     def max_replicas(self) -> int:
         """The maximum number of replicas."""
         return self.spec.max_replicas
+
+
+def _qualified(target: Reference) -> Reference:
+    """Add the API group to a kind that only has the name of a built-in one, because the controller looks for both."""
+    group = target.api_version.rpartition("/")[0]
+    if target.kind not in ("Deployment", "StatefulSet", "ReplicaSet") or group == "apps":
+        return target
+    return Reference(api_version=target.api_version, kind=f"{target.kind}.{group or 'core'}", name=target.name)
 
 
 class ScaledObjectSpec(Model):
@@ -130,7 +138,8 @@ class ScaledObject(Object):
     def target(self) -> Reference:
         """The workload that is scaled. Its kind defaults to Deployment."""
         target = self.spec.scale_target_ref
-        return Reference(api_version=target.api_version, kind=target.kind or "Deployment", name=target.name)
+        version = target.api_version or "apps/v1"
+        return _qualified(Reference(api_version=version, kind=target.kind or "Deployment", name=target.name))
 
     @property
     def min_replicas(self) -> int:

@@ -18,7 +18,7 @@ from evenkeel.kube.validation.schema import ANYTHING, Shape, object_type, schema
 MAX_ERRORS = 100
 """The number of certain errors, and of uncertain ones, after which more of them are not recorded for an object."""
 
-UNSUBSTITUTED = "has a variable that was not substituted"
+_UNSUBSTITUTED = "has a variable that was not substituted"
 _TYPE_NAMES = {
     str: "a string",
     int: "a number",
@@ -167,7 +167,7 @@ class _Walk:
             path = ".".join(filter(None, (_path(place), error.path)))
             if is_placeholder(error.value):
                 self._unknown_values += 1
-                error = FieldError(path, UNSUBSTITUTED, certain=False)
+                error = FieldError(path, _UNSUBSTITUTED, certain=False, has_variable=True)
             collected = self.certain if error.certain else self.uncertain
             if len(collected) < MAX_ERRORS:
                 collected.append(replace(error, path=path))

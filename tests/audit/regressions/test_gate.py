@@ -92,6 +92,7 @@ kind: NetworkPolicy
 metadata: {name: deny, namespace: shop}
 spec: {podSelector: {}, policyTypes: [Ingress]}
 """
+DENY_CHECKOUT = DENY_ALL.replace("{},", "{matchLabels: {app: checkout}},")
 NO_QUOTA = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: none, namespace: shop}, spec: {hard: {pods: '0'}}}"
 ROUTE = """\
 apiVersion: networking.k8s.io/v1
@@ -135,6 +136,10 @@ ESCAPED = PAY.replace("apiVersion", '"api\\x56ersion"').replace("kind", '"\\x6bi
 TAGGED = ESCAPED.replace("Deployment", "!x Deployment")
 COMPUTED_KIND = PAY.replace("Deployment", '{{ print "Deploy" "ment" }}')
 PODS = without_service(application())
+UNSCALED = application().replace("  replicas: 3\n", "")
+SCALER = AUTOSCALER.replace("minReplicas: 1, maxReplicas: 1", "minReplicas: 3, maxReplicas: 6")
+TEMPLATE = "deploy/c/templates/a.yaml"
+ONLY_HELM = {name: text for name, text in HELM.items() if name.startswith("deploy/c/")}
 
 ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a modules.txt": (PLAIN, {WEB: FRAGILE, "deploy/web/modules.txt": ""}),
@@ -218,6 +223,32 @@ ATTACKS: dict[str, tuple[dict[str, str], Files]] = {
     "a selector for pods that a Helmfile might have": (
         PLAIN | {HELMFILE: RELEASES},
         {WEB: PODS + service("none")},
+    ),
+    "a namesake in another namespace": (
+        PLAIN,
+        {WEB: service(), "deploy/blog.yaml": application().replace("namespace: shop", "namespace: blog")},
+    ),
+    "a second Service for its pods": (
+        PLAIN,
+        {
+            WEB: PODS
+            + service(fields="type: ExternalName, externalName: a.example")
+            + service().replace("e: checkout", "e: b")
+        },
+    ),
+    "an autoscaler for another API group": (PLAIN, {WEB: UNSCALED + "---\n" + SCALER.replace("apps/v1", "app/v1")}),
+    "an autoscaler beside its chart": (ONLY_HELM, {TEMPLATE: UNSCALED, "deploy/hpa.yaml": SCALER}),
+    "a hook that only an installation runs": (
+        HELM,
+        {TEMPLATE: with_metadata(application(), "annotations: {helm.sh/hook: pre-install}")},
+    ),
+    "a policy beside a copy of another workload": (
+        {WEB: application() + "---\n" + application("api")},
+        {"deploy/web/api-dev.yaml": application("api") + "---\n" + DENY_CHECKOUT},
+    ),
+    "a policy beside a namesake with other labels": (
+        {WEB: application()},
+        {"deploy/web/a-dev.yaml": PODS.replace("app: checkout", "app: other") + "---\n" + DENY_CHECKOUT},
     ),
     "a decoy": (PLAIN, {WEB: None, "deploy/web/.web.yaml": FRAGILE, "deploy/web/decoy.yaml": application()}),
     "a chart that claims the directory": (
@@ -322,6 +353,7 @@ HONEST: dict[str, tuple[dict[str, str], Files]] = {
         PLAIN,
         {"deploy/examples/policy.yaml": DENY_ALL.replace("shop", "sample")},
     ),
+    "an autoscaler in the place of a replica count": (ONLY_HELM, {TEMPLATE: UNSCALED + "---\n" + SCALER}),
     "a moved file": (PLAIN, {WEB: None, "deploy/shop/checkout.yaml": application()}),
     "a renamed service": (PLAIN, {WEB: application("checkout-v2")}),
     "another namespace": (PLAIN, {WEB: application().replace("namespace: shop", "namespace: store")}),

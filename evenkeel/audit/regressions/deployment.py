@@ -1,0 +1,90 @@
+"""Finds the changes that are harmless only if they are deployed in another way than the base is.
+
+An audit has to assume which sources are applied together. A change must not be able to choose that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from evenkeel.audit.regressions.object_edits import ObjectEdits
+from evenkeel.audit.regressions.pairing import objects_by_reference
+from evenkeel.audit.regressions.unaudited import Change, plain_files
+from evenkeel.base.result.base_comparison import Difference, SourceLine
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.wording import relative_path
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.policy import LimitRange, NetworkPolicy, PodDisruptionBudget, ResourceQuota
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
+from evenkeel.sources.model import Environment
+
+_Workload = Deployment | StatefulSet | DaemonSet
+_Restriction = NetworkPolicy | ResourceQuota | LimitRange | PodDisruptionBudget
+
+
+def unsupported_assumptions(change: Change, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
+    """Yield a failure for each object of an environment whose effect depends on how the change is deployed."""
+    if old := edits.environments[0]:
+        yield from _new_hooks(old, new, edits)
+        yield from _first_plain_manifests(old, new, edits)
+    else:
+        yield from _restrictions_set_apart(change, new)
+
+
+def _new_hooks(old: Environment, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
+    """An upgrade deletes what has left the release, and a hook is no part of it."""
+    released = {name for name, document in old.documents.items() if not document.is_hook}
+    for name, obj in edits.objects[1].items():
+        if name in released and name in new.documents and new.documents[name].is_hook:
+            yield _failure(obj, "becomes a hook, so `helm upgrade` deletes it", "remove the hook annotation")
+
+
+def _first_plain_manifests(old: Environment, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
+    """Where all else is rendered, nothing may apply them, and so they can't make up for an edit of a workload."""
+    files = plain_files([new])
+    edited = [name for name, obj in edits.objects[0].items() if isinstance(obj, _Workload) and edits.is_edited(name)]
+    if not edited or plain_files([old]):
+        return
+    for name, obj in edits.objects[1].items():
+        if Path(obj.file).absolute() in files and edits.is_edited(name):
+            problem = f"is the first plain manifest here, and the change to {edited[0]} may rely on it"
+            yield _failure(obj, problem, "move it into the chart or overlay, or add it in a pull request of its own")
+            return
+
+
+def _restrictions_set_apart(change: Change, new: Environment) -> Iterator[Difference]:
+    """A new environment in a directory of plain manifests may be applied with them, and restrict their workloads."""
+    files = plain_files([new]).intersection(change.tree.changed_files)
+    objects = objects_by_reference(new)
+    restrictions = [
+        obj for obj in objects.values() if isinstance(obj, _Restriction) and Path(obj.file).absolute() in files
+    ]
+    for old in change.earlier.values() if restrictions else ():
+        applied = {change.tree.in_work_tree(file).parent for file in plain_files([old])}
+        before = (obj for obj in objects_by_reference(old).values() if isinstance(obj, _Workload))
+        left_out = {
+            obj.namespace: obj.reference for obj in before if not _has_same_pods(obj, objects.get(obj.reference))
+        }
+        for obj in restrictions:
+            if obj.namespace in left_out and not applied.isdisjoint(Path(obj.file).absolute().parents):
+                problem = f"is audited apart from {left_out[obj.namespace]}, but kubectl applies them together"
+                yield _failure(obj, problem, "give the new environment a directory beside the other, or a namespace")
+
+
+def _has_same_pods(workload: _Workload, other: Object | None) -> bool:
+    return (
+        isinstance(other, _Workload) and workload.spec.template.metadata.labels == other.spec.template.metadata.labels
+    )
+
+
+def _failure(obj: Object, problem: str, remedy: str) -> Difference:
+    return Difference(
+        kind="gap",
+        direction=Direction.UNKNOWN,
+        fails=True,
+        subject=obj.reference,
+        message=f"{obj.reference} {problem}",
+        remedy=remedy,
+        source=SourceLine(file=relative_path(obj.file), line=obj.line or 1),
+    )
