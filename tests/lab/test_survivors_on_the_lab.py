@@ -30,6 +30,7 @@ from tests.lab.waiting import wait
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 
 NODE_PORT = 30089
+WORKERS = 3
 LIMIT_MILLICORES = 100  # so small that the cgroup is the bottleneck, and not the machine
 PEAK_MILLICORES = 165  # well above one pod: a saturated Go server spends less CPU on each request
 TOLERATION_S = 40
@@ -109,9 +110,10 @@ def namespace(lab: Lab) -> Iterator[str]:
 def wait_for_pods(rest: Rest, namespace: str, count: int) -> None:
     def are_spread() -> bool:
         pods = rest.items(f"/api/v1/namespaces/{namespace}/pods", Pod)
-        return len(pods) == len({pod.spec.node_name for pod in pods if pod.ready}) == count
+        nodes = [pod.spec.node_name for pod in pods if pod.ready]
+        return len(pods) == len(nodes) == count and len(set(nodes)) == min(count, WORKERS)
 
-    wait(f"{count} pods are Ready on different nodes", are_spread, 90)
+    wait(f"{count} pods are Ready and spread over the nodes", are_spread, 90)
 
 
 def fail_a_node(lab: Lab, namespace: str, folder: Path, *options: str) -> tuple[Cell, Experiment, float]:
