@@ -19,10 +19,12 @@ from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.chaos.traffic import outages
 from evenkeel.cli import prove
 from evenkeel.kube.clusters.versions import IMAGES
+from evenkeel.kube.objects.metrics import PodMetrics
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
 from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.usage import RecordedUsage, Usage, UsageSource
+from evenkeel.kube.snapshot.views.usage import millicores
 from evenkeel.lab.lab import Lab
 from evenkeel.report.runs import find_run_file, read_run
 from tests.lab.waiting import wait
@@ -116,6 +118,17 @@ def wait_for_pods(rest: Rest, namespace: str, count: int) -> None:
     wait(f"{count} pods are Ready and spread over the nodes", are_spread, 90)
 
 
+def wait_for_idle_metrics(rest: Rest, namespace: str, count: int) -> None:
+    """Until then the metrics API reports the backlog of the last overload, which would count as today's load."""
+
+    def are_idle() -> bool:
+        pods = rest.items(f"/apis/metrics.k8s.io/v1beta1/namespaces/{namespace}/pods", PodMetrics)
+        used = sum(millicores(container.usage.cpu) for pod in pods for container in pod.containers or ())
+        return len(pods) == count and used < PEAK_MILLICORES / 2
+
+    wait("the metrics API reports idle pods", are_idle, 120)
+
+
 def fail_a_node(lab: Lab, namespace: str, folder: Path, *options: str) -> tuple[Cell, Experiment, float]:
     """Return the estimate, the experiment, and the seconds for which the requests of Locust kept failing."""
     folder.mkdir()
@@ -158,7 +171,9 @@ def test_an_estimated_overload_happens_and_the_recommended_replicas_prevent_it(
     assert cause.patch is not None
     rest = Rest.for_cluster(lab)
     rest.merge(f"/apis/apps/v1/namespaces/{namespace}/deployments/web", {"spec": cause.patch.manifest["spec"]})
-    wait_for_pods(rest, namespace, cause.patch.manifest["spec"]["replicas"])
+    replicas = cause.patch.manifest["spec"]["replicas"]
+    wait_for_pods(rest, namespace, replicas)
+    wait_for_idle_metrics(rest, namespace, replicas)
     users = checks[LOAD_CHECK].message.split()[-2]
     estimate, _, failing_s = fail_a_node(lab, namespace, tmp_path / "recommended", f"--locust-users={users}")
     assert CauseCode.OVERLOAD not in [cause.code for cause in estimate.causes]
