@@ -18,7 +18,7 @@ from evenkeel.sources.repository import RenderOptions
 from tests.sources.files import chart, write
 from tests.sources.test_environments import deployment
 
-TARGET = "{kind: Deployment, name: web}"
+TARGET = "{apiVersion: apps/v1, kind: Deployment, name: web}"
 
 
 def rows(root: Path, api_version: str, kind: str, spec: str, replicas: int = 1) -> list[Row]:

@@ -91,7 +91,7 @@ def changed_cells(before: State, after: State, *directions: Direction) -> set[tu
     return {
         (difference.subject, change.after.scenario)
         for name in before
-        for difference in service_differences(before[name].run, after[name].run, ())
+        for difference in service_differences(before[name].run, after[name].run, {})
         for change in difference.cells
         if difference.direction in directions and change.before is not None
     }
