@@ -22,6 +22,11 @@ from evenkeel.model.simulation.model import Backend, Cluster, Owner
 
 MAX_GROWTH = 4
 """No more than this many times the pods that the load needs, or that there are now, are proposed."""
+MAX_UTILIZATION = 0.8
+"""The share of their CPU that the remaining pods may need. Above it, a pod may not work off the requests that queue.
+
+It is also the default target of a HorizontalPodAutoscaler.
+"""
 
 
 class Recommendation(NamedTuple):
@@ -62,7 +67,7 @@ def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario
         nodes.append(node)
         demand = backend.demand - owner.load.demand + owner.load.demand_at(replicas)
         remaining = replicas + len(others) - _lost([*nodes, *others], owner, replicas, cluster, scenario)
-        if replicas > len(owner.pods) and remaining >= demand - NEGLIGIBLE_DEMAND:
+        if replicas > len(owner.pods) and remaining * MAX_UTILIZATION >= demand - NEGLIGIBLE_DEMAND:
             return Recommendation(replicas)
     return Recommendation(obstacle="too many would be lost together")
 

@@ -248,7 +248,7 @@ def test_a_workload_gets_one_number_of_replicas_and_the_headline_names_its_worst
     objects = [*NODES, *app("web", "a1 a2 b1 c1", limited()), autoscaler(90, 95, minReplicas=4, maxReplicas=4)]
     estimates = estimate_matrix(*objects)
     [fix] = rank_fixes(estimates.rows, [])
-    assert fix.remedy == "Raise its autoscaler's minimum and maximum, as 6 replicas would carry the load"
+    assert fix.remedy == "Raise its autoscaler's minimum and maximum, as 8 replicas would carry the load"
     assert headline(estimates).startswith("If a zone dies")
 
 
