@@ -11,7 +11,6 @@ import yaml
 from typer.testing import CliRunner
 
 from evenkeel.base.result.cause_codes import CauseCode
-from evenkeel.base.result.impact import measure_impact
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK
 from evenkeel.base.result.model import Experiment
@@ -151,7 +150,7 @@ def fail_a_node(lab: Lab, namespace: str, folder: Path, *options: str) -> tuple[
     [cell] = [cell for cell in row.cells if cell.scenario is Scenario.NODE]
     [experiment] = run.experiments
     [traffic] = [target for target in experiment.targets if target.kind == outages.KIND]
-    return cell.estimate, experiment, measure_impact(traffic, experiment).seconds
+    return cell.estimate, experiment, traffic.affected_s
 
 
 def test_an_estimated_overload_happens_and_the_recommended_replicas_prevent_it(
