@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,7 +14,7 @@ from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.base.result.model import SCHEMA
 from evenkeel.kube.kubernetes_yaml import has_type_keys
 from evenkeel.kube.placeholders import ENCRYPTED_PREFIX
-from evenkeel.sources import ansible_vault, plain, unresolved
+from evenkeel.sources import plain, unresolved
 from evenkeel.sources.directory_names import environment_label
 from evenkeel.sources.formats import helm_chart
 from evenkeel.sources.model import Rendered, SourceError
@@ -66,11 +66,10 @@ def is_for_another_program(repository: Repository, file: Path) -> bool:
         return False
 
 
-def encrypted(repository: Repository, unused_files: Sequence[Path]) -> Iterator[Part]:
+def encrypted(repository: Repository, unused_files: Iterable[Path]) -> Iterator[Part]:
     """Yield a part with a gap for each file in which encryption hides a workload, values for one, or everything."""
-    harmless = ansible_vault.variables_for_machines(repository, unused_files)
     for file in unused_files:
-        if file not in harmless and _hides_workload(repository, file):
+        if _hides_workload(repository, file):
             yield _gap(repository, file, unresolved.ENCRYPTED)
 
 

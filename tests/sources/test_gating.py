@@ -69,23 +69,6 @@ def test_no_name_hides_a_gap(tmp_path: Path, directory: str) -> None:
     assert [gap.name for each in read(tmp_path) for gap in each.snapshot.gaps] == [f"file {directory}/values.yaml"]
 
 
-@pytest.mark.parametrize(
-    ("file", "content", "task", "is_gap"),
-    [
-        ("roles/mail/vars/main/a.yml", "$ANSIBLE_VAULT;1.1;AES256\n30", "apt: {name: postfix}", False),
-        ("group_vars/all.yml", "$ANSIBLE_VAULT;1.1;AES256\n30", "apt: {name: postfix}", False),
-        ("group_vars/all.yml", "$ANSIBLE_VAULT;1.1;AES256\n30", "kubernetes.core.helm: {name: web}", True),
-        ("group_vars/all.yml", "\0GITCRYPT\0abc", "apt: {name: postfix}", True),
-        ("deploy/vault.yml", "$ANSIBLE_VAULT;1.1;AES256\n30", "apt: {name: postfix}", True),
-    ],
-)
-def test_the_secrets_of_ansible_are_a_gap_only_if_they_may_reach_a_cluster(
-    tmp_path: Path, file: str, content: str, task: str, is_gap: bool
-) -> None:
-    files = {"web.yaml": deployment("web"), "roles/mail/tasks/main.yml": f"---\n# Mail\n- {task}\n", file: content}
-    assert any(each.snapshot.gaps for each in read(write(tmp_path, files))) == is_gap
-
-
 def test_a_budget_among_the_samples_is_evaluated_with_the_workloads_but_does_not_protect_them(tmp_path: Path) -> None:
     environments = read(write(tmp_path, {"deploy/web.yaml": deployment("web"), "examples/budget.yaml": BUDGET}))
     assert replicas(environments) == {"deploy": {"web": 1}, "examples": {"web": 1}}
