@@ -79,9 +79,8 @@ def _inputs(reference: str, edits: ObjectEdits, tree: BaseTree) -> _Inputs:
 def _layer_files(repository: Repository, layer: HelmValues | Overlay) -> Iterator[Path]:
     if isinstance(layer, HelmValues):
         yield from (layer.location.file, layer.chart / "values.yaml", layer.chart / "Chart.yaml")
-        return
-    for path in {layer.directory, *kustomize.inputs(repository, layer.directory)}:
-        yield kustomize.kustomization.find_file(path) or path
+    else:
+        yield from kustomize.files(repository, layer.directory)
 
 
 def _likeliest_line(edit: ObjectEdit, inputs: _Inputs, lines: Sequence[ChangedLine]) -> ChangedLine | None:

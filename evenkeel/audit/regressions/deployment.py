@@ -11,8 +11,7 @@ from pathlib import Path
 from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.audit.regressions.pairing import objects_by_reference
 from evenkeel.audit.regressions.unaudited import Change, plain_files
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.policy import LimitRange, NetworkPolicy, PodDisruptionBudget, ResourceQuota
@@ -79,12 +78,5 @@ def _has_same_pods(workload: _Workload, other: Object | None) -> bool:
 
 
 def _failure(obj: Object, problem: str, remedy: str) -> Difference:
-    return Difference(
-        kind="gap",
-        direction=Direction.UNKNOWN,
-        fails=True,
-        subject=obj.reference,
-        message=f"{obj.reference} {problem}",
-        remedy=remedy,
-        source=SourceLine(file=relative_path(obj.file), line=obj.line or 1),
-    )
+    source = SourceLine(file=relative_path(obj.file), line=obj.line or 1)
+    return unevaluated(obj.reference, f"{obj.reference} {problem}", source, remedy)

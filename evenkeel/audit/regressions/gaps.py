@@ -10,13 +10,11 @@ from pathlib import Path
 from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.changed_lines import ChangedLine
 from evenkeel.audit.regressions.object_edits import ObjectEdits
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.base.result.model import Run
 from evenkeel.base.wording import relative_path
 from evenkeel.sources import kustomize
-from evenkeel.sources.kustomize.kustomization import find_file
 from evenkeel.sources.model import Environment, Overlay
 from evenkeel.sources.repository import Repository
 
@@ -86,8 +84,7 @@ def _changed_overlays(
     changed: dict[Path, ChangedLine] = {}
     for directory in {layer.directory for layer in layers if isinstance(layer, Overlay)}:
         if beside := [line for file, line in first_lines.items() if file.parent == directory]:
-            included = kustomize.inputs(Repository(tree.work_tree), directory)
-            files = {find_file(path) or path for path in (directory, *included)}
+            files = kustomize.files(Repository(tree.work_tree), directory)
             changed |= {file: line for line in beside if line.file in files for file in files}
     return changed
 
@@ -134,11 +131,5 @@ def _document(lines: Sequence[str], index: int) -> range:
 
 def _difference(gap: CoverageGap, line: ChangedLine | None, predicate: str, *, fails: bool) -> Difference:
     own_line = SourceLine(file=relative_path(gap.file), line=gap.line or 1) if gap.file else None
-    return Difference(
-        kind="gap",
-        direction=Direction.UNKNOWN,
-        fails=fails,
-        subject=gap.name,
-        message=f"{gap.name} {predicate}: {gap.reason}",
-        source=line.source if line else own_line,
-    )
+    source = line.source if line else own_line
+    return unevaluated(gap.name, f"{gap.name} {predicate}: {gap.reason}", source, fails=fails)

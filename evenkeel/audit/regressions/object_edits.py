@@ -19,7 +19,7 @@ from evenkeel.sources.model import Environment, Manifest
 from evenkeel.sources.unresolved import FieldPath, is_decisive
 
 _NOT_CONTENT = ("file", "line", "unplaced", "evenkeel.dev/errors", "status")
-_GENERATED_SUFFIX = re.compile(r"-[a-z0-9]{10}$")  # the hash of the content, which Kustomize adds
+_GENERATED_SUFFIX = re.compile(r"-[2456789bcdfghkmt]{10}$")  # the hash of the content, in Kustomize's alphabet
 
 
 @dataclass(frozen=True)
@@ -70,7 +70,7 @@ class ObjectEdits:
         return reference in self._edits
 
     def refers_to_removed(self, reference: str) -> bool:
-        """Return whether, in the base, the object named another one that the change removes."""
+        """Return whether the change removes an object that this one refers to by name in the base."""
         old = self.objects[0].get(reference)
         if old is None:
             return False

@@ -11,8 +11,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from evenkeel.audit.regressions.base_tree import BaseTree
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.sources.gitops.argocd.checkout import DEFAULT_REVISIONS
@@ -96,12 +95,6 @@ def _flux_origin(spec: Manifest) -> _Origin:
 
 
 def _redirect(subject: str, predicate: str, source: SourceLine) -> Difference:
-    return Difference(
-        kind="gap",
-        direction=Direction.UNKNOWN,
-        fails=True,
-        subject=subject,
-        message=f"{subject} {predicate}, so what is deployed may differ from the files that were audited",
-        remedy="audit a checkout of what it deploys, and have a maintainer merge this change",
-        source=source,
-    )
+    message = f"{subject} {predicate}, so what is deployed may differ from the files that were audited"
+    remedy = "audit a checkout of what it deploys, and have a maintainer merge this change"
+    return unevaluated(subject, message, source, remedy)

@@ -21,8 +21,7 @@ from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.pairing import Audited, objects_by_reference
 from evenkeel.audit.regressions.services import rows_by_name
 from evenkeel.base.inputs.limits import LimitError
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.kubernetes_yaml import has_type_keys, may_spell_type_keys
@@ -183,15 +182,7 @@ class Change:
         is_changed = place.file in self.tree.changed_files
         name = relative_path(str(place.file))
         source = SourceLine(file=name, line=place.line or 1, edit="changed" if is_changed else "unchanged")
-        return Difference(
-            kind="gap",
-            direction=Direction.UNKNOWN,
-            fails=fails,
-            subject=subject,
-            message=message,
-            remedy=remedy,
-            source=source,
-        )
+        return unevaluated(subject, message, source, remedy, fails=fails)
 
     def _still_defined(self, service: str, place: Location) -> Difference:
         message = f"{service} is no longer audited, but {relative_path(str(place.file))} still defines its workload"

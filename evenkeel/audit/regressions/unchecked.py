@@ -11,8 +11,7 @@ from pathlib import Path
 
 from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.unaudited import affects_services
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.sources import kustomize, sandbox, values_schema
 from evenkeel.sources.kustomize.kustomization import FILE_NAMES
@@ -77,12 +76,5 @@ def _schema(root: Path, file: Path) -> bytes:
 
 def _difference(tree: BaseTree, file: Path, predicate: str, remedy: str, *, fails: bool = True) -> Difference:
     name = relative_path(str(file))
-    return Difference(
-        kind="gap",
-        direction=Direction.UNKNOWN,
-        fails=fails,
-        subject=name,
-        message=f"{name} {predicate}",
-        remedy=remedy,
-        source=SourceLine(file=name, line=1, edit="changed" if file in tree.changed_files else "unchanged"),
-    )
+    source = SourceLine(file=name, line=1, edit="changed" if file in tree.changed_files else "unchanged")
+    return unevaluated(name, f"{name} {predicate}", source, remedy, fails=fails)

@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from evenkeel.audit.regressions.pairing import objects_by_reference
-from evenkeel.base.result.base_comparison import Difference, SourceLine
-from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.objects.base import FieldError, Object
 from evenkeel.sources.model import Environment
@@ -20,14 +19,11 @@ def first_variables(base: Iterable[Environment], new: Environment) -> Iterator[D
     if any(next(_unsubstituted(environment), None) for environment in base):
         return
     for obj, error in _unsubstituted(new):
-        yield Difference(
-            kind="gap",
-            direction=Direction.UNKNOWN,
-            fails=True,
-            subject=obj.reference,
-            message=f"{obj.reference}: {error.path} {error.message}, and the API server rejects it as it is",
-            remedy="write the value, or define the variable in the repository",
-            source=SourceLine(file=relative_path(obj.file), line=obj.line or 1),
+        yield unevaluated(
+            obj.reference,
+            f"{obj.reference}: {error.path} {error.message}, and the API server rejects it as it is",
+            SourceLine(file=relative_path(obj.file), line=obj.line or 1),
+            "write the value, or define the variable in the repository",
         )
 
 

@@ -50,6 +50,21 @@ class Difference(Struct, kw_only=True, frozen=True):
     source: SourceLine | None = None
 
 
+def unevaluated(
+    subject: str, message: str, source: SourceLine | None, remedy: str = "", *, fails: bool = True
+) -> Difference:
+    """Return the difference for a part of the change whose effect can't be evaluated."""
+    return Difference(
+        kind="gap",
+        direction=Direction.UNKNOWN,
+        fails=fails,
+        subject=subject,
+        message=message,
+        remedy=remedy,
+        source=source,
+    )
+
+
 class EnvironmentComparison(Struct, kw_only=True, frozen=True):
     """The differences in one environment. `name` is None if it was removed, and `base_name` if it is new.
 

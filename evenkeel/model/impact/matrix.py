@@ -104,7 +104,7 @@ def row_name(backend: Backend, preferred: str = "") -> str:
 
 
 def name_as_row(subject: Service | Workload) -> str:
-    """Return the name of a row that is named after this object: `namespace/name`, if its manifest has a namespace."""
+    """Return `namespace/name` for a row of the matrix, or only the name if the manifest has no namespace."""
     return subject.name if subject.unplaced or not subject.namespace else f"{subject.namespace}/{subject.name}"
 
 

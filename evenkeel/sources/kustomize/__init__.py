@@ -48,6 +48,11 @@ def inputs(repository: Repository, directory: Path) -> set[Path]:
     return found
 
 
+def files(repository: Repository, directory: Path) -> set[Path]:
+    """Return a kustomization and its `inputs`, with each directory replaced by its kustomization file if it has one."""
+    return {kustomization.find_file(path) or path for path in (directory, *inputs(repository, directory))}
+
+
 def build(repository: Repository, directory: Path, overrides: Manifest | None = None) -> Rendered:
     """Return the objects of a kustomization, with `overrides` added to its fields.
 
