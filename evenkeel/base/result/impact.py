@@ -77,13 +77,12 @@ def _classify(episode: Sequence[Bucket]) -> Impact:
     seconds = _length_s(episode)
     if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILED_REQUESTS:
         return Impact(Effect.OK, seconds, share)
-    runs = [list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served]
-    longest = max(runs, key=_length_s, default=[])
-    total_s = _length_s(longest) if longest else 0.0
+    unserved = (list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served)
+    total_s = max(map(_length_s, unserved), default=0.0)
     if share >= TOTAL_OUTAGE_SHARE or total_s >= seconds - 2 * BUCKET_S:
         return Impact(Effect.OUT, seconds, share, requests=requests)
-    if total_s >= TOTAL_OUTAGE_S:
-        return Impact(Effect.OUT, total_s, 1.0, requests=_request_count(longest))
+    if total_s >= TOTAL_OUTAGE_S:  # a cell has one state and one length, and must understate neither
+        return Impact(Effect.OUT, seconds, 1.0, requests=requests)
     return Impact(Effect.PART, seconds, share, requests=requests)
 
 
