@@ -150,3 +150,9 @@ def test_a_volume_that_a_claim_template_replaces_need_not_be_complete(claim: str
 
 def test_a_restart_policy_that_one_version_drops_is_not_certainly_invalid() -> None:
     assert [error.certain for error in errors((*CONTAINER, "restartPolicy"), "Sometimes")] == [False]
+
+
+@pytest.mark.parametrize("others", [{}, {"secretKeyRef": {"name": "db", "key": "password"}}])
+def test_a_source_that_a_feature_gate_may_drop_conflicts_with_no_other(others: dict[str, object]) -> None:
+    source = {"fileKeyRef": {"volumeName": "env", "path": "env", "key": "A"}, **others}
+    assert not errors((*CONTAINER, "env"), [{"name": "A", "valueFrom": source}])

@@ -193,7 +193,8 @@ def _variable(variable: Part) -> Errors:
 
 
 def _variable_source(source: Part) -> Errors:
-    yield from exactly_one(source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef")
+    if source.keys() != {"fileKeyRef"}:  # which is dropped unless its feature gate is on, and so is no second source
+        yield from exactly_one(source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef")
     if (path := source.get("fieldRef", EMPTY).get("fieldPath")) in ("metadata.labels", "metadata.annotations"):
         yield FieldError("fieldRef.fieldPath", f"must name one entry, as in {path}['key']", path)
 
@@ -205,8 +206,8 @@ def _resource_field(selector: Part) -> Errors:
 
 
 def _at_most_one_source(volume: Part) -> Errors:
-    # The last two are dropped unless their feature gates are on.
-    if len(sources := sorted(volume.keys() - {"name", "clusterTrustBundle", "podCertificate"})) > 1:
+    # The last three are dropped unless their feature gates are on.
+    if len(sources := sorted(volume.keys() - {"name", "clusterTrustBundle", "podCertificate", "image"})) > 1:
         yield FieldError(sources[1], f"may not be set together with {sources[0]}")
 
 
