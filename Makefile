@@ -88,8 +88,9 @@ meanwhile: $(READY)
 	'    $(VENV)/bin/evenkeel audit DIR' '' \
 	'Now the lab is built, once: a Kubernetes cluster, in about 4 minutes on 2 cores.'; }
 
+# The lab and its probes share the CPUs on which a pod must start within seconds, hence half the usual rate.
 run: $(READY) $(if $(on_lab),meanwhile artifacts) prober
-	@$(VENV)/bin/evenkeel run $(if $(on_lab),--cluster lab --allow-disruption,--cluster '$(CLUSTER)') \
+	@$(VENV)/bin/evenkeel run $(if $(on_lab),--cluster lab --allow-disruption --app-rate 10,--cluster '$(CLUSTER)') \
 	$(if $(CONTEXT),--context '$(CONTEXT)') $(if $(on_lab),,$(if $(KUBECONFIG),--kubeconfig '$(KUBECONFIG)')) $(ARGS)
 
 chaos: $(READY) prober artifacts

@@ -37,6 +37,7 @@ ENDPOINTS = "endpoints"
 PODS = "pods"
 STATIC_PODS = "static-pods"
 """The names of the default pollers, as `Observer.poll_history` takes them."""
+LIGHT_POLL_S = 2.0
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
@@ -111,9 +112,12 @@ class Observer:
         """Return the polls of one of `kinds` so far. The history of any other kind is empty."""
         return self._histories.get(kind, PollHistory(kind=kind))
 
-    def start(self, selector: LabelSelector | None, also: Sequence[Poller] = ()) -> None:
-        """Start the default pollers and those in `also`. `selector` selects the application's pods."""
-        for poller in (*self._default_pollers(selector), *also):
+    def start(self, selector: LabelSelector | None, also: Sequence[Poller] = (), *, light: bool = False) -> None:
+        """Start the default pollers and those in `also`. `selector` selects the application's pods.
+
+        Set `light` if the control plane is not the subject. Its Leases and pods are then polled less often.
+        """
+        for poller in (*self._default_pollers(selector, light), *also):
             self._histories[poller.name] = PollHistory(kind=poller.name, succeeded=[], failed=[])
             thread = threading.Thread(
                 target=self._poll_loop, args=[poller], name=f"observer-{poller.name}", daemon=True
@@ -151,7 +155,7 @@ class Observer:
                 history.succeeded.append(now)
             self._stop.wait(max(0.0, poller.every_s - (time.monotonic() - started)))
 
-    def _default_pollers(self, selector: LabelSelector | None) -> list[Poller]:
+    def _default_pollers(self, selector: LabelSelector | None, light: bool) -> list[Poller]:
         """Return the pollers that every experiment uses."""
         context = self._context
         rest = self._context.rest
@@ -161,13 +165,11 @@ class Observer:
         )
         static = CachedList(rest, resource_path("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
         pollers = [
-            Poller(LEASES, self._leases, 0.2),
+            Poller(LEASES, self._leases, LIGHT_POLL_S if light else 0.2),
             Poller(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
             Poller(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
             Poller(PODS, lambda: {f"pods/{context.app_name}": pod_states(context.app_pods(selector))}),
-            Poller(
-                STATIC_PODS, lambda: {f"static/{p.name}": StaticPod(p.restarts, p.ready) for p in static.read()}, 1.0
-            ),
+            Poller(STATIC_PODS, lambda: _static_pods(static.read()), LIGHT_POLL_S if light else 1.0),
         ]
         return [poller for poller in pollers if not context.cluster.confined_to or poller.name in (ENDPOINTS, PODS)]
 
@@ -182,6 +184,10 @@ def _endpoints(slices: Iterable[EndpointSlice]) -> Mapping[str, Any]:
     for endpoint_slice in slices:
         ready[f"endpoints/{endpoint_slice.labels.get(SERVICE_NAME_LABEL, endpoint_slice.name)}"] |= endpoint_slice.ready
     return {service: frozenset(names) for service, names in ready.items()}
+
+
+def _static_pods(pods: Iterable[Pod]) -> Mapping[str, Any]:
+    return {f"static/{pod.name}": StaticPod(pod.restarts, pod.ready) for pod in pods}
 
 
 def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:

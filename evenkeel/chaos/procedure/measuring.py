@@ -57,7 +57,8 @@ def start(run: ExperimentRun) -> None:
         )
         run.prober.start()
         access.refresh_credentials(context, run.prober)
-        run.observer.start(context.workload().spec.selector, pollers(fault.observers, context))
+        selector = context.workload().spec.selector
+        run.observer.start(selector, pollers(fault.observers, context), light=fault.spares_control_plane)
         clients.start(run, MAX_DURATION_S)
         if data := run.settings.data_url or write_url(fault.observers, context):
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
