@@ -75,3 +75,9 @@ def test_each_instance_is_represented_by_its_most_frequently_scraped_series() ->
 def test_a_new_instance_is_included_before_its_scrape_interval_is_known() -> None:
     new = Series(labels={"job": "apiserver", "instance": "master-1"}, times=[19], values=[1])
     assert most_frequently_scraped([new]) == [new]
+
+
+def test_a_series_with_one_sample_does_not_represent_an_instance_that_has_many() -> None:
+    health = scraped(1, "apiserver-health", "master-1")
+    rare = Series(labels={"job": "apiserver", "instance": "master-1"}, times=[0], values=[1])
+    assert most_frequently_scraped([rare, health]) == [health]
