@@ -103,13 +103,14 @@ def _unpack_debian_package(root: Path, package: str, file: str) -> Program:
     return Program(str(executable), ":".join(sorted(library_directories)))
 
 
-def rehearsal_binaries() -> dict[str, Path]:
+def rehearsal_binaries(*, karpenter: bool = False) -> dict[str, Path]:
     """Return the programs of a rehearsal by name, fetching or building them if necessary."""
     paths: dict[str, Path] = {}
 
     def find() -> Program:
         try:
             paths.update(binaries.obtain(print))
+            paths.update(binaries.obtain_karpenter(print) if karpenter else {})
         except RehearsalError as error:
             raise ArtifactError(str(error)) from error
         return Program("")

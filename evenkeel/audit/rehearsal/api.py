@@ -23,6 +23,9 @@ _TIMEOUT_S = 120.0
 _API_VERSIONS = {
     **dict.fromkeys(("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ControllerRevision"), "apps/v1"),
     **dict.fromkeys(("StorageClass", "CSIDriver", "CSINode"), "storage.k8s.io/v1"),
+    **dict.fromkeys(("NodePool", "NodeClaim"), "karpenter.sh/v1"),
+    "CustomResourceDefinition": "apiextensions.k8s.io/v1",
+    "KWOKNodeClass": "karpenter.kwok.sh/v1alpha1",
     "EndpointSlice": "discovery.k8s.io/v1",
     "PodDisruptionBudget": "policy/v1",
     "PriorityClass": "scheduling.k8s.io/v1",
@@ -42,7 +45,7 @@ class ApiError(RehearsalError):
 
 
 def api_version(kind: str) -> str:
-    """Return the API version of a built-in kind, such as `apps/v1`."""
+    """Return the API version of a built-in kind or one of Karpenter's, such as `apps/v1`."""
     return _API_VERSIONS.get(kind, "v1")
 
 

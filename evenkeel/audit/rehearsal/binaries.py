@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import platform
+from collections.abc import Callable
 from pathlib import Path
 
 from evenkeel.audit.rehearsal.api import RehearsalError
 from evenkeel.kube.artifacts import binaries, conda_kubernetes
 from evenkeel.kube.artifacts.cache import cache_root, lock
-from evenkeel.kube.artifacts.products import KWOK
+from evenkeel.kube.artifacts.products import KARPENTER, KWOK
 from evenkeel.kube.artifacts.tools import ArtifactError, Progress
 
 NAMES = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kwok")
@@ -25,14 +26,16 @@ def obtain(progress: Progress) -> dict[str, Path]:
             f"the programs for a rehearsal are fetched only for Linux, not {platform.system()}; "
             f"put {', '.join(NAMES)} into a directory and name it with --binaries"
         )
-    try:
-        required = _choose_source()
-        if binaries.missing(required):
-            with lock(cache_root(), progress):
-                binaries.obtain(required, progress)
-    except ArtifactError as error:
-        raise RehearsalError(str(error)) from error
-    return {binary.name: product.home / binary.name for product, binary in required}
+    return _obtain(_choose_source, progress)
+
+
+def obtain_karpenter(progress: Progress) -> dict[str, Path]:
+    """Return the path of Karpenter in the cache by its name, after building it if it is missing.
+
+    Raises:
+        RehearsalError: The build fails.
+    """
+    return _obtain(lambda: [(KARPENTER, binary) for binary in KARPENTER.binaries], progress)
 
 
 def in_directory(directory: Path) -> dict[str, Path]:
@@ -44,6 +47,17 @@ def in_directory(directory: Path) -> dict[str, Path]:
     if missing := [name for name in NAMES if not (directory / name).is_file()]:
         raise RehearsalError(f"{directory} lacks {', '.join(missing)}; add them, or let Evenkeel fetch its own")
     return {name: (directory / name).absolute() for name in NAMES}
+
+
+def _obtain(choose: Callable[[], binaries.BinaryList], progress: Progress) -> dict[str, Path]:
+    try:
+        required = choose()
+        if binaries.missing(required):
+            with lock(cache_root(), progress):
+                binaries.obtain(required, progress)
+    except ArtifactError as error:
+        raise RehearsalError(str(error)) from error
+    return {binary.name: product.home / binary.name for product, binary in required}
 
 
 def _choose_source() -> binaries.BinaryList:

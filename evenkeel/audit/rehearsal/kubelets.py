@@ -1,4 +1,4 @@
-"""The label and the annotation that tell KWOK, which stands in for the kubelets, how to treat a node or a pod."""
+"""The label and the annotations that tell KWOK, which stands in for the kubelets, how to treat a node or a pod."""
 
 from __future__ import annotations
 
@@ -10,6 +10,10 @@ POWERED_OFF_LABEL = "evenkeel.dev/powered-off"
 """A node with this label has no kubelet: its pods neither start nor finish terminating."""
 MODE_ANNOTATION = "evenkeel.dev/kubelet"
 """Holds a pod's `Mode`. A pod without it is Ready 1 s after it was bound, and gone 0.2 s after it was deleted."""
+START_ANNOTATION = "evenkeel.dev/starts-in"
+"""Replaces the time from a pod's binding until it is Ready, with a duration such as `15s`."""
+STOP_ANNOTATION = "evenkeel.dev/stops-in"
+"""Replaces the time from a pod's deletion until it is gone."""
 
 
 class Mode(StrEnum):

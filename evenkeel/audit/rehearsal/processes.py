@@ -50,8 +50,8 @@ class Processes:
         """The process id of each running program."""
         return {name: process.pid for name, process in self._running.items()}
 
-    def start(self, name: str, arguments: Sequence[str]) -> None:
-        """Start a program. It inherits no environment variable, and so no proxy, kubeconfig or credential.
+    def start(self, name: str, arguments: Sequence[str], variables: Mapping[str, str] | None = None) -> None:
+        """Start a program with these environment variables. It inherits none: no proxy, kubeconfig or credential.
 
         Raises:
             RehearsalError: The program can't be executed.
@@ -62,7 +62,7 @@ class Processes:
                 self._running[name] = subprocess.Popen(
                     [self._binaries[name], *arguments],
                     cwd=self.directory,
-                    env=environment,
+                    env={**environment, **(variables or {})},
                     stdin=subprocess.DEVNULL,
                     stdout=log,
                     stderr=log,
@@ -70,6 +70,18 @@ class Processes:
                 )
             except OSError as error:
                 raise RehearsalError(f"{self._binaries[name]} can't be run: {error.strerror}") from error
+
+    def output(self, name: str, arguments: Sequence[str]) -> bytes:
+        """Run a program to its end, and return what it printed.
+
+        Raises:
+            RehearsalError: The program can't be executed, or it fails.
+        """
+        self.start(name, arguments)
+        if self._running[name].wait():
+            self.check()
+        del self._running[name]
+        return (self.directory / f"{name}.log").read_bytes()
 
     def check(self) -> None:
         """Raise `ProgramExitedError` if a program has exited."""

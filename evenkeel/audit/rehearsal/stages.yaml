@@ -1,4 +1,4 @@
-# What KWOK does in place of the kubelets. kubelets.py explains the annotation.
+# What KWOK does in place of the kubelets. kubelets.py explains the annotations.
 kind: Stage
 apiVersion: kwok.x-k8s.io/v1alpha1
 metadata: {name: node-registers}
@@ -21,7 +21,9 @@ spec:
       - {key: .status.phase, operator: In, values: [Pending]}
       - {key: .metadata.deletionTimestamp, operator: DoesNotExist}
       - {key: '.metadata.annotations["evenkeel.dev/kubelet"]', operator: NotIn, values: [pending, lost]}
-  delay: {durationMilliseconds: 1000}
+  delay:
+    durationMilliseconds: 1000
+    durationFrom: {jq: {expression: '.metadata.annotations["evenkeel.dev/starts-in"]'}}
   next:
     statusTemplate: |
       {{ $mode := "" }}
@@ -44,5 +46,7 @@ spec:
       # Not for a grace period of 0: that pod is gone already, and a StatefulSet may have reused its name.
       - {key: '.metadata.deletionGracePeriodSeconds | select(. > 0)', operator: Exists}
       - {key: '.metadata.annotations["evenkeel.dev/kubelet"]', operator: NotIn, values: [lost]}
-  delay: {durationMilliseconds: 200}
+  delay:
+    durationMilliseconds: 200
+    durationFrom: {jq: {expression: '.metadata.annotations["evenkeel.dev/stops-in"]'}}
   next: {delete: true}

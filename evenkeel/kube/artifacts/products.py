@@ -107,3 +107,5 @@ PRODUCTS: tuple[Product, ...] = (
 ETCD = PRODUCTS[1]
 KWOK = Product("kwok", (Binary("kwok", "sigs.k8s.io/kwok/cmd/kwok"),))
 """Stands in for the kubelets in a rehearsal. The lab does not need it."""
+KARPENTER = Product("karpenter", (Binary("karpenter", "./karpenter"),))
+"""Karpenter with its KWOK provider, which creates Node objects instead of machines. It listens on no port."""
