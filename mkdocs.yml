@@ -37,6 +37,7 @@ nav:
       - how-to/install.md
       - how-to/audit-a-repository.md
       - how-to/audit-a-cluster.md
+      - how-to/upgrade.md
       - how-to/policy.md
       - how-to/fix.md
       - how-to/dependencies.md

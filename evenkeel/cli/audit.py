@@ -29,7 +29,7 @@ OUTPUT_FORMATS = ("text", "json", "html", "matrix", "github", "gitlab")
     Mode(fleet.show_latest, {"latest"}),
     Mode(fleet.audit_fleet, {"fleet"}),
     Mode(rehearse.rehearse, {"rehearse"}, ("text", "json", "html")),
-    Mode(simulate.simulate, {"drains", "nodes", "zones", "spot"}),
+    Mode(simulate.simulate, {"drains", "upgrades", "nodes", "zones", "spot"}),
 )
 @options.with_options(options.EVALUATION_OPTIONS, "evaluation_args")
 @options.with_options(environments.OPTIONS, "reader", environments.EnvironmentReader)

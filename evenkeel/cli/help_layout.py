@@ -11,7 +11,7 @@ PANELS = {
     "Cluster": "--context --kubeconfig --namespace --cluster --snapshot --timings --keep",
     "Repository": "--base --environment --values --set --fetch --allow-helmfile --root",
     "Evaluation": "--policy --profile --controls --complete --suites --strict --dependencies --check-images",
-    "Predict a change or a disruption": "--if --drain --node --zone --spot",
+    "Predict a change or a disruption": "--if --drain --upgrade --pool-settings --node --zone --spot",
     "Rehearse on a local copy": "--rehearse --rollout --pod --limit --binaries",
     "Audit many clusters": "--fleet --contexts --kubeconfigs --part --at-once --latest",
     "Safety": "--dry-run --allow-disruption --accept-outage --stop-after-outage --stop-on-query --stop-on-alert",

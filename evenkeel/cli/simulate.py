@@ -1,4 +1,4 @@
-"""`evenkeel audit --drain`, `--node`, `--zone` and `--spot`: what a drain or the failure of chosen nodes would do."""
+"""`evenkeel audit --drain`, `--node`, `--upgrade`, `--node`, `--zone` and `--spot`: what one disruption would do."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, prin
 from evenkeel.kube.snapshot import gc_pause
 
 if TYPE_CHECKING:
+    from evenkeel.base.profile.node_pools import NodePool
     from evenkeel.model.impact.prediction.targets import Request
     from evenkeel.sources.model import Environment
 
@@ -34,12 +35,30 @@ Nodes = Annotated[
 Zones = Annotated[
     list[str] | None, typer.Option("--zone", metavar="ZONES", help="Predict the loss of all nodes of these zones.")
 ]
+Upgrades = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--upgrade",
+        metavar="POOLS",
+        help="Predict an upgrade of these node pools, or of 'all', as their provider does it. Exit code 0 means go.",
+    ),
+]
+PoolFiles = Annotated[
+    list[Path] | None,
+    typer.Option(
+        "--pool-settings",
+        metavar="FILE",
+        help="With --upgrade: the JSON that aws, gcloud or az prints for node pools; may be repeated.",
+    ),
+]
 _SELECTOR_SYNTAX = re.compile(r"[=!(/]")  # none of these can be in the name of a node
 
 
 def simulate(
     paths: list[str] | None = None,
     drains: Drains = None,
+    upgrades: Upgrades = None,
+    pool_files: PoolFiles = None,
     nodes: Nodes = None,
     zones: Zones = None,
     spot: Annotated[bool, typer.Option("--spot", help="Predict the loss of all spot nodes.")] = False,
@@ -58,7 +77,8 @@ def simulate(
 ) -> None:
     """Print what moves where, what blocks and why, and which services are affected.
 
-    Exit code 1 means that the drain is blocked, or that an outage exceeds its limit.
+    Exit code 1 means that the drain is blocked, or that an outage exceeds its limit. For an upgrade, 5 means that
+    nothing failed but something is unknown.
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.audit.violations import accept_rows
@@ -69,7 +89,10 @@ def simulate(
     from evenkeel.model.impact.prediction.targets import RequestError
     from evenkeel.report.terminal import simulate_text
 
-    request = _request(drains or (), nodes or (), zones or (), spot=spot)
+    request = _request(drains or (), upgrades or (), nodes or (), zones or (), spot=spot)
+    if pool_files and not upgrades:
+        exit_with_error("--pool-settings needs --upgrade")
+    pool_settings = {name: pool for file in pool_files or () for name, pool in _read_pool_settings(file).items()}
     source = InputOptions(
         cluster=cluster,
         kubeconfig=kubeconfig,
@@ -89,7 +112,12 @@ def simulate(
         state = opened.snapshot(evidence=False)
         _show_progress(f"simulating on {len(state):,} objects")
         try:
-            prediction = predict(state, opened.profile, request, partial(accept_rows, state, opened.waivers))
+            prediction = predict(
+                state,
+                opened.profile.with_node_pools(pool_settings),
+                request,
+                partial(accept_rows, state, opened.waivers),
+            )
         except Unreadable as error:
             exit_with_error(f"nothing can be simulated: {error}; `evenkeel cluster role` prints the permissions")
     if output == "json":
@@ -97,16 +125,32 @@ def simulate(
     else:
         typer.echo(wrap_to_terminal(simulate_text.render(prediction, show_all=show_all)))
     failed = prediction.verdict is Verdict.FAIL or (strict_verdicts and prediction.verdict is Verdict.UNKNOWN)
-    raise typer.Exit(exit_code_for(failed=failed))
+    is_undecided = prediction.upgrade is not None and prediction.verdict is Verdict.UNKNOWN and not failed
+    raise typer.Exit(exit_code_for(failed=failed, evaluated=not is_undecided))
 
 
-def _request(drains: Sequence[str], nodes: Sequence[str], zones: Sequence[str], *, spot: bool) -> Request:
+def _read_pool_settings(file: Path) -> dict[str, NodePool]:
+    from yaml import YAMLError
+
+    from evenkeel.base.inputs import bounded_yaml
+    from evenkeel.model.simulation.upgrades.pools import read_descriptions
+
+    try:
+        return read_descriptions(bounded_yaml.load_file(file))
+    except (OSError, ValueError, YAMLError) as error:
+        exit_with_error(f"--pool-settings {file}: {error}")
+
+
+def _request(
+    drains: Sequence[str], upgrades: Sequence[str], nodes: Sequence[str], zones: Sequence[str], *, spot: bool
+) -> Request:
     """Return the one disruption that the options describe, or end the command with an error."""
     from evenkeel.base.result.matrix import Scenario
     from evenkeel.model.impact.prediction.targets import Request
 
     given = [
         *(("--drain", Scenario.DRAIN, text) for text in drains),
+        *([("--upgrade", Scenario.UPGRADE, ",".join(upgrades))] if upgrades else []),
         *(("--node", Scenario.NODE, text) for text in nodes),
         *(("--zone", Scenario.ZONE, text) for text in zones),
         *([("--spot", Scenario.SPOT, "")] if spot else []),
@@ -122,7 +166,7 @@ def _request(drains: Sequence[str], nodes: Sequence[str], zones: Sequence[str], 
     # `kubectl get nodes -o name` prints one node/NAME on each line.
     words = ",".join(text.split())
     names = [name.removeprefix("node/") for name in options.split_list([words], option)]
-    if not zones and any(map(_SELECTOR_SYNTAX.search, names)):
+    if (drains or nodes) and any(map(_SELECTOR_SYNTAX.search, names)):
         return Request(scenario, selector=text)
     return Request(scenario, names)
 

@@ -20,6 +20,7 @@ from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud
+from evenkeel.model.simulation.upgrades import pools
 
 SCENARIOS = (
     *(Scenario.DRAIN, Scenario.NODE, Scenario.ZONE, Scenario.ROLLOUT),
@@ -134,7 +135,8 @@ def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[
         case Scenario.SPOT:
             spot_nodes = tuple(node.name for node in nodes if cloud.is_spot(NodeInfo(node)))
             return [Disruption(scenario, spot_nodes, "all spot nodes")] if spot_nodes else []
-        case Scenario.UPGRADE:
+        case Scenario.UPGRADE if not any(pools.has_provider(NodeInfo(node)) for node in nodes):
+            # Draining one node at a time would not show what a provider does, and so must not replace its estimate.
             return [Disruption(scenario, tuple(sorted(node.name for node in nodes)), "all nodes")] if nodes else []
         case Scenario.ROLLOUT:
             references = in_matrix & {workload.reference for workload in _restartable(snapshot) if rolls_out(workload)}

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import stock
 from evenkeel.base.profile.behavior import Behavior
+from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.profile.section import Section, matches_any_glob
 from evenkeel.base.profile.tiers import Tier, resolve, tier_of
 from evenkeel.base.profile.waivers import Waiver
@@ -610,10 +611,17 @@ class Profile(Section, frozen=True):
     measured_dependencies: tuple[MeasuredDependency, ...] = ()
     """The entries of evenkeel-dependencies.yaml, which `evenkeel.base.profile.measurements` reads."""
     nodes: Nodes = Nodes()
+    node_pools: Mapping[str, NodePool] = {}
+    """How each node pool is upgraded, by its name. The nodes of no known provider form the pool `other`."""
     prometheus: PrometheusServer = PrometheusServer()
     grafana: MonitoringServer = MonitoringServer()
     corroboration: Corroboration = Corroboration()
     source: Source = Source()
+
+    def with_node_pools(self, described: Mapping[str, NodePool]) -> Self:
+        """Return the profile with the settings that a provider has described, where the policy gives none."""
+        merged = {name: pool.overridden_by(self.node_pools.get(name, pool)) for name, pool in described.items()}
+        return replace(self, node_pools={**self.node_pools, **merged}) if merged else self
 
     def inside_during(self, fault: str) -> tuple[InClusterProbeKind, ...]:
         """Return the kinds of target that are probed inside the cluster during the fault with this id."""

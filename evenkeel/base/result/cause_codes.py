@@ -53,6 +53,7 @@ class CauseCode(StrEnum):
 
     # Drains
     DO_NOT_DISRUPT = "do-not-disrupt"
+    DRAIN_DEADLINE = "drain-deadline"
     BUDGET_BLOCKS_EVICTIONS = "budget-blocks-evictions"
     LAX_DISRUPTION_BUDGET = "lax-disruption-budget"
     OVERLAPPING_BUDGETS = "overlapping-budgets"

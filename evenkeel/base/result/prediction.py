@@ -29,12 +29,16 @@ class PodMove(Struct, kw_only=True, frozen=True):
 
 
 class Blocker(Struct, kw_only=True, frozen=True):
-    """A workload whose `pods` cannot be evicted. It is `possible` if that depends on timing or on something unknown."""
+    """A workload whose `pods` cannot be evicted. It is `possible` if that depends on timing or on something unknown.
+
+    If it is `forced`, the provider deletes the pods after a deadline, and the upgrade goes on.
+    """
 
     workload: str
     pods: list[str]
     possible: bool
     causes: list[Cause]
+    forced: bool = False
 
 
 class ServiceImpact(Struct, kw_only=True, frozen=True):
@@ -57,11 +61,37 @@ class DrainFlag(Struct, kw_only=True, frozen=True):
     pods: list[str]
 
 
+class PoolUpgrade(Struct, kw_only=True, frozen=True):
+    """A pool of so many `nodes`, of which `parallel` are drained at a time."""
+
+    name: str
+    replaced_by: str
+    nodes: int
+    parallel: int
+
+
+class UpgradeSummary(Struct, kw_only=True, frozen=True):
+    """The course of an upgrade. The durations are None if it never ends. `nodes_left` are never drained.
+
+    `safe_parallelism` is the most nodes of each pool that can be drained at a time, without more services being out or
+    over their limit than the `failing_anyway` that are with one.
+    """
+
+    pools: list[PoolUpgrade]
+    shortest_s: float | None
+    longest_s: float | None
+    nodes_left: list[str]
+    safe_parallelism: int
+    failing_anyway: int
+    change_first: list[Cause]
+
+
 class Prediction(Struct, kw_only=True, frozen=True):
     """The predicted outcome of disrupting `nodes` together. Each list has its most important entries first.
 
     The verdict is `fail` if there is a blocker or an impact exceeds its limit. Otherwise it is `unknown` if an impact
     is unknown or `unknowns` has an entry. If the outcome is `contested`, `moves` is only one likely course of events.
+    An upgrade also fails if a node is left or a pod is not replaced, and lists only the moves of such pods.
     `down_now` has the services that have no Ready pod before the disruption.
     """
 
@@ -70,6 +100,7 @@ class Prediction(Struct, kw_only=True, frozen=True):
     scenario: Scenario
     nodes: list[str]
     zones: list[str]
+    upgrade: UpgradeSummary | None = None
     blockers: list[Blocker]
     services: list[ServiceImpact]
     moves: list[PodMove]

@@ -24,7 +24,7 @@ from evenkeel.model.impact.lost_data import with_lost_data
 from evenkeel.model.impact.outages import worst_outage
 from evenkeel.model.impact.overload import with_overload
 from evenkeel.model.simulation.model import Backend, Cluster, Doubt, Owner, Traffic, Trigger
-from evenkeel.model.simulation.simulate import Disruption, simulate
+from evenkeel.model.simulation.simulate import Disruption, Perhaps, simulate
 from evenkeel.model.simulation.timeline import ObstacleKind, Timeline
 from evenkeel.model.software.shared_data import SharedData, data_shared_in_surge
 
@@ -48,9 +48,11 @@ def assess(cluster: Cluster, disruption: Disruption, scenario: Scenario) -> dict
 
     If the outcome depends on races or on the scheduler's choices, the worst of several variants is `possible`.
     """
+    target = "" if cluster.from_manifests else disruption.target
+    if isinstance(disruption, Perhaps):
+        return combine_alternatives([{}, read_timeline(simulate(cluster, disruption, 1), cluster, scenario, target)])
     timeline = simulate(cluster, disruption)
     timelines = [timeline, *(simulate(cluster, disruption, variant) for variant in other_variants(timeline, cluster))]
-    target = "" if cluster.from_manifests else disruption.target
     return combine_alternatives([read_timeline(each, cluster, scenario, target) for each in timelines])
 
 

@@ -92,11 +92,14 @@ class Columns:
                     column.doubts_by_target[key][disruption.target] = doubt
         return column
 
-    def of_disruption(self, disruption: Disruption, scenario: Scenario) -> Column:
-        """Return the column of one disruption of a cluster. Where it blocks a drain, that hides no outage."""
-        [impacts] = self._assess(self._clusters[0], [disruption], scenario)
-        unblocked = {key: each._replace(overall=each.outage) for key, each in impacts.items() if each.overall.blocked}
-        return self._column([impacts | unblocked], [self._races_unless_blocked(disruption, impacts)])
+    def of_disruptions(self, disruptions: Sequence[Disruption], scenario: Scenario) -> Column:
+        """Return the column of some disruptions of a cluster. Where they block a drain, that hides no outage."""
+        all_impacts = self._assess(self._clusters[0], disruptions, scenario)
+        unblocked = [
+            {key: each._replace(overall=each.outage) if each.overall.blocked else each for key, each in impacts.items()}
+            for impacts in all_impacts
+        ]
+        return self._column(unblocked, list(map(self._races_unless_blocked, disruptions, all_impacts)))
 
     def _races_unless_blocked(self, disruption: Disruption, impacts: Mapping[str, Impact]) -> dict[str, Estimate]:
         races = self._races.of(disruption, disruption.target).items()

@@ -63,6 +63,9 @@ def outage_causes(
     if registers_late(backend, timeline) and (backend.serving > 1 or scenario is Scenario.ROLLOUT):
         return [traffic.no_readiness_gate(owner)]
     shortage = _redundancy_cause(outage, backend, cluster, scenario)
+    if (forced := timeline.forced.get(owner)) is not None:
+        overruled = blockage_causes(forced, timeline, scenario)
+        return overruled if backend.serving > 1 else [shortage, *overruled]
     if outage.seconds == float("inf") and trigger is not Trigger.NODE_FAILED:
         return [*delays, shortage]
     return [shortage, *delays]
@@ -71,11 +74,11 @@ def outage_causes(
 def data_left_behind(outage: Outage, backend: Backend, timeline: Timeline) -> Cause | None:
     """Return the cause if the backend's only pod must leave the node that has its data, and otherwise None."""
     pod = outage.first.pod
-    if len(backend.pods) > 1 or pod.owner.workload is None:
+    if len(backend.pods) > 1 or pod.owner.workload is None or not (directory := data_on_node(pod.owner.workload)):
         return None
     moves = (move for move in timeline.moves if move.pod is pod and move.trigger in _NODE_LEFT)
-    directory = data_on_node(pod.owner.workload) if any(move.destination != move.source for move in moves) else ""
-    return replacement.data_on_host(pod.owner, directory) if directory else None
+    has_left = any(move.destination != move.source for move in moves)
+    return replacement.data_on_host(pod.owner, directory) if has_left else None
 
 
 def registers_late(backend: Backend, timeline: Timeline) -> bool:
@@ -150,11 +153,13 @@ def blockage_causes(obstacle: Obstacle, timeline: Timeline, scenario: Scenario) 
 
     If a budget only waits for a replacement pod, the first cause is what holds up that pod.
     """
-    cause = obstacle_cause(obstacle, scenario)
+    causes = [obstacle_cause(obstacle, scenario)]
     holdup = timeline.obstacles.get(obstacle.pod.owner)
     if obstacle.kind is ObstacleKind.BUDGET and obstacle.budget and not obstacle.budget.problem and holdup:
-        return [obstacle_cause(holdup, scenario), cause]
-    return [cause]
+        causes.insert(0, obstacle_cause(holdup, scenario))
+    if obstacle.deadline is not None:
+        causes.append(evictions.drain_deadline(obstacle.pod.owner, obstacle.deadline))
+    return causes
 
 
 def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:

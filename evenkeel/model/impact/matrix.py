@@ -39,6 +39,7 @@ from evenkeel.model.simulation.builders.synthetic import desired_replicas
 from evenkeel.model.simulation.model import Backend, Cluster
 from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timings import NODE_DELETION_S, NODE_PROVISIONING_S
+from evenkeel.model.simulation.upgrades import pools
 
 NO_READY_POD = "no pod is Ready"
 Estimator = Callable[[Scenario], Estimate]
@@ -66,6 +67,7 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
     assumed = [
         *(overload.assumptions(model.cluster, model.snapshot) if rows else ()),
         *assumptions(model.cluster, model.snapshot),
+        *(pools.assumptions(pools.strategies(model.cluster)) if Scenario.UPGRADE in columns else ()),
         *model.dependencies.gaps,
         *(f"requests are assumed to get through where {reason}" for reason in model.paths.unread),
     ]

@@ -92,6 +92,12 @@ def autoscale(simulation: Simulation, autoscaler: Autoscaler) -> Process:
                 simulation.schedule(pod)
 
 
+def pool_can_grow(simulation: Simulation, like: NodeInfo) -> bool:
+    """Return whether the limits of the node's Karpenter NodePool leave room for one more like it."""
+    autoscaler = simulation.cluster.autoscaler
+    return autoscaler is None or _within_limits(like, (), autoscaler)
+
+
 def _within_limits(template: NodeInfo, added: Sequence[NodeInfo], autoscaler: Autoscaler) -> bool:
     """Return whether the template's Karpenter NodePool may grow by it, after the nodes that were added already."""
     pool = template.labels.get(KARPENTER_NODE_POOL, "")

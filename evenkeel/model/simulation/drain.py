@@ -5,34 +5,74 @@ Source: Kubernetes documentation, "Safely Drain a Node" and "API-initiated Evict
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Generator, Sequence
 
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import SimulatedPod, Trigger, pods_on
+from evenkeel.model.simulation.engine import Simulation
+from evenkeel.model.simulation.event_loop import Condition, Process
+from evenkeel.model.simulation.model import SimulatedPod, Trigger
 from evenkeel.model.simulation.pod_states import Phase
-from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind
+from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
+
+OwnRefusal = Callable[[SimulatedPod], Obstacle | None]
+"""Returns why the program that drains does not ask for a pod's eviction, or None if it does."""
 
 
-def drain(simulation: Simulation, nodes: Sequence[NodeInfo]) -> Process:
-    """Cordon the nodes and evict their pods all at once, retrying those that are refused for as long as that helps.
+def kubectl_refusal(pod: SimulatedPod) -> Obstacle | None:
+    """Return an obstacle for a pod without a controller. kubectl needs --force for it, and then the pod is lost."""
+    return Obstacle(ObstacleKind.UNMANAGED, pod) if pod.owner.kind == "Pod" else None
+
+
+def drain(
+    simulation: Simulation,
+    nodes: Sequence[NodeInfo],
+    deadline: Deadline | None = None,
+    own_refusal: OwnRefusal = lambda _: None,
+) -> Process:
+    """Cordon the nodes and evict their pods all at once. Retry those that are refused, until the deadline if any.
 
     Pods of DaemonSets and static pods stay. The owners of pods that cannot be evicted are recorded as blocked.
     """
+    timeline = simulation.timeline
     for node in nodes:
         simulation.state.set_cordoned(node, True)
-    pods = [pod for node in nodes for pod in pods_on(node) if simulation.controller_for(pod.owner).evictable]
+    pods = simulation.evictable_pods(nodes)
     simulation.random.shuffle(pods)
     for pod in pods:
         simulation.controller_for(pod.owner).on_cordon(simulation, pod)
-    while refusals := [refusal for pod in pods if (refusal := evict(simulation, pod))]:
+    is_overdue = None
+    while refusals := [refusal for pod in pods if (refusal := _evict(simulation, pod, own_refusal))]:
         pods = [refusal.pod for refusal in refusals]
-        simulation.timeline.awaited.update(pod.owner for pod in pods)
-        simulation.timeline.contested |= _order_matters(simulation, refusals)
-        if not (yield simulation.next_change()):
+        timeline.awaited.update(pod.owner for pod in pods)
+        timeline.contested = timeline.contested or _order_matters(simulation, refusals)
+        if deadline is not None:
+            is_overdue = is_overdue or simulation.sleep(deadline.seconds)
+        if (is_overdue and is_overdue()) or not (yield simulation.next_change()):
             for refusal in refusals:
-                simulation.timeline.blocked.setdefault(refusal.pod.owner, refusal)
+                _stop_retrying(simulation, refusal._replace(deadline=deadline))
             return
+
+
+def empty(
+    simulation: Simulation, node: NodeInfo, deadline: Deadline | None = None, own_refusal: OwnRefusal = lambda _: None
+) -> Generator[Condition, bool, bool]:
+    """Drain the node, wait until its pods are gone, and return True. Return False if one could not be evicted."""
+    pods = simulation.evictable_pods([node])
+    yield from drain(simulation, [node], deadline, own_refusal)
+    if not all(map(simulation.is_deleted, pods)):
+        return False
+    yield simulation.all_gone(pods)
+    return True
+
+
+def _stop_retrying(simulation: Simulation, refusal: Obstacle) -> None:
+    action = refusal.deadline.action if refusal.deadline else AtDeadline.GIVE_UP
+    if action is AtDeadline.GIVE_UP:
+        simulation.timeline.blocked.setdefault(refusal.pod.owner, refusal)
+    elif action is not AtDeadline.POSTPONE:
+        simulation.timeline.forced.setdefault(refusal.pod.owner, refusal)
+        graceful = action is AtDeadline.DELETE
+        simulation.delete(refusal.pod, Trigger.EVICTED if graceful else Trigger.KILLED, graceful=graceful)
 
 
 def _order_matters(simulation: Simulation, refusals: Sequence[Obstacle]) -> bool:
@@ -45,20 +85,22 @@ def _order_matters(simulation: Simulation, refusals: Sequence[Obstacle]) -> bool
     )
 
 
-def evict(simulation: Simulation, pod: SimulatedPod) -> Obstacle | None:
+def _evict(simulation: Simulation, pod: SimulatedPod, own_refusal: OwnRefusal) -> Obstacle | None:
     """Evict the pod and return None, or return why the eviction is refused."""
     if simulation.is_deleted(pod):
         return None
-    if pod.owner.kind == "Pod":  # kubectl refuses without --force, and with it the pod is lost
-        return Obstacle(ObstacleKind.UNMANAGED, pod)
-    refusal = simulation.admission.webhook_refusal(pod, "pods/eviction") or _budget_refusal(simulation, pod)
+    refusal = (
+        own_refusal(pod)
+        or simulation.admission.webhook_refusal(pod, "pods/eviction")
+        or budget_refusal(simulation, pod)
+    )
     if refusal is None:
         simulation.delete(pod, Trigger.EVICTED)
     return refusal
 
 
-def _budget_refusal(simulation: Simulation, pod: SimulatedPod) -> Obstacle | None:
-    """Apply the rules of the eviction subresource.
+def budget_refusal(simulation: Simulation, pod: SimulatedPod) -> Obstacle | None:
+    """Return why a PodDisruptionBudget forbids the pod's eviction now, or None if none does.
 
     Source: Kubernetes documentation, "Specifying a Disruption Budget for your Application".
     """

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
@@ -20,6 +20,7 @@ from evenkeel.model.simulation.model import (
     Traffic,
     TrafficStep,
     Trigger,
+    pods_on,
 )
 from evenkeel.model.simulation.pod_states import Phase, PodState, PodTracker
 from evenkeel.model.simulation.scheduling_queue import FLUSH_S, SchedulingQueue
@@ -109,7 +110,7 @@ class Simulation(PodTracker):
             self._explain_unschedulable()
             if not self.operations:
                 break
-            self.resume(next(iter(self.operations)), False)
+            self.resume(next(reversed(self.operations)), False)  # an earlier one may be waiting for it
         return self.timeline
 
     def _reconcile(self) -> bool:
@@ -127,6 +128,10 @@ class Simulation(PodTracker):
             if self._bound:
                 self._bound = [pod for pod in self._bound if not self._try_start(pod)]
         return True
+
+    def evictable_pods(self, nodes: Iterable[NodeInfo]) -> list[SimulatedPod]:
+        """Return the pods on the nodes that a drain evicts, including those that are terminating."""
+        return [pod for node in nodes for pod in pods_on(node) if self.controller_for(pod.owner).evictable]
 
     def note(self, obstacle: Obstacle) -> None:
         """Record what holds up a pod."""

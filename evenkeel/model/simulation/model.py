@@ -8,6 +8,7 @@ from enum import IntEnum, auto
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.kube.objects.base import CustomResource, OwnerReference
@@ -287,6 +288,8 @@ class Cluster:
     webhooks: Sequence[AdmissionWebhook] = ()
     control_plane: Mapping[str, Sequence[str]] = field(default_factory=dict)
     autoscaler: Autoscaler | None = None
+    node_pools: Mapping[str, NodePool] = field(default_factory=dict)  # what the policy says, by name
+    karpenter_pools: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)  # the spec of each NodePool
     unknown_admission: Reason | None = None
     unknown_budgets: Reason | None = None
     unknown_nodes: Reason | None = None

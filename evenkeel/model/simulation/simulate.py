@@ -25,6 +25,20 @@ class Disruption(Protocol):
 
 
 @dataclass(frozen=True)
+class Perhaps:
+    """A disruption that need not happen. Only its pessimistic variant is simulated, and its impact is `possible`."""
+
+    disruption: Disruption
+
+    @property
+    def target(self) -> str:
+        return self.disruption.target
+
+    def inject(self, simulation: Simulation) -> None:
+        self.disruption.inject(simulation)
+
+
+@dataclass(frozen=True)
 class ScenarioModel:
     """A column of the failure matrix.
 

@@ -36,6 +36,23 @@ class ObstacleKind(Enum):
     BUDGET_OVERLAP = auto()
 
 
+class AtDeadline(Enum):
+    """What a provider does about the pods that it could not evict in time."""
+
+    GIVE_UP = auto()
+    POSTPONE = auto()  # a later step deals with them
+    DELETE = auto()
+    KILL = auto()  # they end with their node, without a grace period
+
+
+class Deadline(NamedTuple):
+    """The `seconds` after which the `provider` stops retrying the evictions of a drain."""
+
+    provider: str
+    seconds: float
+    action: AtDeadline
+
+
 class Obstacle(NamedTuple):
     """What held up a pod. `subject` names the object responsible, and `detail` explains it."""
 
@@ -48,6 +65,7 @@ class Obstacle(NamedTuple):
     by_chance: bool = False  # the scheduler could have chosen a node without this obstacle
     volume_bound: bool = False  # an unschedulable pod would fit if it did not need its volumes
     setback: Setback | None = None
+    deadline: Deadline | None = None  # that of the drain, if this outlasted it
 
 
 class EndpointChange(NamedTuple):
@@ -86,10 +104,13 @@ class Timeline:
     moves: list[Move] = field(default_factory=list)
     obstacles: dict[Owner, Obstacle] = field(default_factory=dict)
     blocked: dict[Owner, Obstacle] = field(default_factory=dict)
+    forced: dict[Owner, Obstacle] = field(default_factory=dict)  # the evictions that a deadline overruled
     awaited: set[Owner] = field(default_factory=set)
     surged: list[Owner] = field(default_factory=list)
     preemptors: dict[Owner, Owner] = field(default_factory=dict)  # by the owner of the victim
     unknown_operators: dict[Owner, str] = field(default_factory=dict)  # why their reaction is not known
     scaled: dict[Owner, int] = field(default_factory=dict)  # the replicas that autoscalers have asked for
     added_nodes: list[str] = field(default_factory=list)
+    nodes_left: list[str] = field(default_factory=list)  # those that an upgrade never begins to drain
+    finished_s: float = 0  # when an upgrade ended
     contested: bool = False

@@ -32,6 +32,8 @@ Source: Kubernetes documentation, "kube-controller-manager".
 """
 NODE_PROVISIONING_S = 180.0
 """The assumed seconds from an unschedulable pod until an autoscaler's new node is Ready."""
+FAST_NODE_PROVISIONING_S = 30.0
+"""The assumed seconds from the launch of a node until it is Ready, at best."""
 NODE_DELETION_S = 600.0
 """The assumed seconds from the failure of a cloud instance until it is terminated and its Node object is deleted."""
 NODE_RESTART_S = 120.0

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Cause, Effect, Scenario
-from evenkeel.base.result.prediction import Blocker, PodMove, Prediction, ServiceImpact
+from evenkeel.base.result.prediction import Blocker, PodMove, Prediction, ServiceImpact, UpgradeSummary
 from evenkeel.base.wording import join_truncated
 from evenkeel.report.matrix import format_cell, format_estimate
 from evenkeel.report.wording import count, duration
@@ -19,6 +19,7 @@ _FLAG_EFFECTS = {
     "--delete-emptydir-data": "deletes the local data of",
     "--ignore-daemonsets": "leaves",
 }
+_GO_OR_NOT = {Verdict.PASS: "GO", Verdict.FAIL: "NO-GO", Verdict.UNKNOWN: "UNKNOWN"}
 _SHARED_CONSEQUENCES = {"DNS": "name lookups fail in all pods that use cluster DNS"}
 
 Entry = Sequence[str]
@@ -35,8 +36,12 @@ def render(prediction: Prediction, *, show_all: bool = False) -> str:
     partial = [] if show_all else [service for service in known if _is_tolerated_partial_outage(service)]
     listed = [service for service in known if show_all or not _is_tolerated_partial_outage(service)]
     sections = [
-        [_title(prediction)],
-        _section("Blocks the drain", [list(_blocker_lines(blocker)) for blocker in prediction.blockers], limit),
+        [_title(prediction), *_upgrade_lines(prediction.upgrade, limit)],
+        _section(
+            f"Blocks the {prediction.scenario}",
+            [list(_blocker_lines(blocker)) for blocker in prediction.blockers],
+            limit,
+        ),
         _section("Affected services", [list(_service_lines(service, show_all)) for service in listed], limit),
         list(_partial_outage_lines(partial)),
         _section("Stays Pending", _by_reason([move for move in unreplaced if move.pending], show_all), limit),
@@ -45,6 +50,7 @@ def render(prediction: Prediction, *, show_all: bool = False) -> str:
         _section("Unknown", [[sentence] for sentence in _unknowns(prediction)], limit),
         _section(_moves_heading(prediction), [[line] for line in _move_lines(replaced, limit)], None, len(replaced)),
         _section("kubectl drain needs", [[line] for line in _flag_lines(prediction)], None),
+        _section("Change first", _change_entries(prediction.upgrade), None),
         _section("Notes", [[line] for line in _notes(prediction)], limit),
         [verdict_line(prediction)],
     ]
@@ -54,7 +60,7 @@ def render(prediction: Prediction, *, show_all: bool = False) -> str:
 def verdict_line(prediction: Prediction) -> str:
     """Return the verdict, with as many of the reasons as fit in one line."""
     first, *others = _verdict_reasons(prediction)
-    line = f"{prediction.verdict.upper()}: {first}"
+    line = f"{_GO_OR_NOT[prediction.verdict] if prediction.upgrade else prediction.verdict.upper()}: {first}"
     for reason in others:
         if len(longer := f"{line}; {reason}") <= WIDTH:
             line = longer
@@ -62,9 +68,14 @@ def verdict_line(prediction: Prediction) -> str:
 
 
 def _verdict_reasons(prediction: Prediction) -> Iterator[str]:
-    if blockers := prediction.blockers:
+    if blockers := [blocker for blocker in prediction.blockers if not blocker.forced]:
         certain = sum(not blocker.possible for blocker in blockers)
-        yield f"the drain {'is' if certain else 'may be'} blocked by {count(certain or len(blockers), 'workload')}"
+        workloads = count(certain or len(blockers), "workload")
+        yield f"the {prediction.scenario} {'is' if certain else 'may be'} blocked by {workloads}"
+    elif prediction.upgrade and prediction.upgrade.nodes_left:
+        yield f"{count(len(prediction.upgrade.nodes_left), 'node')} left as before"
+    if forced := sum(blocker.forced for blocker in prediction.blockers):
+        yield f"{count(forced, 'workload')} evicted by force"
     over_limit = sum(service.exceeds_limit for service in prediction.services)
     if over_limit:
         yield f"{count(over_limit, 'service')} over the limit"
@@ -72,7 +83,9 @@ def _verdict_reasons(prediction: Prediction) -> Iterator[str]:
         lead = "no failure found, but " if prediction.verdict is Verdict.UNKNOWN else ""
         yield f"{lead}{count(unknown_count, 'unknown')}"
     if prediction.verdict is Verdict.PASS:
-        yield "the drain completes" if prediction.scenario is Scenario.DRAIN else "no limit is exceeded"
+        yield (
+            f"the {prediction.scenario} completes" if prediction.scenario.traits.maintenance else "no limit is exceeded"
+        )
     affected = sum(service.cell.effect is not Effect.UNKNOWN for service in prediction.services)
     if affected and not over_limit:
         yield f"{count(affected, 'service')} affected"
@@ -90,11 +103,35 @@ def _title(prediction: Prediction) -> str:
     match prediction.scenario:
         case Scenario.DRAIN:
             return f"Simulated drain of {nodes}"
+        case Scenario.UPGRADE:
+            return f"Simulated upgrade of {node_count}"
         case Scenario.ZONE:
             return f"Simulated failure of zone {join_truncated(prediction.zones)} ({node_count})"
         case Scenario.SPOT:
             return f"Simulated loss of all spot nodes: {nodes}"
     return f"Simulated failure of {nodes}"
+
+
+def _upgrade_lines(upgrade: UpgradeSummary | None, limit: int | None) -> Iterator[str]:
+    if upgrade is None:
+        return
+    for pool in upgrade.pools[:limit]:
+        yield f"  {pool.name}: {count(pool.nodes, 'node')}, {pool.parallel} at a time, by {pool.replaced_by}"
+    if omitted := len(upgrade.pools) - len(upgrade.pools[:limit]):
+        yield f"  and {count(omitted, 'more pool')} (--all lists them)"
+    durations = dict.fromkeys(format_estimate(each) for each in (upgrade.shortest_s, upgrade.longest_s) if each)
+    yield f"Duration: {' to '.join(durations) or 'it never ends'}"
+    if upgrade.nodes_left:
+        yield f"Never drained: {join_truncated(upgrade.nodes_left)}"
+    most = f"{count(upgrade.safe_parallelism, 'node')}{' of each pool' if len(upgrade.pools) > 1 else ''} at a time"
+    if upgrade.failing_anyway:
+        yield f"Safe parallelism: none, because of {count(upgrade.failing_anyway, 'service')}; for the others, {most}"
+    else:
+        yield f"Safe parallelism: {most}"
+
+
+def _change_entries(upgrade: UpgradeSummary | None) -> list[Entry]:
+    return [[f"{cause.remedy}: {cause.object}"] for cause in (upgrade.change_first if upgrade else ())]
 
 
 def _section(heading: str, entries: Sequence[Entry], limit: int | None, total: int = 0) -> list[str]:

@@ -91,3 +91,8 @@ def test_no_eviction_is_awaited_where_kubernetes_stops_evicting() -> None:
     assert nodes_that_get_tainted(nodes, zone_a) == zone_a
     assert not nodes_that_get_tainted(nodes, zone_a - {"a4"})
     assert not nodes_that_get_tainted(nodes, zone_a | {"b1"})
+
+
+def test_draining_in_turn_does_not_stand_for_the_upgrade_of_a_provider() -> None:
+    cluster = snapshot(node("a1"), node("b1", **{"karpenter.sh/nodepool": "main"}), *WEB)
+    assert not make_plan(cluster, MATRIX, Selection(scenarios=[Scenario.UPGRADE])).disruptions

@@ -250,3 +250,40 @@ def test_a_drain_does_not_pass_while_a_hard_dependency_has_no_pods(database: lis
     assert prediction.verdict is Verdict.UNKNOWN
     in_doubt = [each.name for each in prediction.services if each.cell.effect is Effect.UNKNOWN]
     assert "shop/web" in (*in_doubt, *prediction.down_now)
+
+
+AKS_NODES = [labelled(each, {"kubernetes.azure.com/agentpool": "main"}) for each in NODES]
+SLOW_PAIR = [*AKS_NODES, *web(2), *pods("a1", "b1", starts_s=8)]
+
+
+def test_the_exit_code_of_an_upgrade_follows_the_settings_that_the_provider_prints(
+    simulate: Simulate, tmp_path: Path
+) -> None:
+    result = simulate(SLOW_PAIR, "--upgrade", "main")
+    assert (result.exit_code, result.stdout.splitlines()[-1][:25]) == (0, "GO: the upgrade completes")
+    file = tmp_path / "pool.json"
+    file.write_text(json.dumps({"name": "main", "vmSize": "x", "upgradeSettings": {"maxSurge": "100%"}}))
+    result = simulate(SLOW_PAIR, "--upgrade", "all", "--pool-settings", str(file))
+    assert result.exit_code == 1
+    assert "main: 3 nodes, 3 at a time, by AKS" in result.stdout
+    assert "Safe parallelism: 1 node at a time" in result.stdout
+    assert "Change first:\n  Add a disruption budget" in result.stdout
+
+
+def test_an_upgrade_with_an_unknown_is_no_go(simulate: Simulate) -> None:
+    objects = [*SLOW_PAIR, *renamed(pods("c1", kind="Mystery"), "other")]
+    assert simulate(objects, "--upgrade", "all").exit_code == 5
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["--upgrade", "mian"], "no node pool 'mian'; it has main"),
+        (["--upgrade", "all", "--pool-settings", "missing.json"], "--pool-settings missing.json"),
+        (["--drain", "a1", "--pool-settings", "pool.json"], "needs --upgrade"),
+    ],
+)
+def test_a_wrong_pool_or_file_is_invalid_input(simulate: Simulate, arguments: list[str], message: str) -> None:
+    result = simulate(SLOW_PAIR, *arguments)
+    assert result.exit_code == 4
+    assert message in result.output

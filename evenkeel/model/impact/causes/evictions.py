@@ -7,6 +7,7 @@ from evenkeel.base.result.matrix import Cause, Patch
 from evenkeel.model.impact import cluster_version, patches
 from evenkeel.model.impact.causes.common import SCALING_CHECK, cluster_cause, workload_cause
 from evenkeel.model.simulation.model import Budget, Owner
+from evenkeel.model.simulation.timeline import AtDeadline, Deadline
 
 
 def do_not_disrupt(owner: Owner) -> Cause:
@@ -15,6 +16,16 @@ def do_not_disrupt(owner: Owner) -> Cause:
     return workload_cause(
         CauseCode.DO_NOT_DISRUPT, owner, "keeps Karpenter from replacing its node: karpenter.sh/do-not-disrupt", remedy
     )
+
+
+def drain_deadline(owner: Owner, deadline: Deadline) -> Cause:
+    """Return the cause for a pod that is still not evicted when its drain runs out of time."""
+    when = f"after {deadline.seconds / 60:g} min" if deadline.seconds else "in the end"
+    if deadline.action is AtDeadline.GIVE_UP:
+        problem = f"holds up a drain, so that {deadline.provider} stops the upgrade {when}"
+    else:
+        problem = f"holds up a drain, so that {deadline.provider} deletes its pods by force {when}"
+    return workload_cause(CauseCode.DRAIN_DEADLINE, owner, problem)
 
 
 def budget_blocks_evictions(owner: Owner, budget: Budget, reason: str) -> Cause:
@@ -80,7 +91,7 @@ def no_disruption_budget(owner: Owner) -> Cause:
 
     Source: Kubernetes documentation, "Disruptions".
     """
-    problem = "has no disruption budget, so that a drain stops all its pods on a node at once"
+    problem = "has no disruption budget, so that drains may stop all its pods at once"
     remedy = "Add a disruption budget with maxUnavailable 1"
     return workload_cause(
         CauseCode.NO_DISRUPTION_BUDGET, owner, problem, remedy, "APP-12", patch=patches.disruption_budget

@@ -23,13 +23,15 @@ def find_blockers(timelines: Sequence[Timeline], pods: Sequence[SimulatedPod], c
     blockers: dict[Owner, Blocker] = {}
     for timeline in timelines:
         moved = {move.pod for move in timeline.moves}
-        for owner, obstacle in timeline.blocked.items():
+        for owner, obstacle in (timeline.forced | timeline.blocked).items():
             if owner in blockers:
                 continue
-            always = all(owner in other.blocked for other in timelines)
+            always = all(owner in other.blocked or owner in other.forced for other in timelines)
+            forced = owner not in timeline.blocked
             blockers[owner] = Blocker(
                 workload=owner.reference,
-                pods=sorted(pod.qualified_name for pod in pods_by_owner[owner] if pod not in moved),
+                pods=sorted(pod.qualified_name for pod in pods_by_owner[owner] if forced or pod not in moved),
+                forced=forced,
                 possible=not always or _rests_on_unknowns(obstacle, timeline, cluster),
                 causes=diagnosis.blockage_causes(obstacle, timeline, Scenario.DRAIN),
             )

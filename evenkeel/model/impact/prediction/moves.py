@@ -22,7 +22,7 @@ def read_moves(
     `pods` are those on the disrupted nodes. The pods of DaemonSets and static pods appear only if they are preempted.
     """
     moves = {move.pod: move for move in _final_moves(timeline)}
-    if scenario is not Scenario.DRAIN:  # a pod that is never deleted from its failed node is lost all the same
+    if not scenario.traits.maintenance:  # a pod that is never deleted from its failed node is lost all the same
         for pod in pods:
             if pod.node is not None:
                 moves.setdefault(pod, Move(pod, pod.node.name, Trigger.NODE_FAILED))

@@ -7,20 +7,23 @@ from collections.abc import Callable, Iterator, Sequence
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect, Row, Scenario
-from evenkeel.base.result.prediction import Blocker, Prediction, ServiceImpact
+from evenkeel.base.result.prediction import Prediction, ServiceImpact
 from evenkeel.kube.snapshot.snapshot import Snapshot
-from evenkeel.model.impact import matrix
+from evenkeel.model.impact import matrix, overload
 from evenkeel.model.impact.assessment import other_variants
 from evenkeel.model.impact.prediction import unknowns
 from evenkeel.model.impact.prediction.blockers import find_blockers, find_drain_flags
 from evenkeel.model.impact.prediction.moves import read_moves
 from evenkeel.model.impact.prediction.services import importance, predict_rows, service_impacts
 from evenkeel.model.impact.prediction.targets import Request, RequestError, disruption_of, find_nodes
+from evenkeel.model.impact.prediction.upgrade import summarize
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.model import Cluster, SimulatedPod, pods_on
 from evenkeel.model.simulation.node_lifecycle import unavailable_component
+from evenkeel.model.simulation.scenarios.upgrade import Upgrade, with_unlucky_orders
 from evenkeel.model.simulation.simulate import Disruption, simulate
 from evenkeel.model.simulation.timeline import Timeline
+from evenkeel.model.simulation.upgrades import pools
 
 NEEDS_REAL_NODES = (
     "manifests have no nodes to drain or lose: simulate a cluster, a dump or a --snapshot, or get the worst case for "
@@ -45,15 +48,25 @@ def predict(
     snapshot, cluster = model.snapshot, model.cluster
     scenario = request.scenario
     draining = scenario is Scenario.DRAIN
+    evicts = bool(scenario.traits.maintenance)
     nodes = find_nodes(request, cluster)
     names = {node.name for node in nodes}
     pods = [pod for node in nodes for pod in pods_on(node)]
-    disruption = disruption_of(scenario, nodes)
+    disruption = disruption_of(request, nodes, cluster)
+
+    def rows_of(simulated: Disruption) -> list[Row]:
+        all_ways = with_unlucky_orders(cluster, simulated) if isinstance(simulated, Upgrade) else [simulated]
+        return accept(predict_rows(model, profile, scenario, all_ways, names))
+
+    def failing_services(simulated: Disruption) -> list[str]:
+        impacts = service_impacts(rows_of(simulated), model, profile)
+        return [each.name for each in impacts if each.exceeds_limit or (each.cell.is_outage and not each.cell.waived)]
 
     timeline = simulate(cluster, disruption, exhaustive=True)
-    blockers = find_blockers(_variants(timeline, cluster, disruption), pods, cluster) if draining else []
+    timelines = _variants(timeline, cluster, disruption) if evicts else []
+    blockers = find_blockers(timelines, pods, cluster)
 
-    rows = accept(predict_rows(model, profile, scenario, disruption, names))
+    rows = rows_of(disruption)
     services = sorted(service_impacts(rows, model, profile), key=lambda service: service.name)
     services.sort(key=importance, reverse=True)
 
@@ -63,17 +76,29 @@ def predict(
     gaps += unknowns.unmodelled_workloads(timeline, pods)
     gaps += _unreachable_now(rows, pods)
 
-    irrelevant = cluster.timings.assumptions if draining else ()  # they time the reaction to a failed node
+    irrelevant = cluster.timings.assumptions if evicts else ()  # they time the reaction to a failed node
     assumptions = [sentence for sentence in matrix.assumptions(cluster, snapshot) if sentence not in irrelevant]
     destinations_known = not (snapshot.unread_namespaces or cluster.unknown_nodes)
+    moves = read_moves(timeline, pods, scenario, destinations_known=destinations_known)
+    summary = None
+    if isinstance(disruption, Upgrade):
+        summary = summarize(disruption, timelines, blockers, services, failing_services)
+        moves = [move for move in moves if move.ready_s is None]  # every pod moves
+        assumptions = [
+            *pools.assumptions(disruption.strategies),
+            *overload.assumptions(cluster, snapshot),
+            *assumptions,
+        ]
+    is_stuck = bool(blockers or (summary and (summary.nodes_left or moves)))
     return Prediction(
-        verdict=_verdict(blockers, services, gaps),
+        verdict=_verdict(is_stuck, services, gaps),
+        upgrade=summary,
         scenario=scenario,
         nodes=sorted(names),
         zones=sorted(set(request.names)) if scenario is Scenario.ZONE else [],
         blockers=blockers,
         services=services,
-        moves=read_moves(timeline, pods, scenario, destinations_known=destinations_known),
+        moves=moves,
         contested=timeline.contested,
         added_nodes=timeline.added_nodes,
         drain_flags=find_drain_flags(pods) if draining else [],
@@ -98,8 +123,8 @@ def _unreachable_now(rows: Sequence[Row], pods: Sequence[SimulatedPod]) -> Itera
             yield f"the impact on {row.name}, which is down now: {row.down_reason}"
 
 
-def _verdict(blockers: Sequence[Blocker], services: Sequence[ServiceImpact], gaps: Sequence[str]) -> Verdict:
-    if blockers or any(service.cell.fails for service in services):
+def _verdict(is_stuck: bool, services: Sequence[ServiceImpact], gaps: Sequence[str]) -> Verdict:
+    if is_stuck or any(service.cell.fails for service in services):
         return Verdict.FAIL
     if gaps or any(service.cell.effect is Effect.UNKNOWN for service in services):
         return Verdict.UNKNOWN

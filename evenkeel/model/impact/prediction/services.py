@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 
 from msgspec.structs import replace
@@ -15,9 +15,9 @@ from evenkeel.kube.snapshot.snapshot import NotApplicable
 from evenkeel.kube.snapshot.views.control_plane import API_SERVER, ETCD
 from evenkeel.model.impact.causes import common, replacement
 from evenkeel.model.impact.columns import Columns
-from evenkeel.model.impact.control_plane import ETCD_LEADER_ELECTION_S
+from evenkeel.model.impact.control_plane import ETCD_LEADER_ELECTION_S, estimate_api, estimate_controllers
 from evenkeel.model.impact.estimate import NO_IMPACT, Estimate, full_outage, needs_intervention
-from evenkeel.model.impact.matrix import RowBuilder, find_dns, has_row, row_name, service_graph
+from evenkeel.model.impact.matrix import Estimator, RowBuilder, find_dns, has_row, row_name, service_graph
 from evenkeel.model.simulation.builders.model import Model
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.node_lifecycle import unavailable_component
@@ -25,22 +25,21 @@ from evenkeel.model.simulation.simulate import Disruption
 
 
 def predict_rows(
-    model: Model, profile: Profile, scenario: Scenario, disruption: Disruption, nodes: Collection[str]
+    model: Model, profile: Profile, scenario: Scenario, disruptions: Sequence[Disruption], nodes: Collection[str]
 ) -> list[Row]:
-    """Return the rows of the failure matrix with one cell: the impact of this disruption of `nodes`.
+    """Return the rows of the failure matrix with one cell: the worst impact of these disruptions of `nodes`.
 
     Affected backends that the matrix leaves out get a row too.
     """
     cluster = model.cluster
     graph = service_graph(model)
-    column = Columns(model, profile, graph).of_disruption(disruption, scenario)
+    column = Columns(model, profile, graph).of_disruptions(disruptions, scenario)
     dns = find_dns(model, profile)
     affected = (backend for backend in cluster.backends if backend.key in column.candidates and backend is not dns)
     others = {
         backend for backend in affected if backend.serving and (backend.services or backend.workloads[0].replicated)
     }
-    failed = () if scenario is Scenario.DRAIN else nodes  # a drain does not evict static pods
-    api, controllers = _control_plane_estimates(cluster, failed)
+    api, controllers = _control_plane_estimators(model, profile, scenario, nodes)
     return RowBuilder(model, profile, graph, {scenario: column}).rows(
         [backend for backend in cluster.backends if backend in others or has_row(backend, profile)],
         api=partial(_only_in, scenario, api),
@@ -48,10 +47,23 @@ def predict_rows(
     )
 
 
-def _only_in(simulated: Scenario, estimate: Estimate, scenario: Scenario) -> Estimate:
+def _only_in(simulated: Scenario, estimate: Estimator, scenario: Scenario) -> Estimate:
     if scenario is not simulated:
         raise NotApplicable("another scenario is simulated")
-    return estimate
+    return estimate(scenario)
+
+
+def _control_plane_estimators(
+    model: Model, profile: Profile, scenario: Scenario, nodes: Collection[str]
+) -> tuple[Estimator, Estimator]:
+    if scenario is Scenario.UPGRADE and any(model.cluster.state.nodes[name].node.control_plane for name in nodes):
+        return (
+            partial(estimate_api, snapshot=model.snapshot, profile=profile),
+            partial(estimate_controllers, snapshot=model.snapshot, profile=profile),
+        )
+    failed = () if scenario.traits.maintenance else nodes  # a drain does not evict static pods
+    api, controllers = _control_plane_estimates(model.cluster, failed)
+    return lambda _: api, lambda _: controllers
 
 
 def _control_plane_estimates(cluster: Cluster, failed_nodes: Collection[str]) -> tuple[Estimate, Estimate]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.reasons import Reason
-from evenkeel.base.wording import did_you_mean
+from evenkeel.base.wording import did_you_mean, join_truncated
 from evenkeel.kube import selectors
 from evenkeel.kube.selector_syntax import parse_selector
 from evenkeel.model.scheduling.state import NodeInfo
@@ -16,9 +16,13 @@ from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.scenarios.drain import Drain
 from evenkeel.model.simulation.scenarios.node import NodeFailure
 from evenkeel.model.simulation.scenarios.spot import SpotReclaim
+from evenkeel.model.simulation.scenarios.upgrade import Upgrade
 from evenkeel.model.simulation.scenarios.zone import ZoneFailure
 from evenkeel.model.simulation.scenarios.zones import ZonesFailure
 from evenkeel.model.simulation.simulate import Disruption
+from evenkeel.model.simulation.upgrades import pools
+
+ALL_POOLS = "all"
 
 
 class RequestError(ValueError):
@@ -27,9 +31,9 @@ class RequestError(ValueError):
 
 @dataclass(frozen=True)
 class Request:
-    """A drain, or the failure of nodes, zones or all spot nodes.
+    """A drain, an upgrade of node pools, or the failure of nodes, zones or all spot nodes.
 
-    `names` are those of the nodes or zones. A label `selector` in kubectl's syntax can choose the nodes instead.
+    `names` are those of the nodes, zones or pools. A label `selector` in kubectl's syntax can choose the nodes instead.
     """
 
     scenario: Scenario
@@ -52,6 +56,8 @@ def find_nodes(request: Request, cluster: Cluster) -> tuple[NodeInfo, ...]:
         )
     if request.selector:
         return _selected_nodes(request.selector, nodes)
+    if request.scenario is Scenario.UPGRADE:
+        return tuple(_upgrade_of(request.names, cluster).nodes)
     if request.scenario is Scenario.ZONE:
         return _nodes_in_zones(request.names, nodes)
     if spot_nodes := tuple(filter(cloud.is_spot, nodes)):
@@ -59,9 +65,11 @@ def find_nodes(request: Request, cluster: Cluster) -> tuple[NodeInfo, ...]:
     raise RequestError("no node has a known label of spot instances; choose the nodes with --node LABEL=VALUE")
 
 
-def disruption_of(scenario: Scenario, nodes: tuple[NodeInfo, ...]) -> Disruption:
-    """Return the disruption in which the scenario happens to all the nodes at once."""
-    match scenario:
+def disruption_of(request: Request, nodes: tuple[NodeInfo, ...], cluster: Cluster) -> Disruption:
+    """Return the disruption of the nodes that `find_nodes` has found. Except in an upgrade, it hits all at once."""
+    match request.scenario:
+        case Scenario.UPGRADE:
+            return _upgrade_of(request.names, cluster)
         case Scenario.DRAIN:
             return Drain(nodes)
         case Scenario.ZONE:
@@ -70,6 +78,17 @@ def disruption_of(scenario: Scenario, nodes: tuple[NodeInfo, ...]) -> Disruption
         case Scenario.SPOT:
             return SpotReclaim()
     return NodeFailure(nodes)
+
+
+def _upgrade_of(names: Sequence[str], cluster: Cluster) -> Upgrade:
+    strategies = pools.strategies(cluster)
+    known = sorted({strategy.pool for strategy in strategies})
+    if not known:
+        raise RequestError("the cluster has no Ready node to upgrade; check it with `kubectl get nodes`")
+    for name in (*names, *cluster.node_pools):
+        if name not in known and name != ALL_POOLS:
+            raise RequestError(f"the cluster has no node pool {name!r}; it has {join_truncated(known, 10)}")
+    return Upgrade(tuple(each for each in strategies if each.pool in names or ALL_POOLS in names))
 
 
 def _named_nodes(names: Sequence[str], nodes: Sequence[NodeInfo], unknown_nodes: Reason | None) -> tuple[NodeInfo, ...]:

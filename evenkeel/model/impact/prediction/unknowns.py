@@ -23,7 +23,7 @@ def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> 
         )
     elif cluster.unknown_admission:
         yield f"replacement pods may be refused or find no node: {cluster.unknown_admission}"
-    if scenario is Scenario.DRAIN and cluster.unknown_budgets:
+    if scenario.traits.maintenance and cluster.unknown_budgets:
         yield f"PodDisruptionBudgets may block the drain: {cluster.unknown_budgets}"
     for problem in snapshot.problems:
         yield redact.text(str(problem))
@@ -32,7 +32,7 @@ def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> 
 def hidden_control_plane(scenario: Scenario, nodes: Sequence[NodeInfo], cluster: Cluster) -> Iterator[str]:
     """Yield a sentence if the failure may hit a control plane whose components are not visible."""
     may_be_hit = scenario is Scenario.ZONE or any(node.node.control_plane for node in nodes)
-    if may_be_hit and scenario is not Scenario.DRAIN and not cluster.control_plane:
+    if may_be_hit and not scenario.traits.maintenance and not cluster.control_plane:
         yield "the control plane is not visible and may fail too; if a provider runs it, use --profile managed"
     external = [host for host in cluster.control_plane.get(ETCD, ()) if host not in cluster.state.nodes]
     if scenario is Scenario.ZONE and external:

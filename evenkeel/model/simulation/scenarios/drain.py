@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation.drain import drain
+from evenkeel.model.simulation.drain import drain, kubectl_refusal
 from evenkeel.model.simulation.engine import Simulation
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.simulate import ScenarioModel
@@ -24,7 +24,7 @@ class Drain:
         return f"Node {', '.join(node.name for node in self.nodes)}"
 
     def inject(self, simulation: Simulation) -> None:
-        simulation.start(drain(simulation, self.nodes), operation=True)
+        simulation.start(drain(simulation, self.nodes, own_refusal=kubectl_refusal), operation=True)
 
 
 def _disruptions(cluster: Cluster) -> Iterator[Drain]:

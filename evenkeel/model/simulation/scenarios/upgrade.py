@@ -1,107 +1,84 @@
-"""Every node is drained in turn, and is then restarted or, on a cloud, replaced."""
+"""Every node is drained, and is then restarted or replaced, as the provider of its pool does it."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.kube.snapshot.snapshot import NotApplicable
-from evenkeel.model.scheduling.scheduler import SMALL_POOL, candidate_nodes
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation import cloud
-from evenkeel.model.simulation.cloud import KARPENTER_NODE_POOL
-from evenkeel.model.simulation.drain import drain
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import Cluster, SimulatedPod, Traffic, Trigger, pods_on
-from evenkeel.model.simulation.pod_states import Phase
-from evenkeel.model.simulation.scenarios.drain import Drain
-from evenkeel.model.simulation.simulate import ScenarioModel
-from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind
-from evenkeel.model.simulation.timings import NODE_RESTART_S
+from evenkeel.model.simulation.model import Backend, Cluster
+from evenkeel.model.simulation.simulate import Disruption, Perhaps, ScenarioModel
+from evenkeel.model.simulation.upgrades import pools
+from evenkeel.model.simulation.upgrades.strategy import Strategy, all_at_once
 
 
 @dataclass(frozen=True)
 class Upgrade:
-    """The upgrade of some nodes, one after another. Evicted pods collect on the nodes whose turn is still to come."""
+    """The upgrade of some pools. Unless it `must_finish`, it does not matter if a drain is blocked."""
 
-    nodes: tuple[NodeInfo, ...]
-    target = ""
+    strategies: tuple[Strategy, ...]
+    target: str = ""
+    must_finish: bool = True
+
+    @property
+    def nodes(self) -> list[NodeInfo]:
+        """The nodes of all pools."""
+        return [node for strategy in self.strategies for node in strategy.nodes]
 
     def inject(self, simulation: Simulation) -> None:
-        simulation.timeline.contested = True  # the order of the nodes is arbitrary
-        nodes = simulation.random.sample(self.nodes, len(self.nodes))
-        simulation.start(_upgrade(simulation, nodes), operation=True)
+        simulation.start(self._run(simulation), operation=True)
+
+    def _run(self, simulation: Simulation) -> Process:
+        processes = [strategy.run(simulation) for strategy in self.strategies]
+        if len(processes) > 1 and simulation.assume_worst():
+            processes = [all_at_once(simulation, processes)]
+        for process in processes:
+            yield from process
+        simulation.timeline.finished_s = simulation.now
+        if not self.must_finish:
+            simulation.timeline.blocked.clear()
 
 
-def _upgrade(simulation: Simulation, nodes: Sequence[NodeInfo]) -> Process:
-    for node in nodes:
-        if KARPENTER_NODE_POOL in node.labels and (protected := list(filter(_forbids_disruption, pods_on(node)))):
-            simulation.timeline.blocked |= {pod.owner: Obstacle(ObstacleKind.DO_NOT_DISRUPT, pod) for pod in protected}
-            continue
-        was_cordoned = node.cordoned
-        replaced = cloud.is_cloud_instance(node)
-        if replaced:
-            cloud.provision(simulation, node)
-        evictable = [pod for pod in pods_on(node) if simulation.controller_for(pod.owner).evictable]
-        yield from drain(simulation, [node])
-        # If the drain is stuck, the upgrade is continued without this node to find the other problems.
-        if all(map(simulation.is_deleted, evictable)):
-            yield simulation.all_gone(evictable)
-            yield from _replace(simulation, node) if replaced else _restart(simulation, node)
-        simulation.state.set_cordoned(node, was_cordoned)
-        simulation.retry_unschedulable(node)
-        yield simulation.sleep(NODE_RESTART_S / 4)  # until the next drain, the pods that waited for the node start
+def with_unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
+    """Return the upgrade, and for each service that no budget protects, one that begins with that service's nodes.
 
-
-def _forbids_disruption(pod: SimulatedPod) -> bool:
-    """Source: Karpenter documentation, "Disruption"."""
-    workload = pod.owner.workload
-    annotations = workload.template.metadata.annotations if workload is not None else None
-    return (annotations or {}).get("karpenter.sh/do-not-disrupt") == "true"
-
-
-def _restart(simulation: Simulation, node: NodeInfo) -> Process:
-    pods = [pod for pod in pods_on(node) if simulation.is_ready(pod) or _is_starting(simulation, pod)]
-    for pod in pods:
-        simulation.set_unready(pod)
-        simulation.set_traffic(pod, Traffic.NONE, Trigger.NODE_RESTARTED)
-    yield simulation.sleep(NODE_RESTART_S)
-    for pod in pods:
-        simulation.restart(pod)
-
-
-def _is_starting(simulation: Simulation, pod: SimulatedPod) -> bool:
-    return pod.node is None and simulation.status(pod).phase is Phase.RUNNING  # it was created during the simulation
-
-
-def _replace(simulation: Simulation, node: NodeInfo) -> Process:
-    """Delete the node. Its DaemonSet pods are left as they are, and stand for those of the new node."""
-    simulation.state.remove_node(node)
-    for pod in pods_on(node):
-        if simulation.controller_for(pod.owner).evictable:  # it came back after its eviction
-            simulation.delete(pod, Trigger.NODE_RESTARTED)
-    yield simulation.sleep(NODE_RESTART_S)
-
-
-def _disruptions(cluster: Cluster) -> list[Upgrade | Drain]:
-    """Return an upgrade of the nodes in small pools, and a drain of each other node.
-
-    In a large pool, evicted pods rarely meet again and need not wait for their node, so each drain stands alone.
+    A provider may take any nodes together or in close succession. A few random orders would miss that in a large pool.
     """
+    strategy_of = {node: each for each in upgrade.strategies for node in each.nodes}
+    is_patient = not pools.provided(upgrade.strategies) and all(each.parallel == 1 for each in upgrade.strategies)
+    unlucky: dict[Disruption, None] = {}
+    for backend in () if is_patient else filter(_is_unprotected, cluster.backends):
+        nodes = list(dict.fromkeys(pod.node for pod in backend.pods if pod.ready and pod.node in strategy_of))
+        if len(nodes) > 1:
+            parts = (
+                replace(each, nodes=own)
+                for each in upgrade.strategies
+                if (own := tuple(node for node in nodes if strategy_of[node] is each))
+            )
+            unlucky[Perhaps(Upgrade(tuple(parts), must_finish=False))] = None
+    return [upgrade, *unlucky]
+
+
+def _is_unprotected(backend: Backend) -> bool:
+    """Return whether evictions may leave the backend too few pods, for its quorum or for its load."""
+    needed = max(backend.required, backend.pods_for_load)
+    return any(
+        not pod.budgets or backend.serving - (pod.budgets[0].healthy - pod.budgets[0].desired_healthy) < needed
+        for pod in backend.pods
+    )
+
+
+def _disruptions(cluster: Cluster) -> Iterator[Disruption]:
     if cluster.from_manifests:
         raise NotApplicable("manifests don't show the cluster's nodes")
-    state = cluster.state
-    in_small_pools: set[NodeInfo] = set()
-    for owner in cluster.owners:
-        for info in {pod.replacement_info for pod in owner.pods if not pod.replacement_info.required_node}:
-            if len(pool := candidate_nodes(info, state)) <= SMALL_POOL:
-                in_small_pools.update(pool)
-    if len(state.nodes) <= SMALL_POOL:
-        in_small_pools.update(state.nodes.values())
-    nodes = [node for node in state.nodes.values() if node.node.ready]
-    in_turn = tuple(node for node in nodes if node in in_small_pools)
-    return [Upgrade(in_turn), *(Drain((node,)) for node in nodes if node.pods and node not in in_small_pools)]
+    strategies = pools.strategies(cluster)
+    yield from with_unlucky_orders(cluster, Upgrade(tuple(strategies)))
+    for strategy in strategies:
+        for occasion, other in strategy.other_occasions().items():
+            yield Perhaps(Upgrade((other,), f"{occasion} in NodePool {strategy.pool}", must_finish=False))
 
 
 SCENARIOS = {Scenario.UPGRADE: ScenarioModel(_disruptions, evicts=True)}

@@ -1,0 +1,77 @@
+"""Assigns the nodes of a cluster to their providers and pools."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import msgspec
+
+from evenkeel.base.extensions import collect
+from evenkeel.base.profile.node_pools import NodePool
+from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
+from evenkeel.model.simulation.upgrades import providers
+from evenkeel.model.simulation.upgrades.providers import one_at_a_time
+from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
+
+PROVIDERS: Sequence[Provider] = sorted(collect(providers, "PROVIDER"), key=lambda provider: provider.rank)
+
+
+def strategies(cluster: Cluster) -> list[Strategy]:
+    """Return the strategy of each pool. Every Ready node is in exactly one."""
+    members: dict[tuple[Provider, str], list[NodeInfo]] = defaultdict(list)
+    for node in cluster.state.nodes.values():
+        if node.node.ready:
+            members[_pool_of(node)].append(node)
+    return [
+        provider.strategy(Pool(name, tuple(nodes), cluster.node_pools.get(name, NodePool())), cluster)
+        for (provider, name), nodes in members.items()
+    ]
+
+
+def _pool_of(node: NodeInfo) -> tuple[Provider, str]:
+    return next((provider, name) for provider in PROVIDERS if (name := provider.pool_of(node)))
+
+
+def has_provider(node: NodeInfo) -> bool:
+    """Return whether a known provider upgrades the node."""
+    return _pool_of(node)[0] is not one_at_a_time.PROVIDER
+
+
+def provided(all_strategies: Sequence[Strategy]) -> list[Strategy]:
+    """Return the strategies of the pools whose provider is known."""
+    return [strategy for strategy in all_strategies if has_provider(strategy.nodes[0])]
+
+
+def assumptions(upgraded: Sequence[Strategy]) -> Iterator[str]:
+    """Yield what the simulation of these pools' upgrade takes for granted."""
+    yield from (sentence for strategy in upgraded for sentence in strategy.assumed)
+    if any(strategy.node_start_s is None for strategy in provided(upgraded)):
+        yield f"in an upgrade, a new node is Ready after {FAST_NODE_PROVISIONING_S:g} to {NODE_PROVISIONING_S:g} s"
+    if len(upgraded) > 1:
+        yield "node pools may be upgraded at the same time"
+
+
+def read_descriptions(document: Any) -> dict[str, NodePool]:
+    """Return the settings of the pools, by name, in the JSON that a provider's CLI prints for one pool or a list.
+
+    Raises:
+        ValueError: An entry describes no node pool, or has an invalid setting.
+    """
+    pools = {}
+    for entry in document if isinstance(document, list) else [document]:
+        readings = (provider.read_description(entry) for provider in PROVIDERS if isinstance(entry, dict))
+        if (reading := next(filter(None, readings), None)) is None:
+            raise ValueError(
+                "it describes no node pool; use the JSON output of `aws eks describe-nodegroup`, "
+                "`gcloud container node-pools describe` or `az aks nodepool show`"
+            )
+        name, settings = reading
+        try:
+            pools[name] = msgspec.convert(settings, NodePool)
+        except msgspec.ValidationError as error:
+            raise ValueError(f"node pool {name} has an invalid setting: {error}") from error
+    return pools

@@ -1,0 +1,1 @@
+"""The programs and clouds that replace nodes. Each module defines `PROVIDER`."""

@@ -1,0 +1,59 @@
+"""The node pools of Azure Kubernetes Service. A drain that outlasts its timeout stops the upgrade.
+
+Source: AKS documentation, "Configure rolling upgrades for AKS node pools".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from evenkeel.kube import unstructured
+from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.timeline import AtDeadline, Deadline
+from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.surge import Surge
+
+SOURCE = 'AKS documentation, "Configure rolling upgrades"'
+
+
+def _strategy(pool: Pool, _: Cluster) -> Strategy:
+    settings = pool.settings
+    unavailable = pool.count(settings.max_unavailable or 0)
+    surge = pool.count_of(settings.max_surge, 0 if unavailable else "10%", "max_surge")
+    surge = surge if surge or unavailable else 1
+    timeout_s = pool.setting(settings.drain_timeout_s, 1800, "drain_timeout_s")
+    return Surge(
+        pool=pool.name,
+        name="AKS",
+        nodes=pool.nodes,
+        parallel=surge + unavailable,
+        surge=surge,
+        unavailable=unavailable,
+        soak_s=settings.soak_s or 0,
+        deadline=Deadline("AKS", timeout_s, AtDeadline.DELETE if settings.force else AtDeadline.GIVE_UP),
+        node_start_s=settings.node_start_s,
+        assumed=pool.assumed(SOURCE),
+    )
+
+
+def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]] | None:
+    """Read the output of `az aks nodepool show`, which has null for a default."""
+    if "vmSize" not in document or not (name := unstructured.text(document, "name")):
+        return None
+    upgrade = unstructured.mapping(document, "upgradeSettings")
+    timeout, soak = (unstructured.integer(upgrade, f"{key}InMinutes") for key in ("drainTimeout", "nodeSoakDuration"))
+    return name, {
+        "max_surge": upgrade.get("maxSurge") or None,
+        "max_unavailable": upgrade.get("maxUnavailable") or None,
+        "drain_timeout_s": 60 * timeout or None,
+        "soak_s": 60 * soak,
+    }
+
+
+PROVIDER = Provider(
+    rank=30,
+    pool_of=lambda node: node.labels.get("kubernetes.azure.com/agentpool"),
+    strategy=_strategy,
+    read_description=_read_description,
+)

@@ -1,0 +1,62 @@
+"""The managed node groups of Amazon EKS. A drain of over 15 minutes fails the update, unless that is forced.
+
+Source: Amazon EKS documentation, "Understand each phase of node updates".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from evenkeel.kube import unstructured
+from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.timeline import AtDeadline, Deadline
+from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.surge import Surge
+
+SOURCE = 'EKS documentation, "Understand each phase of node updates"'
+DRAIN_TIMEOUT_S = 900.0
+DEREGISTRATION_S = 60.0  # between the drain and the termination of a node
+MAX_PARALLEL = 100
+NEW_NODES_PER_ZONE = 2
+
+
+def _strategy(pool: Pool, _: Cluster) -> Strategy:
+    settings = pool.settings
+    parallel = min(MAX_PARALLEL, max(1, pool.count_of(settings.max_unavailable, 1, "max_unavailable")))
+    is_forced = pool.setting(settings.force, False, "force")
+    is_minimal = settings.strategy == "minimal"  # it terminates old nodes before it launches new ones
+    zones = {node.zone for node in pool.nodes}
+    return Surge(
+        pool=pool.name,
+        name="EKS",
+        nodes=pool.nodes,
+        parallel=parallel,
+        surge=0 if is_minimal else max(parallel, NEW_NODES_PER_ZONE * len(zones)),
+        unavailable=parallel if is_minimal else 0,
+        soak_s=DEREGISTRATION_S,
+        cordons_all=not is_minimal,
+        deadline=Deadline("EKS", DRAIN_TIMEOUT_S, AtDeadline.DELETE if is_forced else AtDeadline.GIVE_UP),
+        node_start_s=settings.node_start_s,
+        assumed=pool.assumed(SOURCE),
+    )
+
+
+def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]] | None:
+    """Read the output of `aws eks describe-nodegroup`."""
+    if not (name := unstructured.text(document, "nodegroup.nodegroupName")):
+        return None
+    update = unstructured.mapping(document, "nodegroup.updateConfig")
+    percentage = update.get("maxUnavailablePercentage")
+    return name, {
+        "max_unavailable": f"{percentage}%" if percentage else update.get("maxUnavailable"),
+        "strategy": "minimal" if update.get("updateStrategy") == "MINIMAL" else "surge",
+    }
+
+
+PROVIDER = Provider(
+    rank=30,
+    pool_of=lambda node: node.labels.get("eks.amazonaws.com/nodegroup"),
+    strategy=_strategy,
+    read_description=_read_description,
+)

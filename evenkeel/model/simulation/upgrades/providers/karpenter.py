@@ -1,0 +1,212 @@
+"""The NodePools of Karpenter, which replaces nodes that have drifted, have expired or can be consolidated.
+
+Source: Karpenter documentation, "Disruption".
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+from functools import partial
+from typing import Any, NamedTuple
+
+from evenkeel.kube import unstructured
+from evenkeel.kube.snapshot.views.control_plane import duration_s
+from evenkeel.model.scheduling import scheduler
+from evenkeel.model.scheduling.pods import Pod
+from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation import cloud
+from evenkeel.model.simulation.drain import budget_refusal, empty
+from evenkeel.model.simulation.engine import Process, Simulation
+from evenkeel.model.simulation.model import Cluster, SimulatedPod
+from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
+from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
+from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, delete_node, uncordon
+
+DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
+DEFAULT_BUDGET = "10%"
+POLLING_PERIOD_S = 10.0
+"""The time after which Karpenter looks again for a node to disrupt, if it has found none."""
+_AMOUNT = re.compile(r"[0-9]{1,9}%?")
+
+
+class Distribution(NamedTuple):
+    """A service that runs Karpenter, with the document that states its defaults."""
+
+    name: str = "Karpenter"
+    source: str = 'Karpenter documentation, "Disruption"'
+    termination_grace_period: str = "none"
+    always_expires: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class Drift(Strategy):
+    """Karpenter chooses a node whose pods may all be evicted, or any if a deadline would end the drain.
+
+    It launches a replacement first only if the pods fit nowhere else. It does not wait for them to be Ready again.
+    """
+
+    expires: bool
+    consolidated_at_once: int  # 0 if nodes with pods are never consolidated
+
+    def run(self, simulation: Simulation) -> Process:
+        waiting = self.in_any_order(simulation)
+        start_s = self.start_time_s(simulation)
+        drains = Group(simulation)
+        while waiting and self.parallel:
+            yield lambda: drains.running < self.parallel
+            node = next((each for each in waiting if not self._is_protected(simulation, each)), None)
+            if node is not None:
+                waiting.remove(node)
+                drains.start(self._replace(simulation, node, start_s))
+            elif not (yield simulation.next_change()):
+                break
+            elif not simulation.assume_worst():
+                yield simulation.sleep(POLLING_PERIOD_S)
+        for node in waiting:
+            self._give_up(simulation, node, self._obstacles(simulation, node))
+        yield lambda: not drains.running
+
+    def other_occasions(self) -> Mapping[str, Strategy]:
+        occasions: dict[str, Strategy] = {}
+        if self.expires:
+            occasions["Expiry"] = Expiry(
+                pool=self.pool, name=self.name, nodes=self.nodes, deadline=self.deadline, node_start_s=self.node_start_s
+            )
+        if self.consolidated_at_once > self.parallel:
+            occasions["Consolidation"] = replace(self, parallel=self.consolidated_at_once, deadline=None)
+        return occasions
+
+    def _is_protected(self, simulation: Simulation, node: NodeInfo) -> bool:
+        return _opts_out(node.node.metadata.annotations) or any(self._obstacles(simulation, node))
+
+    def _obstacles(self, simulation: Simulation, node: NodeInfo) -> Iterator[Obstacle]:
+        for pod in simulation.evictable_pods([node]) if self.deadline is None else ():
+            if obstacle := _annotation_refusal(pod) or budget_refusal(simulation, pod):
+                yield obstacle
+
+    def _replace(self, simulation: Simulation, node: NodeInfo, start_s: float) -> Process:
+        simulation.state.set_cordoned(node, True)
+        if pod := _pod_without_room(simulation, node):
+            if not cloud.pool_can_grow(simulation, node):
+                detail = f"NodePool {self.pool} is at its limits"
+                self._give_up(simulation, node, [Obstacle(ObstacleKind.UNSCHEDULABLE, pod, detail=detail)])
+                uncordon(simulation, node)
+                return
+            yield simulation.sleep(start_s)
+            simulation.retry_unschedulable(cloud.provision(simulation, node))
+        yield from _terminate(simulation, node, self.deadline)
+
+    def _give_up(self, simulation: Simulation, node: NodeInfo, obstacles: Iterable[Obstacle]) -> None:
+        simulation.timeline.nodes_left.append(node.name)
+        for obstacle in obstacles:
+            simulation.timeline.blocked.setdefault(obstacle.pod.owner, obstacle)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Expiry(Strategy):
+    """Nodes that were launched together expire together. No budget limits that, and no replacement is awaited."""
+
+    def run(self, simulation: Simulation) -> Process:
+        drains = Group(simulation)
+        start_s = NODE_PROVISIONING_S if self.node_start_s is None else self.node_start_s
+        for gap_s, node in _by_age(self.nodes):
+            yield simulation.sleep(gap_s)
+            simulation.state.set_cordoned(node, True)
+            simulation.after(start_s, partial(_join, simulation, node))
+            drains.start(_terminate(simulation, node, self.deadline))
+        yield lambda: not drains.running
+
+
+def _join(simulation: Simulation, like: NodeInfo) -> None:
+    simulation.retry_unschedulable(cloud.provision(simulation, like))
+
+
+def _by_age(nodes: Sequence[NodeInfo]) -> Iterator[tuple[float, NodeInfo]]:
+    """Yield the nodes, the oldest first, each with the seconds since the previous one. That is 0 if it is not known."""
+    times = {node: unstructured.parse_time(node.node.metadata.creation_timestamp) for node in nodes}
+    launched = {node: time.timestamp() if isinstance(time, datetime) else 0 for node, time in times.items()}
+    previous = min(launched.values())
+    for node in sorted(nodes, key=launched.__getitem__):
+        yield launched[node] - previous, node
+        previous = launched[node]
+
+
+def _terminate(simulation: Simulation, node: NodeInfo, deadline: Deadline | None) -> Process:
+    if (yield from empty(simulation, node, deadline, _annotation_refusal)):
+        delete_node(simulation, node)
+
+
+def _pod_without_room(simulation: Simulation, node: NodeInfo) -> SimulatedPod | None:
+    """Return a pod of the cordoned node that would fit on no other."""
+    state = simulation.state
+    pods = [pod for pod in simulation.evictable_pods([node]) if not simulation.is_deleted(pod)]
+    with state.transaction():
+        for pod in pods:
+            state.unbind(pod)
+        for pod in pods:
+            chosen = scheduler.any_feasible_node(pod.replacement_info, state, simulation.random)
+            if chosen is None:
+                return pod
+            state.bind(Pod(pod.name, pod.replacement_info), chosen)
+    return None
+
+
+def _annotation_refusal(pod: SimulatedPod) -> Obstacle | None:
+    workload = pod.owner.workload
+    is_protected = workload is not None and _opts_out(workload.template.metadata.annotations)
+    return Obstacle(ObstacleKind.DO_NOT_DISRUPT, pod) if is_protected else None
+
+
+def _opts_out(annotations: Mapping[str, str] | None) -> bool:
+    return (annotations or {}).get(DO_NOT_DISRUPT) == "true"
+
+
+def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strategy:
+    """Return the strategy that the pool's NodePool describes, or the distribution's defaults if that was not read."""
+    spec = cluster.karpenter_pools.get(pool.name, {})
+    budgets = unstructured.mappings(spec, "disruption.budgets")
+    if not budgets:
+        budgets = [{"nodes": pool.setting(None, DEFAULT_BUDGET, "disruption budget")}]
+    grace_period = unstructured.text(spec, "template.spec.terminationGracePeriod")
+    if not grace_period and (not spec or distribution.termination_grace_period != "none"):
+        grace_period = pool.setting(None, distribution.termination_grace_period, "terminationGracePeriod")
+    grace_s = duration_s(grace_period)
+    expire_after = unstructured.text(spec, "template.spec.expireAfter") or unstructured.text(
+        spec, "disruption.expireAfter"
+    )
+    consolidates = (
+        unstructured.text(spec, "disruption.consolidateAfter") != "Never"
+        and unstructured.text(spec, "disruption.consolidationPolicy") != "WhenEmpty"
+    )
+    has_schedule = any("schedule" in budget for budget in budgets)
+    return Drift(
+        pool=pool.name,
+        name=distribution.name,
+        nodes=pool.nodes,
+        parallel=_allowed(pool, budgets, "Drifted"),
+        deadline=None if grace_s is None else Deadline(distribution.name, grace_s, AtDeadline.DELETE),
+        expires=distribution.always_expires or expire_after != "Never",
+        consolidated_at_once=_allowed(pool, budgets, "Underutilized") if consolidates else 0,
+        node_start_s=pool.settings.node_start_s,
+        assumed=(
+            *pool.assumed(distribution.source),
+            *(f"NodePool {pool.name} is disrupted when none of its scheduled budgets is active",) * has_schedule,
+        ),
+    )
+
+
+def _allowed(pool: Pool, budgets: Sequence[Mapping[str, Any]], reason: str) -> int:
+    """Return how many nodes may be disrupted at once for the reason, at the times when that is most."""
+    always = (budget for budget in budgets if "schedule" not in budget)
+    amounts = (str(each.get("nodes")) for each in always if reason in (unstructured.texts(each, "reasons") or [reason]))
+    return min((pool.count(each) for each in amounts if _AMOUNT.fullmatch(each)), default=len(pool.nodes))
+
+
+PROVIDER = Provider(
+    rank=20,
+    pool_of=lambda node: node.labels.get(cloud.KARPENTER_NODE_POOL),
+    strategy=partial(strategy, distribution=Distribution()),
+)

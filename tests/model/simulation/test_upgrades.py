@@ -1,0 +1,223 @@
+"""An upgrade follows the strategy of each node pool's provider."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base import profile
+from evenkeel.base.profile.node_pools import NodePool
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import Cell, Scenario
+from evenkeel.base.result.prediction import Prediction
+from evenkeel.model.impact import matrix
+from evenkeel.model.impact.prediction.predict import predict
+from evenkeel.model.impact.prediction.targets import Request, RequestError
+from evenkeel.model.simulation.upgrades.pools import read_descriptions
+from tests.model.impact.clusters import Manifest, snapshot
+from tests.model.simulation.builders import apart, app, budget, cell_of, cluster_object, nodes, pod_spec, state
+
+KARPENTER = {"karpenter.sh/nodepool": "main"}
+AUTO_MODE = KARPENTER | {"eks.amazonaws.com/compute-type": "auto"}
+EKS = {"eks.amazonaws.com/nodegroup": "main"}
+GKE = {"cloud.google.com/gke-nodepool": "main"}
+AKS = {"kubernetes.azure.com/agentpool": "main"}
+PAIR = app("web", "a1 b1", apart())
+PINNED = [*app("web", "a1 b1 c1"), budget(minAvailable=3)]
+
+
+def pool(labels: Manifest, size: int = 4, cpu: str = "4") -> list[Manifest]:
+    names = " ".join(f"{'abc'[number % 3]}{number // 3 + 1}" for number in range(size))
+    return nodes(names, labels=labels, cpu=cpu)
+
+
+def node_pool(*budgets: Manifest, limits: Manifest | None = None, **node_spec: str) -> Manifest:
+    disruption = {"consolidateAfter": "Never", "budgets": list(budgets)}
+    spec = {"disruption": disruption, "template": {"spec": {"expireAfter": "Never", **node_spec}}, "limits": limits}
+    return cluster_object("NodePool", "main", "karpenter.sh/v1", spec=spec)
+
+
+def policy(settings: dict[str, Any]) -> profile.Profile:
+    return replace(profile.load("managed"), node_pools={"main": NodePool(**settings)} if settings else {})
+
+
+def upgrade_cell(*objects: Manifest, **settings: Any) -> Cell:
+    return cell_of(matrix.estimate_matrix(snapshot(*objects), policy(settings)), "upgrade")
+
+
+def prediction(*objects: Manifest, **settings: Any) -> Prediction:
+    return predict(snapshot(*objects), policy(settings), Request(Scenario.UPGRADE, ["all"]))
+
+
+@pytest.mark.parametrize("size", [4, 90])
+@pytest.mark.parametrize(
+    ("labels", "settings"),
+    [(EKS, {"max_unavailable": 2}), (GKE, {"max_surge": 2}), (GKE, {"max_unavailable": 1}), (AKS, {"max_surge": 2})],
+)
+def test_parallel_drains_may_take_both_pods_in_a_pool_of_any_size(
+    labels: Manifest, settings: dict[str, Any], size: int
+) -> None:
+    cell = upgrade_cell(*pool(labels, size), *PAIR, **settings)
+    assert (state(cell), cell.causes[0].code) == ("out?", CauseCode.NO_DISRUPTION_BUDGET)
+    assert state(upgrade_cell(*pool(labels, size), *PAIR, budget(maxUnavailable=1), **settings)) == "ok"
+
+
+@pytest.mark.parametrize("labels", [EKS, GKE, AKS])
+def test_a_pod_that_starts_before_the_next_drain_needs_no_budget(labels: Manifest) -> None:
+    assert state(upgrade_cell(*pool(labels), *PAIR)) == "ok"
+
+
+def test_a_fast_node_start_leaves_the_evicted_pod_no_time() -> None:
+    assert state(upgrade_cell(*pool(GKE), *PAIR, node_start_s=1)) == "out?"
+
+
+def test_karpenter_drains_the_next_node_at_once_if_the_pods_fit_elsewhere() -> None:
+    one_node = node_pool({"nodes": "1"})
+    assert state(upgrade_cell(*pool(KARPENTER), one_node, *PAIR)) == "out?"
+    assert state(upgrade_cell(*pool(KARPENTER), one_node, *PAIR, budget(maxUnavailable=1))) == "ok"
+    full = app("web", "a1 b1", pod_spec("3"))
+    assert state(upgrade_cell(*pool(KARPENTER, 2), one_node, *full)) == "ok"
+
+
+def test_karpenters_nodes_that_expire_together_ignore_its_budget() -> None:
+    objects = [*pool(KARPENTER, 2), *app("web", "a1 b1", pod_spec("3"))]
+    cell = upgrade_cell(*objects, node_pool({"nodes": "1"}, expireAfter="720h"))
+    assert (state(cell), cell.worst_case_target) == ("out?", "Expiry in NodePool main")
+
+
+def test_consolidation_counts_where_its_budget_is_larger_than_that_of_drift() -> None:
+    frozen = node_pool({"nodes": "0", "reasons": ["Drifted"]})
+    assert state(upgrade_cell(*pool(KARPENTER), frozen, *PAIR)) == "ok"
+    frozen["spec"]["disruption"]["consolidateAfter"] = "1m"
+    assert upgrade_cell(*pool(KARPENTER), frozen, *PAIR).worst_case_target == "Consolidation in NodePool main"
+
+
+@pytest.mark.parametrize(
+    ("budgets", "parallel"),
+    [
+        ([], 3),
+        ([{"nodes": "50%"}, {"nodes": "4"}], 4),
+        ([{"nodes": "20%"}, {"nodes": "1", "reasons": ["Empty"]}], 5),
+        ([{"nodes": "2"}, {"nodes": "0", "schedule": "0 9 * * *", "duration": "8h"}], 2),
+    ],
+)
+def test_the_strictest_budget_that_always_applies_to_drift_counts(budgets: list[Manifest], parallel: int) -> None:
+    summary = prediction(*pool(KARPENTER, 21), node_pool(*budgets)).upgrade
+    assert summary is not None
+    assert summary.pools[0].parallel == parallel
+
+
+@pytest.mark.parametrize(
+    ("objects", "settings", "forced"),
+    [
+        ([*pool(KARPENTER), node_pool()], {}, False),
+        ([*pool(KARPENTER), node_pool(terminationGracePeriod="1h")], {}, True),
+        ([*pool(AUTO_MODE), node_pool()], {}, True),
+        (pool(EKS), {}, False),
+        (pool(EKS), {"force": True}, True),
+        (pool(GKE), {}, True),
+        (pool(GKE), {"strategy": "blue-green"}, True),
+        (pool(AKS), {}, False),
+        (pool({}), {}, False),
+    ],
+)
+def test_the_provider_decides_whether_a_blocked_drain_is_forced(
+    objects: list[Manifest], settings: dict[str, Any], forced: bool
+) -> None:
+    result = prediction(*objects, *PINNED, **settings)
+    assert result.upgrade is not None
+    assert [(blocker.workload, blocker.forced) for blocker in result.blockers] == [("Deployment shop/web", forced)]
+    assert (result.verdict, result.upgrade.longest_s is not None) == ("fail", forced)
+
+
+def test_a_forced_drain_of_the_only_pod_is_an_outage_that_names_the_deadline() -> None:
+    cell = upgrade_cell(*pool(GKE), *app("web", "a1"), budget(minAvailable=1))
+    assert state(cell) == "out"
+    assert "GKE deletes its pods by force after 60 min" in cell.causes[-1].what
+
+
+def test_a_blue_green_upgrade_deletes_all_pods_that_stayed_at_once() -> None:
+    assert state(upgrade_cell(*pool(GKE), *PINNED, strategy="blue-green")) == "out"
+    assert state(upgrade_cell(*pool(GKE), *PINNED)) == "ok"
+
+
+def test_a_timeout_stops_an_upgrade_whose_budget_only_waits_for_a_slow_pod() -> None:
+    objects = [*pool(AKS), *app("web", "a1 a1"), budget(maxUnavailable=1)]
+    assert state(upgrade_cell(*objects)) == "ok"
+    assert state(upgrade_cell(*objects, drain_timeout_s=1)) == "blocked"
+
+
+def test_a_pool_that_may_not_drift_or_grow_is_a_no_go() -> None:
+    frozen = prediction(*pool(KARPENTER), node_pool({"nodes": "0"}))
+    assert frozen.upgrade is not None
+    assert (frozen.verdict, len(frozen.upgrade.nodes_left)) == ("fail", 4)
+    full = prediction(*pool(KARPENTER, 2), node_pool(limits={"cpu": "1"}), *app("web", "a1 b1", pod_spec("3")))
+    assert "at its limits" in full.blockers[0].causes[0].what
+
+
+@pytest.mark.parametrize(("on", "safe"), [("a1 b1", 1), ("a1 b1 c1 a2", 3)])
+def test_the_safe_parallelism_leaves_each_service_a_pod(on: str, safe: int) -> None:
+    summary = prediction(*pool(GKE, 9), *app("web", on, apart())).upgrade
+    assert summary is not None
+    assert (summary.safe_parallelism, summary.failing_anyway) == (safe, 0)
+
+
+def test_the_duration_follows_the_surge_and_the_start_of_a_node() -> None:
+    summaries = (prediction(*pool(GKE, 6), max_surge=surge, node_start_s=100).upgrade for surge in (1, 3))
+    assert [summary and summary.longest_s for summary in summaries] == [600, 200]
+
+
+def test_only_the_defaults_that_were_used_are_listed_with_their_source() -> None:
+    [sentence] = [each for each in prediction(*pool(AKS), max_surge="33%").assumptions if "defaults" in each]
+    assert "drain_timeout_s 1800 (AKS documentation" in sentence
+    assert "max_surge" not in sentence
+
+
+def test_settings_for_a_pool_that_does_not_exist_are_an_error() -> None:
+    with pytest.raises(RequestError, match="no node pool 'main'; it has other"):
+        prediction(*pool({}), max_surge=2)
+
+
+@pytest.mark.parametrize(
+    ("document", "expected"),
+    [
+        (
+            {"nodegroup": {"nodegroupName": "main", "updateConfig": {"maxUnavailablePercentage": 33}}},
+            NodePool(strategy="surge", max_unavailable="33%"),
+        ),
+        (
+            [{"name": "main", "selfLink": "https://x/nodePools/main", "upgradeSettings": {"maxUnavailable": 2}}],
+            NodePool(strategy="surge", max_surge=0, max_unavailable=2),
+        ),
+        (
+            {
+                "name": "main",
+                "selfLink": "https://x/nodePools/main",
+                "upgradeSettings": {
+                    "strategy": "BLUE_GREEN",
+                    "blueGreenSettings": {
+                        "nodePoolSoakDuration": "600s",
+                        "standardRolloutPolicy": {"batchPercentage": 0.25, "batchSoakDuration": "10s"},
+                    },
+                },
+            },
+            NodePool(strategy="blue-green", max_unavailable="25%", soak_s=10, pool_soak_s=600),
+        ),
+        (
+            {"name": "main", "vmSize": "x", "upgradeSettings": {"maxSurge": "33%", "drainTimeoutInMinutes": None}},
+            NodePool(max_surge="33%", soak_s=0),
+        ),
+    ],
+)
+def test_the_output_of_each_providers_cli_gives_the_settings(document: Any, expected: NodePool) -> None:
+    assert read_descriptions(document) == {"main": expected}
+
+
+@pytest.mark.parametrize(
+    "document", [None, {"kind": "Pod"}, {"name": "a", "vmSize": "x", "upgradeSettings": {"maxSurge": "x"}}]
+)
+def test_another_document_or_an_invalid_setting_is_an_error(document: Any) -> None:
+    with pytest.raises(ValueError, match="node pool"):
+        read_descriptions(document)
